@@ -11,6 +11,7 @@ import io.rutile.txn.concurrency.ConcurrencyManager;
 import java.time.Duration;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -26,25 +27,27 @@ public final class StoreTransactions implements Transactions {
   /** So that a primary whose prewrite is still in flight is not rolled back. */
   private static final long UNEXPIRED_TTL_MILLIS = Long.MAX_VALUE / 2;
 
-  private record Bound(ConcurrencyManager concurrency, Cluster cluster) {}
+  public record Parts(ConcurrencyManager concurrency, Cluster cluster) {}
 
   private final Set<LockInfo> inFlight = ConcurrentHashMap.newKeySet();
-  private volatile @Nullable Bound bound;
+  private final Supplier<@Nullable Parts> serving;
 
-  /** Call before the store serves. */
-  public void bind(ConcurrencyManager concurrency, Cluster cluster) {
-    bound = new Bound(concurrency, cluster);
+  /**
+   * @param serving null while the store starts
+   */
+  public StoreTransactions(Supplier<@Nullable Parts> serving) {
+    this.serving = serving;
   }
 
   @Override
   public long tsoMillis() {
-    Bound parts = bound;
+    Parts parts = serving.get();
     return parts == null ? 0 : parts.concurrency.estimatedTsoMillis();
   }
 
   @Override
   public void resolve(ByteString primary, long startTs) {
-    Bound parts = bound;
+    Parts parts = serving.get();
     LockInfo lock =
         LockInfo.newBuilder()
             .setKey(primary)

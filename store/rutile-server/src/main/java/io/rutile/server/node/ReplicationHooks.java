@@ -33,14 +33,18 @@ import org.jspecify.annotations.Nullable;
  */
 public final class ReplicationHooks implements TxnHooks {
   private final APIVersion api;
+  private final Runnable earlyReads;
   private long raisedBefore;
   private volatile @Nullable ConcurrencyManager manager;
   private volatile CollectionLimit collection = OptionalLong::empty;
   private volatile LongFunction<CompletionStage<?>> lockHandover = TxnHooks.NONE::handOverLocks;
-  private volatile Runnable earlyReads = () -> {};
 
-  public ReplicationHooks(APIVersion api) {
+  /**
+   * @param earlyReads runs for each read above the safe ts
+   */
+  public ReplicationHooks(APIVersion api, Runnable earlyReads) {
     this.api = api;
+    this.earlyReads = earlyReads;
   }
 
   public synchronized void bind(TxnStorage storage) {
@@ -52,13 +56,6 @@ public final class ReplicationHooks implements TxnHooks {
   /** Says how far garbage may have been collected; until then that is not known. */
   public void bindCollection(CollectionLimit limit) {
     collection = limit;
-  }
-
-  /**
-   * @param wake hears of each read above a safe timestamp
-   */
-  public void bindEarlyReads(Runnable wake) {
-    earlyReads = wake;
   }
 
   @Override

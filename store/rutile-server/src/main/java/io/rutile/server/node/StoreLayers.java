@@ -37,9 +37,10 @@ record StoreLayers(
       GrpcRaftTransport.Listener links)
       throws IOException {
     TikvConfig config = context.config();
-    ReplicationHooks hooks = new ReplicationHooks(config.storage().api());
     LeadershipObserver leadership = new LeadershipObserver();
     ResolvedTs resolvedTs = new ResolvedTs(config.resolvedTs());
+    Runnable earlyReads = config.resolvedTs().enabled() ? resolvedTs::hurry : () -> {};
+    ReplicationHooks hooks = new ReplicationHooks(config.storage().api(), earlyReads);
     DataMovement movement = new DataMovement(context.live());
     List<RegionObserver> observers =
         List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
@@ -51,7 +52,7 @@ record StoreLayers(
     hooks.bind(storage);
     leadership.bind(storage);
     StoreLayers layers = new StoreLayers(member, transport, store, storage, movement);
-    layers.startResolvedTs(context, wire, resolvedTs, hooks);
+    layers.startResolvedTs(context, wire, resolvedTs);
     layers.startDataMovement(context, wire, data, resolvedTs, hooks);
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     var safePoints =
@@ -132,8 +133,7 @@ record StoreLayers(
     storage.topSql().setSettings(config.topSql());
   }
 
-  private void startResolvedTs(
-      NodeContext context, Wire wire, ResolvedTs resolvedTs, ReplicationHooks hooks) {
+  private void startResolvedTs(NodeContext context, Wire wire, ResolvedTs resolvedTs) {
     PdClient pd = member.pd();
     TaskPools pools = TaskPools.threads(context.clock(), context.metrics());
     resolvedTs.start(
@@ -148,9 +148,6 @@ record StoreLayers(
             context.clock(),
             wire.timers(),
             context.metrics()));
-    if (context.config().resolvedTs().enabled()) {
-      hooks.bindEarlyReads(resolvedTs::hurry);
-    }
     context.live().onChange(changed -> resolvedTs.setSettings(changed.resolvedTs()));
     // Before the store is closed, whose snapshots it reads.
     context.onStop(resolvedTs);

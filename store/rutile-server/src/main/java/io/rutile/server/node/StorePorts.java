@@ -38,7 +38,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
-import java.util.concurrent.atomic.AtomicReference;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -52,28 +54,33 @@ final class StorePorts {
   /** How long requests that are in flight when the store stops may take. */
   private static final Duration LAST_ANSWERS = Duration.ofSeconds(2);
 
+  private record Serving(
+      StoreLayers layers,
+      StoreTransactions.Parts transactions,
+      DashboardRoutes.Activity activity) {}
+
   private final NodeContext context;
   private final Wire wire;
-  private final AtomicReference<@Nullable StoreLayers> running = new AtomicReference<>();
   private final Readiness readiness = new Readiness();
-  private final StoreTransactions transactions = new StoreTransactions();
   private final AccessControl access;
   private final KnownStores knownStores;
   private final DashboardRoutes dashboard;
   private final OnePortServer server;
   private final String address;
   private final String statusAddress;
+  private volatile @Nullable Serving serving;
 
   StorePorts(NodeContext context, Wire wire, PdMemory pdMemory) {
     this.context = context;
     this.wire = wire;
     Clock clock = context.clock();
     ServerSection config = context.config().server();
+    var transactions = new StoreTransactions(() -> ifServing(Serving::transactions));
     this.access =
         new AccessControl(
             clock,
             new StoreRequestFilter(transactions, id -> region(id).map(RegionStatus::region)));
-    this.knownStores = new KnownStores(clock, wire.timers());
+    this.knownStores = new KnownStores(clock, wire.timers(), this::clusterId, this::allStores);
     Endpoint endpoint = Endpoint.of(config.addr(), config.advertiseAddr());
     this.server = context.opened(listen(endpoint));
     this.address = endpoint.advertisedAt(server.port());
@@ -82,7 +89,13 @@ final class StorePorts {
     load.start(wire.timers());
     // Not a method reference, which would load Logback in programs that bring another one.
     this.dashboard =
-        new DashboardRoutes(clock, load, context.live(), this::about, () -> Logging.file());
+        new DashboardRoutes(
+            clock,
+            load,
+            context.live(),
+            this::about,
+            () -> Logging.file(),
+            () -> ifServing(Serving::activity));
     this.statusAddress = config.statusAddr().isEmpty() ? "" : openStatusPort(config, pdMemory);
   }
 
@@ -156,18 +169,19 @@ final class StorePorts {
     context.follow(now ->
         slowLog.setThresholds(
             now.slowLogThreshold().toNanos(), now.server().endPointSlowLogThreshold().toNanos()));
-    transactions.bind(layers.storage().concurrency(), new Cluster(wire.channels(), pd, clock));
-    knownStores.bind(pd.clusterId(), member.gateway()::allStores);
-    dashboard.bind(
+    var transactions =
+        new StoreTransactions.Parts(
+            layers.storage().concurrency(), new Cluster(wire.channels(), pd, clock));
+    var activity =
         new DashboardRoutes.Activity(
             new VitalsSource(store, () -> context.live().current().logBackup().lagLimit(), clock),
             slowLog::recent,
             layers.movement().feeds()::status,
-            layers.movement().backups().journal()::recent));
+            layers.movement().backups().journal()::recent);
     StoreServices services = context.opened(services(layers, data, slowLog));
     context.opened(
         new BackgroundPacing(context, services.requestDurations(), data.engine(), layers).start());
-    running.set(layers);
+    serving = new Serving(layers, transactions, activity);
     services.services().forEach(server::addService);
     server.setServing(true);
     // The port opened first, but stops before the layers: no new calls, answers for the rest.
@@ -230,12 +244,24 @@ final class StorePorts {
 
   /** Null until the store serves. Any thread. */
   @Nullable Store store() {
-    StoreLayers layers = running.get();
+    StoreLayers layers = ifServing(Serving::layers);
     return layers == null ? null : layers.store();
   }
 
+  private <T> @Nullable T ifServing(Function<Serving, T> part) {
+    Serving now = serving;
+    return now == null ? null : part.apply(now);
+  }
+
+  private CompletionStage<List<io.rutile.proto.metapb.Store>> allStores() {
+    StoreLayers layers = ifServing(Serving::layers);
+    return layers == null
+        ? CompletableFuture.failedFuture(new IllegalStateException("the store is starting"))
+        : layers.member().gateway().allStores();
+  }
+
   private long clusterId() {
-    StoreLayers layers = running.get();
+    StoreLayers layers = ifServing(Serving::layers);
     return layers == null ? 0 : layers.member().pd().clusterId();
   }
 
@@ -250,7 +276,7 @@ final class StorePorts {
   }
 
   private Map<String, Object> about() {
-    StoreLayers layers = running.get();
+    StoreLayers layers = ifServing(Serving::layers);
     List<RegionStatus> regions = layers == null ? List.of() : layers.store().regions();
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("kind", "store");

@@ -13,6 +13,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +34,8 @@ public final class KnownStores {
 
   private final Clock clock;
   private final Timers timers;
-  private volatile long clusterId;
-  private volatile Supplier<CompletionStage<List<Store>>> source =
-      () -> CompletableFuture.failedFuture(new IllegalStateException("the store is starting"));
+  private final LongSupplier clusterId;
+  private final Supplier<CompletionStage<List<Store>>> source;
 
   // Guarded by this.
   private Map<String, ServerTarget> addresses = Map.of();
@@ -43,15 +43,15 @@ public final class KnownStores {
   private boolean busy;
   private @Nullable CompletableFuture<Map<String, ServerTarget>> nextLookup;
 
-  public KnownStores(Clock clock, Timers timers) {
+  public KnownStores(
+      Clock clock,
+      Timers timers,
+      LongSupplier clusterId,
+      Supplier<CompletionStage<List<Store>>> source) {
     this.clock = clock;
     this.timers = timers;
-  }
-
-  /** Connects to PD, which a store does only after it has opened its port. */
-  public void bind(long clusterId, Supplier<CompletionStage<List<Store>>> allStores) {
     this.clusterId = clusterId;
-    source = allStores;
+    this.source = source;
   }
 
   /** Fails if the address is not cached and PD cannot be asked. */
@@ -110,7 +110,9 @@ public final class KnownStores {
             .filter(store -> store.getState() != StoreState.Tombstone)
             .map(store ->
                 new ServerTarget(
-                    clusterId, store.getId(), ChannelPool.withoutScheme(store.getAddress())))
+                    clusterId.getAsLong(),
+                    store.getId(),
+                    ChannelPool.withoutScheme(store.getAddress())))
             // A replacement shares its address with the store that is being removed.
             .collect(
                 Collectors.toUnmodifiableMap(

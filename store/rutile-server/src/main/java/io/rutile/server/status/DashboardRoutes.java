@@ -42,28 +42,26 @@ public final class DashboardRoutes {
   private final OnlineConfig config;
   private final LoadSampler load;
   private final LogPage logs;
-  private volatile @Nullable Activity activity;
+  private final Supplier<@Nullable Activity> activity;
 
   /**
    * @param about who this store is and what it holds
    * @param logFile where the process logs at present
+   * @param activity null while the store starts
    */
   public DashboardRoutes(
       Clock clock,
       LoadSampler load,
       OnlineConfig config,
       Supplier<Map<String, Object>> about,
-      Supplier<Optional<Path>> logFile) {
+      Supplier<Optional<Path>> logFile,
+      Supplier<@Nullable Activity> activity) {
     this.clock = clock;
     this.about = about;
     this.config = config;
     this.load = load;
     this.logs = new LogPage(logFile);
-  }
-
-  /** Called when the store starts to serve. */
-  public void bind(Activity serving) {
-    activity = serving;
+    this.activity = activity;
   }
 
   public void addTo(Router router) {
@@ -87,13 +85,13 @@ public final class DashboardRoutes {
   }
 
   private Vitals vitals() {
-    Activity serving = activity;
+    Activity serving = activity.get();
     return serving == null ? Vitals.STARTING : serving.vitals().get();
   }
 
   private HttpHandler onceServing(Function<Activity, Supplier<?>> page) {
     return request -> {
-      Activity serving = activity;
+      Activity serving = activity.get();
       if (serving == null) {
         throw new HttpException(503, "the store is still starting");
       }

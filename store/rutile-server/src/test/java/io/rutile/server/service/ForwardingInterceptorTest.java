@@ -43,7 +43,12 @@ import org.junit.jupiter.api.Test;
 class ForwardingInterceptorTest {
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
   private final ThreadTimers timers = new ThreadTimers("test-timer");
-  private final KnownStores stores = new KnownStores(Clock.system(), timers);
+  private final KnownStores stores =
+      new KnownStores(
+          Clock.system(),
+          timers,
+          () -> 7,
+          () -> CompletableFuture.supplyAsync(() -> List.copyOf(this.members)));
   private final List<Store> members = new CopyOnWriteArrayList<>();
   private final AtomicInteger farConnections = new AtomicInteger();
   private Server near;
@@ -67,7 +72,6 @@ class ForwardingInterceptorTest {
             .build()
             .start();
     members.add(Store.newBuilder().setAddress(address(far)).build());
-    stores.bind(7, () -> CompletableFuture.supplyAsync(() -> List.copyOf(members)));
     channel = NettyChannelBuilder.forTarget(address(near)).usePlaintext().build();
   }
 

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class KnownStoresTest {
@@ -19,17 +18,12 @@ class KnownStoresTest {
   private static final Store B = Store.newBuilder().setAddress("b:1").build();
 
   private final ManualTimers timers = new ManualTimers(0);
-  private final KnownStores stores = new KnownStores(timers, timers);
   private final List<CompletableFuture<List<Store>>> lookups = new ArrayList<>();
+  private final KnownStores stores = new KnownStores(timers, timers, () -> 7, this::lookUp);
 
-  @BeforeEach
-  void bind() {
-    stores.bind(
-        7,
-        () -> {
-          lookups.add(new CompletableFuture<>());
-          return lookups.getLast();
-        });
+  private CompletableFuture<List<Store>> lookUp() {
+    lookups.add(new CompletableFuture<>());
+    return lookups.getLast();
   }
 
   @Test

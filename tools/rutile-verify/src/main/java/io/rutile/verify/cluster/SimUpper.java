@@ -90,7 +90,7 @@ final class SimUpper implements SimCluster.Upper {
   private final Clock clock;
   private final SimGarbage garbage;
   private final SplittableRandom random;
-  private final ReplicationHooks hooks = new ReplicationHooks(APIVersion.V1);
+  private final ReplicationHooks hooks = new ReplicationHooks(APIVersion.V1, () -> {});
   private final LeadershipObserver leadership = new LeadershipObserver();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final PriorityQueue<Timer> timers =

@@ -216,7 +216,8 @@ class ReferencePagesTest {
     new ScrubRoutes(() -> null).addTo(router);
     new MetadataRoute(null, Clock.system()).addTo(router);
     LoadSampler load = new LoadSampler(Clock.system(), metrics);
-    new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty).addTo(router);
+    new DashboardRoutes(Clock.system(), load, none, Map::of, Optional::empty, () -> null)
+        .addTo(router);
     return router;
   }
 
