@@ -20,7 +20,8 @@ import org.jspecify.annotations.Nullable;
  * small table of hashes tells, so that keys that are read once take little room.
  *
  * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
- * its mark keeps out what readers have seen before it ended. Any thread.
+ * its mark keeps out what readers have seen before it ended. A put then caches a raw row again,
+ * unless another write to its mark has overlapped it. Any thread.
  */
 public final class RowCache implements CachedRows, WriteTracker {
   /** Rows that are longer are not kept: for them copying dominates, not finding. */
@@ -81,7 +82,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     long hash = BytesHash.of(key);
     if (key.length + row.value().length <= ROW_BYTES_MAX
         && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {
-      shardOf(hash).offer(time, hash, cf, key, row);
+      shardOf(hash).offer(time, 0, hash, cf, key, row);
     }
   }
 
@@ -92,15 +93,35 @@ public final class RowCache implements CachedRows, WriteTracker {
     if (touched.all) {
       return beginAll();
     }
+    long began = marks.now();
     for (int i = 0; i < touched.count; i++) {
-      beginRow(touched.hashes[i]);
+      if (!beginRow(touched.hashes[i])) {
+        touched.puts[i] = null;
+      }
     }
     return succeeded -> {
-      long time = marks.tick();
-      for (int i = 0; i < touched.count; i++) {
-        marks.end(touched.hashes[i], time);
+      try {
+        if (succeeded) {
+          writeThrough(touched, began);
+        }
+      } finally {
+        long time = marks.tick();
+        for (int i = 0; i < touched.count; i++) {
+          marks.end(touched.hashes[i], time);
+        }
       }
     };
+  }
+
+  /** A row that the batch changes twice has two writes on its mark, and so stays out. */
+  private void writeThrough(TouchedRows touched, long began) {
+    for (int i = 0; i < touched.count; i++) {
+      TouchedRows.Put put = touched.puts[i];
+      if (put != null && put.sizeBytes() <= ROW_BYTES_MAX) {
+        long hash = touched.hashes[i];
+        shardOf(hash).offer(began, 1, hash, Cf.DEFAULT, put.key(), put.row());
+      }
+    }
   }
 
   /** Only rows that exist are cached, so adding others outdates none. */
@@ -109,10 +130,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     return onlyAdds ? Pending.NONE : beginAll();
   }
 
-  /** A write to the row of that hash begins; {@link WriteMarks#end} has to follow. */
-  void beginRow(long hash) {
+  /** Begins a write, which {@link WriteMarks#end} must end. Returns whether the row was cached. */
+  boolean beginRow(long hash) {
     marks.begin(hash);
-    shardOf(hash).drop(hash);
+    return shardOf(hash).drop(hash);
   }
 
   private Pending beginAll() {

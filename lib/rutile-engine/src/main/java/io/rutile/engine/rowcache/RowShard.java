@@ -71,19 +71,21 @@ final class RowShard {
   }
 
   /**
-   * Takes a row in, if it is still current. The marks are read under the lock: a writer who sets
-   * his later comes to {@link #drop} after this.
+   * Admits a row, if it is still current. The marks are read under the lock, so a writer that sets
+   * its mark later calls {@link #drop} after this.
    *
-   * @param time what {@link WriteMarks#now} said before the row's snapshot was taken
+   * @param time {@link WriteMarks#now} from before the row's snapshot was taken, or its write began
+   * @param ownWrites 1 for the row's writer, whose mark is still set, and 0 for a reader
    */
-  void offer(long time, long hash, Cf cf, byte[] key, CachedRow row) {
+  void offer(long time, int ownWrites, long hash, Cf cf, byte[] key, CachedRow row) {
     long stamp = lock.tryWriteLock();
     if (stamp == 0) {
       return;
     }
     try {
       long all = marks.markOfAll();
-      if (!WriteMarks.isCurrent(all, time) || !WriteMarks.isCurrent(marks.mark(hash), time)) {
+      if (!WriteMarks.isCurrent(all, time, 0)
+          || !WriteMarks.isCurrent(marks.mark(hash), time, ownWrites)) {
         return;
       }
       if (all != markOfAll) {
@@ -100,11 +102,13 @@ final class RowShard {
     }
   }
 
-  /** The row of that hash is about to be written. */
-  void drop(long hash) {
+  /** The row of that hash is about to be written. Returns whether it was cached. */
+  boolean drop(long hash) {
     long stamp = lock.writeLock();
     try {
-      forget(places.remove((int) hash));
+      int place = places.remove((int) hash);
+      forget(place);
+      return place != NOWHERE;
     } finally {
       lock.unlockWrite(stamp);
     }

@@ -80,8 +80,12 @@ final class WriteMarks {
     return everything.get();
   }
 
-  /** Whether what a snapshot taken after {@code time} holds is as current as that mark. */
-  static boolean isCurrent(long mark, long time) {
-    return (mark & COUNT_MASK) == 0 && mark >>> COUNT_BITS <= time;
+  /**
+   * Whether no write has ended since {@code time}, and none is in flight but the caller's.
+   *
+   * @param ownWrites how many the caller has begun on this mark
+   */
+  static boolean isCurrent(long mark, long time, int ownWrites) {
+    return (mark & COUNT_MASK) == ownWrites && mark >>> COUNT_BITS <= time;
   }
 }

@@ -9,6 +9,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.batch.EncodedBatch;
+import io.rutile.engine.batch.WriteTracker;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
@@ -23,6 +25,8 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** Rows are found as long as nothing that they depend on was written, and no longer. */
 class RowCacheTest {
@@ -88,22 +92,58 @@ class RowCacheTest {
   }
 
   @Test
-  void rowIsFoundUntilItIsWritten() {
+  void putUpdatesOnlyARowThatIsCached() {
     put(Cf.DEFAULT, bytes("k"), "1");
     keepNow(Cf.DEFAULT, "k", "1");
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
     assertThat(found(Cf.WRITE, "k")).isNull();
     put(Cf.DEFAULT, bytes("other"), "x");
+    assertThat(found(Cf.DEFAULT, "other")).isNull();
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("1");
     put(Cf.DEFAULT, bytes("k"), "2");
-    assertThat(found(Cf.DEFAULT, "k")).isNull();
-    keepNow(Cf.DEFAULT, "k", "2");
     assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
     try (WriteBatch batch = engine.newWriteBatch()) {
       batch.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
       engine.write(batch, true);
     }
     assertThat(found(Cf.DEFAULT, "k")).isNull();
+  }
+
+  private static EncodedBatch putOf(String key, String value) {
+    EncodedBatch batch = new EncodedBatch();
+    batch.put(Cf.DEFAULT, KeyCodec.dataKey(bytes(key)), bytes(value));
+    return batch;
+  }
+
+  @Test
+  void putIsNotCachedIfItFailsOrIsLargeOrItsBatchOverwritesIt() {
+    keepNow(Cf.DEFAULT, "k", "1");
+    rows.beginWrite(putOf("k", "2")).end(false);
+    assertThat(found(Cf.DEFAULT, "k")).isNull();
+
+    keepNow(Cf.DEFAULT, "k", "1");
+    put(Cf.DEFAULT, bytes("k"), "v".repeat(8 << 10));
+    assertThat(found(Cf.DEFAULT, "k")).isNull();
+
+    keepNow(Cf.DEFAULT, "k", "1");
+    EncodedBatch twice = putOf("k", "2");
+    twice.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
+    engine.write(twice, false);
+    assertThat(found(Cf.DEFAULT, "k")).isNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void putIsNotCachedIfAnotherChangeOverlapsIt(boolean ingest, boolean putEndsFirst) {
+    keepNow(Cf.DEFAULT, "k", "1");
+    WriteTracker.Pending put = rows.beginWrite(putOf("k", "2"));
+    WriteTracker.Pending other =
+        ingest ? rows.beginFileChange(Cf.DEFAULT, false) : rows.beginWrite(putOf("k", "3"));
+
+    for (WriteTracker.Pending change : putEndsFirst ? List.of(put, other) : List.of(other, put)) {
+      change.end(true);
+      assertThat(found(Cf.DEFAULT, "k")).isNull();
+    }
   }
 
   @Test
@@ -181,19 +221,17 @@ class RowCacheTest {
     for (EngineSnapshot snapshot : taken) {
       // What was taken while the write was under way may miss it.
       keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("late")));
-      assertThat(found(Cf.DEFAULT, "k")).isNull();
+      assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
       snapshot.close();
     }
-    keepNow(Cf.DEFAULT, "k", "2");
-    assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
   }
 
   @Test
   void rowsThatAreWrittenAgainAndAgainTakeNoMoreRoomAndLeaveOthersAlone() {
     keepNow(Cf.DEFAULT, "still", "1");
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "key" + i, "v".repeat(100));
-      put(Cf.DEFAULT, bytes("key" + i), "w");
+      keepNow(Cf.DEFAULT, "key" + i % 50, "v".repeat(100));
+      put(Cf.DEFAULT, bytes("key" + i % 50), "w");
     }
     assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
     assertThat(found(Cf.DEFAULT, "still")).isEqualTo("1");
