@@ -413,7 +413,12 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
+    /** Puts go first, so that their log sync overlaps the gets that run inline. */
     void handOverPoints() {
+      if (rawPuts != null) {
+        open.addAndGet(rawPuts.requests.size());
+        storage.raw().putAll(rawPuts.requests, rawPuts);
+      }
       if (gets != null) {
         open.addAndGet(gets.requests.size());
         context.metrics().getsTogether(gets.requests.size());
@@ -423,10 +428,6 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
         open.addAndGet(rawGets.requests.size());
         context.metrics().rawGetsTogether(rawGets.requests.size());
         storage.raw().getAll(rawGets.requests, rawGets);
-      }
-      if (rawPuts != null) {
-        open.addAndGet(rawPuts.requests.size());
-        storage.raw().putAll(rawPuts.requests, rawPuts);
       }
     }
 
