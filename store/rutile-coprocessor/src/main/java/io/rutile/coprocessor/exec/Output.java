@@ -14,7 +14,7 @@ import java.util.List;
 
 /** Writes the columns that an answer is to have: row by row as datums, or column by column. */
 final class Output {
-  /** From this size on a chunk takes the buffer with it instead of a copy. */
+  /** A chunk takes the buffer instead of a copy from this size on, or if it fills the buffer. */
   private static final int HAND_OVER_BYTES = 2 << 20;
 
   private final QueryMemory memory = QueryMemory.current();
@@ -59,7 +59,7 @@ final class Output {
     out.clear();
     write(batch);
     ByteString rows;
-    if (out.size() < HAND_OVER_BYTES) {
+    if (out.size() < Math.min(out.array().length, HAND_OVER_BYTES)) {
       memory.retained().reserve(out.size());
       rows = ByteString.copyFrom(out.array(), 0, out.size());
     } else {

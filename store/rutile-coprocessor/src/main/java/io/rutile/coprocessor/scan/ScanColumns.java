@@ -33,7 +33,7 @@ final class ScanColumns {
               column.getDecimal(),
               column.getCollation(),
               "",
-              List.copyOf(column.getElemsList())));
+              column.getElemsCount() == 0 ? List.of() : List.copyOf(column.getElemsList())));
     }
     return types;
   }

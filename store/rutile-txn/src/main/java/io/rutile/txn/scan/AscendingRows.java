@@ -67,15 +67,17 @@ final class AscendingRows extends NewestRows {
    * write cursor moves to the last one, whose key counts as dealt with.
    */
   @Override
-  void addAhead(RowSink sink, int rows) {
+  void addAhead(RowBuffer earlier, RowSink sink, int rows) {
+    int wanted = rows - sink.size() - earlier.size();
     // A long value is most likely followed by another, which ends the look-ahead at once.
-    if (!done || !(keyOnly || plain.isShort()) || sink.size() >= rows || sink.isFull()) {
+    if (!done || !(keyOnly || plain.isShort()) || wanted <= 0 || sink.isFull()) {
       return;
     }
-    EntriesAhead entries = writes.lookAhead(rows - sink.size());
+    EntriesAhead entries = writes.lookAhead(wanted);
     if (entries == null) {
       return;
     }
+    earlier.flush(sink);
     rowsAhead.clear(entries.size());
     int taken = choose(entries, rowsAhead);
     if (taken > 0) {

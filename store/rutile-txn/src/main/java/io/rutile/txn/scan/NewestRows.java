@@ -124,8 +124,10 @@ public abstract sealed class NewestRows implements AutoCloseable
   /**
    * Adds rows that follow and can be read many at once, as most can, until the sink has {@code
    * rows} rows or is full. What is shown stays undefined until the next {@link #next}.
+   *
+   * @param earlier rows that the sink must get first
    */
-  void addAhead(RowSink sink, int rows) {}
+  void addAhead(RowBuffer earlier, RowSink sink, int rows) {}
 
   abstract boolean descends();
 

@@ -9,12 +9,11 @@ import io.rutile.txn.mvcc.PointGetter;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.mvcc.RowSink;
-import io.rutile.txn.mvcc.RowsInPlace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Shows the rows of a range to a sink, where the engine has them: what the sink keeps is copied
- * once, and nothing else is. Owned by one thread.
+ * Passes the rows of a range to a sink in batches, straight from their blocks where the engine
+ * allows it. Owned by one thread.
  */
 public final class RowBlocks implements BlockScanner {
   private final EngineReader reader;
@@ -22,7 +21,7 @@ public final class RowBlocks implements BlockScanner {
   private final boolean backward;
   private final boolean keyOnly;
   private final ReadStatistics statistics;
-  private final RowsInPlace one = new RowsInPlace();
+  private final RowBuffer buffer = new RowBuffer();
   private @Nullable NewestRows range;
   private @Nullable PointGetter points;
   private byte[] lastPoint = Bytes.EMPTY;
@@ -64,25 +63,19 @@ public final class RowBlocks implements BlockScanner {
     }
     open.hold();
     try {
-      while (sink.size() < rows && !sink.isFull()) {
+      while (sink.size() + buffer.size() < rows && !sink.isFull()) {
         if (!open.next()) {
           closeRange();
           return false;
         }
-        add(open, sink);
-        open.addAhead(sink, rows);
+        buffer.add(open, sink);
+        open.addAhead(buffer, sink, rows);
       }
       return true;
     } finally {
       open.release();
+      buffer.flush(sink);
     }
-  }
-
-  private void add(NewestRows row, RowSink sink) {
-    one.clear(1);
-    one.add(
-        row.keyAddress(), row.keyLength(), row.valueAddress(), row.valueLength(), row.commitTs());
-    sink.add(one);
   }
 
   @Override
@@ -133,5 +126,6 @@ public final class RowBlocks implements BlockScanner {
   public void close() {
     closeRange();
     closePoints();
+    buffer.close();
   }
 }

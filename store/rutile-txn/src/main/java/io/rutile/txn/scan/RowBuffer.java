@@ -1,0 +1,59 @@
+package io.rutile.txn.scan;
+
+import io.rutile.base.memory.OffHeap;
+import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.txn.mvcc.RowSink;
+import io.rutile.txn.mvcc.RowsInPlace;
+
+/**
+ * Batches the rows of a cursor that shows one at a time. A sink checks keys, matches the row layout
+ * and grows its columns once per call, which costs more than copying a short row. Owned by one
+ * thread.
+ */
+final class RowBuffer implements AutoCloseable {
+  private static final int ROWS = 32;
+  private static final int ROW_BYTES_MAX = 320;
+
+  private final OffHeapBuffer copies = new OffHeapBuffer();
+  private final RowsInPlace rows = new RowsInPlace();
+
+  /** The rows that the sink does not have yet. */
+  int size() {
+    return rows.size();
+  }
+
+  /** Adds the current row. A long one is not copied, and goes to the sink at once. */
+  void add(NewestRows row, RowSink sink) {
+    if (rows.size() == 0) {
+      rows.clear(ROWS);
+    }
+    long key = row.keyAddress();
+    long value = row.valueAddress();
+    boolean isShort = row.keyLength() + row.valueLength() <= ROW_BYTES_MAX;
+    if (isShort) {
+      key = copies.reserve(ROWS * ROW_BYTES_MAX) + rows.bytes();
+      value = key + row.keyLength();
+      OffHeap.copy(row.keyAddress(), key, row.keyLength());
+      OffHeap.copy(row.valueAddress(), value, row.valueLength());
+    }
+    rows.add(key, row.keyLength(), value, row.valueLength(), row.commitTs());
+    if (!isShort || rows.size() == ROWS) {
+      flush(sink);
+    }
+  }
+
+  void flush(RowSink sink) {
+    if (rows.size() > 0) {
+      try {
+        sink.add(rows);
+      } finally {
+        rows.clear(0);
+      }
+    }
+  }
+
+  @Override
+  public void close() {
+    copies.close();
+  }
+}
