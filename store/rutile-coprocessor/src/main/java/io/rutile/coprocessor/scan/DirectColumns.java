@@ -1,12 +1,14 @@
 package io.rutile.coprocessor.scan;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.PackedRow;
 import io.rutile.coprocessor.codec.PackedRun;
 import io.rutile.coprocessor.eval.EvalContext;
+import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.txn.mvcc.RowBlock;
 import io.rutile.txn.mvcc.RowSink;
@@ -58,7 +60,6 @@ public final class DirectColumns implements RowSink {
   private int size;
   private long storedBytes;
 
-  /** For a row that does not come from the engine's memory. */
   private final RowsInPlace one = new RowsInPlace();
 
   /** Never returns to its pool, so only a scan that needs it takes one. */
@@ -131,11 +132,34 @@ public final class DirectColumns implements RowSink {
     OffHeap.copyFrom(value, address + encoded.length);
     one.clear(1);
     one.add(address, encoded.length, address + encoded.length, value.length, timestamp);
-    add(one);
+    decode(one);
   }
 
+  /** If a row is corrupt, those before it are kept: they may satisfy a limit. */
   @Override
   public void add(RowsInPlace rows) {
+    int before = size;
+    try {
+      decode(rows);
+    } catch (CorruptionException | EvalException e) {
+      size = before;
+      for (Column column : columns) {
+        column.resize(before);
+      }
+      for (int row = 0; row < rows.size(); row++) {
+        one.clear(1);
+        one.add(
+            rows.keys()[row],
+            rows.keyLengths()[row],
+            rows.values()[row],
+            rows.valueLengths()[row],
+            rows.commitTs()[row]);
+        decode(one);
+      }
+    }
+  }
+
+  private void decode(RowsInPlace rows) {
     int count = rows.size();
     if (count == 0) {
       return;

@@ -278,6 +278,11 @@ class DirectColumnsTest {
           .isInstanceOf(refusal.getClass())
           .hasMessage(refusal.getMessage());
       assertThat(direct.size()).isEqualTo(1);
+
+      direct.clear();
+      assertThatThrownBy(() -> addInPlace(direct, List.of(good, good, bad)))
+          .hasMessage(refusal.getMessage());
+      assertThat(direct.size()).as("rows before the corrupt one").isEqualTo(2);
     }
   }
 

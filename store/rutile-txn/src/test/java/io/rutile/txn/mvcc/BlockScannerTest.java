@@ -137,6 +137,18 @@ class BlockScannerTest {
   }
 
   @Test
+  void shortAndLongRowsKeepTheirOrderAcrossBatches() {
+    List<String> all =
+        IntStream.range(100, 200).mapToObj(i -> i + (i % 45 == 0 ? "x".repeat(200) : "")).toList();
+    all.forEach(this::put);
+
+    assertThat(fills(false, "1", "2", 70))
+        .containsExactly(all.subList(0, 70), all.subList(70, 100));
+    assertThat(fills(true, "1", "2", 70))
+        .containsExactly(all.subList(30, 100).reversed(), all.subList(0, 30).reversed());
+  }
+
+  @Test
   void pointsAndRangesShareABlock() {
     long committed = put("a");
     put("b");
