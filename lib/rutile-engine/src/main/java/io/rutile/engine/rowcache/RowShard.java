@@ -92,7 +92,8 @@ final class RowShard {
         beginAnew(all);
       }
       int size = RowPage.sizeOf(key, row);
-      if (findRoom(size)) {
+      // A failed allocation of direct memory fails only a read, but would stop an apply worker.
+      if (findRoom(size, ownWrites == 0)) {
         forget(
             places.put((int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
         liveBytes += size;
@@ -128,12 +129,15 @@ final class RowShard {
   }
 
   /** Sweeps one page at most, so that the lock is never held for long. */
-  private boolean findRoom(int size) {
+  private boolean findRoom(int size, boolean mayAllocate) {
     if (hasRoom(size)) {
       return true;
     }
     boolean crowded = 4 * liveBytes >= 3 * bytes();
     if (crowded && pages.size() < pagesMax) {
+      if (!mayAllocate) {
+        return false;
+      }
       filling = pages.size();
       pages.add(new RowPage());
     } else {

@@ -147,6 +147,18 @@ class RowCacheTest {
   }
 
   @Test
+  void putsAllocateNoPages() {
+    for (int i = 0; i < 100; i++) {
+      keepNow(Cf.DEFAULT, "key" + i, "1");
+    }
+    for (int i = 0; i < 100; i++) {
+      put(Cf.DEFAULT, bytes("key" + i), "v".repeat(1000));
+    }
+    assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
+    assertThat(found(Cf.DEFAULT, "key99")).isNull();
+  }
+
+  @Test
   void lockAndEachVersionAreWritesOfTheTransactionalRow() {
     keepNow(Cf.WRITE, "k", "1");
     put(Cf.LOCK, bytes("k"), "lock");
