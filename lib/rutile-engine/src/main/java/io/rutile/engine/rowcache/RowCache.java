@@ -82,7 +82,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     long hash = BytesHash.of(key);
     if (key.length + row.value().length <= ROW_BYTES_MAX
         && (shardOf(hash).isMostlyEmpty() || offeredBefore(hash))) {
-      shardOf(hash).offer(time, 0, hash, cf, key, row);
+      shardOf(hash).offer(time, /* byWriter= */ false, hash, cf, key, row);
     }
   }
 
@@ -119,7 +119,7 @@ public final class RowCache implements CachedRows, WriteTracker {
       TouchedRows.Put put = touched.puts[i];
       if (put != null && put.sizeBytes() <= ROW_BYTES_MAX) {
         long hash = touched.hashes[i];
-        shardOf(hash).offer(began, 1, hash, Cf.DEFAULT, put.key(), put.row());
+        shardOf(hash).offer(began, /* byWriter= */ true, hash, Cf.DEFAULT, put.key(), put.row());
       }
     }
   }

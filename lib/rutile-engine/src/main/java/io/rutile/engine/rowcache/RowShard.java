@@ -75,9 +75,9 @@ final class RowShard {
    * its mark later calls {@link #drop} after this.
    *
    * @param time {@link WriteMarks#now} from before the row's snapshot was taken, or its write began
-   * @param ownWrites 1 for the row's writer, whose mark is still set, and 0 for a reader
+   * @param byWriter whether the caller is the row's writer, whose mark is still set
    */
-  void offer(long time, int ownWrites, long hash, Cf cf, byte[] key, CachedRow row) {
+  void offer(long time, boolean byWriter, long hash, Cf cf, byte[] key, CachedRow row) {
     long stamp = lock.tryWriteLock();
     if (stamp == 0) {
       return;
@@ -85,7 +85,7 @@ final class RowShard {
     try {
       long all = marks.markOfAll();
       if (!WriteMarks.isCurrent(all, time, 0)
-          || !WriteMarks.isCurrent(marks.mark(hash), time, ownWrites)) {
+          || !WriteMarks.isCurrent(marks.mark(hash), time, byWriter ? 1 : 0)) {
         return;
       }
       if (all != markOfAll) {
@@ -93,7 +93,7 @@ final class RowShard {
       }
       int size = RowPage.sizeOf(key, row);
       // A failed allocation of direct memory fails only a read, but would stop an apply worker.
-      if (findRoom(size, ownWrites == 0)) {
+      if (findRoom(size, !byWriter)) {
         forget(
             places.put((int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
         liveBytes += size;

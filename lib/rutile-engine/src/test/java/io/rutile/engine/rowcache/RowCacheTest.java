@@ -242,8 +242,11 @@ class RowCacheTest {
   void rowsThatAreWrittenAgainAndAgainTakeNoMoreRoomAndLeaveOthersAlone() {
     keepNow(Cf.DEFAULT, "still", "1");
     for (int i = 0; i < 20_000; i++) {
-      keepNow(Cf.DEFAULT, "key" + i % 50, "v".repeat(100));
-      put(Cf.DEFAULT, bytes("key" + i % 50), "w");
+      keepNow(Cf.DEFAULT, "key" + i, "v".repeat(100));
+      put(Cf.DEFAULT, bytes("key" + i), "w");
+      EncodedBatch deletion = new EncodedBatch();
+      deletion.delete(Cf.DEFAULT, KeyCodec.dataKey(bytes("key" + i)));
+      engine.write(deletion, false);
     }
     assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
     assertThat(found(Cf.DEFAULT, "still")).isEqualTo("1");

@@ -63,8 +63,6 @@ final class StorePorts {
   private final Wire wire;
   private final Readiness readiness = new Readiness();
   private final AccessControl access;
-  private final KnownStores knownStores;
-  private final DashboardRoutes dashboard;
   private final OnePortServer server;
   private final String address;
   private final String statusAddress;
@@ -80,15 +78,15 @@ final class StorePorts {
         new AccessControl(
             clock,
             new StoreRequestFilter(transactions, id -> region(id).map(RegionStatus::region)));
-    this.knownStores = new KnownStores(clock, wire.timers(), this::clusterId, this::allStores);
+    var knownStores = new KnownStores(clock, wire.timers(), this::clusterId, this::allStores);
     Endpoint endpoint = Endpoint.of(config.addr(), config.advertiseAddr());
-    this.server = context.opened(listen(endpoint));
+    this.server = context.opened(listen(endpoint, knownStores));
     this.address = endpoint.advertisedAt(server.port());
     readiness.require("store_serving", () -> false);
     LoadSampler load = new LoadSampler(clock, context.metrics());
     load.start(wire.timers());
     // Not a method reference, which would load Logback in programs that bring another one.
-    this.dashboard =
+    var dashboard =
         new DashboardRoutes(
             clock,
             load,
@@ -96,10 +94,11 @@ final class StorePorts {
             this::about,
             () -> Logging.file(),
             () -> ifServing(Serving::activity));
-    this.statusAddress = config.statusAddr().isEmpty() ? "" : openStatusPort(config, pdMemory);
+    this.statusAddress =
+        config.statusAddr().isEmpty() ? "" : openStatusPort(config, dashboard, pdMemory);
   }
 
-  private OnePortServer listen(Endpoint endpoint) {
+  private OnePortServer listen(Endpoint endpoint, KnownStores knownStores) {
     OnePortServer.Builder builder = OnePortServer.builder();
     if (wire.directFrames()) {
       builder
@@ -132,7 +131,8 @@ final class StorePorts {
   }
 
   /** Returns its advertised address. */
-  private String openStatusPort(ServerSection config, PdMemory pdMemory) {
+  private String openStatusPort(
+      ServerSection config, DashboardRoutes dashboard, PdMemory pdMemory) {
     StatusRoutes routes =
         new StatusRoutes(
             context.metrics(),
