@@ -1,0 +1,130 @@
+package io.rutile.verify.spec;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeSet;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/** Removes each rule from its specification, and requires TLC to find a violation. */
+@Tag("night")
+class SpecificationMutantTest {
+  private static final Pattern RULE = Pattern.compile("Holds\\(\"([^\"]+)\"\\)");
+  private static final Pattern LIVENESS_RULE = Pattern.compile("Upholds\\(\"([^\"]+)\"\\)");
+
+  @Test
+  void rebuildNeedsEveryRule() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("Rebuild.tla"));
+    Map<String, String> promises =
+        Map.of(
+            "only corruption starts a rebuild", "SoundMajorityServes",
+            "a rebuild waits for the removal", "MembersAreNotRetired",
+            "a store keeps its old files", "NeededFilesStay");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .contains("a rebuilt server takes a new ID")
+        .allSatisfy(rule ->
+            assertThat(withoutRule("Rebuild", rule))
+                .as("without \"%s\"", rule)
+                .contains(promises.getOrDefault(rule, "NoStaleLeader")));
+  }
+
+  @Test
+  void regionMergeNeedsMoreThanAMajorityToRollBack() {
+    assertThat(withoutRule("RegionMerge", "a rollback needs proof or unanimity"))
+        .contains("NoOverlap");
+  }
+
+  @Test
+  void everyRuleOfSerializabilityIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("Serializable.tla"));
+    Map<String, String> promises =
+        Map.of(
+            "a validator waits for an older one", "OneWins",
+            "a validator gives way to a younger one", "NoDeadlock");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .contains("reads are validated")
+        .allSatisfy(rule ->
+            assertThat(withoutRule("Serializable", rule))
+                .as("without \"%s\"", rule)
+                .contains(promises.getOrDefault(rule, "ReadsHoldUntilCommit")));
+  }
+
+  @Test
+  void everyRuleOfReplicaRepairIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("ReplicaRepair.tla"));
+    Map<String, String> properties =
+        Map.of(
+            "only replies after the order count", "KeepsQuorum",
+            "the leader waits for the new quorum", "KeepsQuorum",
+            "the leader waits for each new voter", "PromotesNoDeadPeer",
+            "a spare store gets the new peer first", "SpareKeepsThreeVoters",
+            "a voter is demoted before it is removed", "DiscardedIsNotNeeded",
+            "a removal leaves an intact majority", "KeepsTwoCopies",
+            "a removed peer leaves a tombstone", "NoStaleLeader");
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .hasSameElementsAs(properties.keySet());
+    properties.forEach((rule, property) ->
+        assertThat(withoutRule("ReplicaRepair", rule))
+            .as("without \"%s\"", rule)
+            .contains(property));
+  }
+
+  /** A specification says why each of its rules is there: without it some promise is broken. */
+  @Test
+  void everyRuleIsNeeded() throws IOException {
+    List<String> idle = new ArrayList<>();
+    int rules = 0;
+    for (String module :
+        List.of("Percolator", "LockTable", "RegionMerge", "LeaderLease", "ResolvedTs")) {
+      Matcher found = RULE.matcher(Files.readString(Tlc.SPECS.resolve(module + ".tla")));
+      TreeSet<String> names = new TreeSet<>();
+      while (found.find()) {
+        names.add(found.group(1));
+      }
+      for (String rule : names) {
+        rules++;
+        String broken = withoutRule(module, rule);
+        System.out.printf("%s without \"%s\": %s%n", module, rule, broken);
+        if (broken == null) {
+          idle.add(module + ": " + rule);
+        }
+      }
+    }
+    System.out.printf("RESULT SpecificationRules needed=%d/%d%n", rules - idle.size(), rules);
+    assertThat(idle).as("rules without which all promises hold").isEmpty();
+  }
+
+  @Test
+  void everyRuleOfStoreLivenessIsNeeded() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("LeaderLease.tla"));
+    List<String> rules = LIVENESS_RULE.matcher(text).results().map(rule -> rule.group(1)).toList();
+    assertThat(rules)
+        .isNotEmpty()
+        .allSatisfy(rule ->
+            assertThat(Tlc.checkWithout(rule, "LeaderLease", "LeaderLeaseSupport.cfg").broken())
+                .as("without \"%s\"", rule)
+                .contains("LeaseMeansNewest"));
+  }
+
+  /** The promise that breaks first, in the smallest model that shows one; null for none. */
+  private static @Nullable String withoutRule(String module, String rule) {
+    for (String model : List.of("", "Rivals", "Night")) {
+      String settings = module + model + ".cfg";
+      if (Files.exists(Tlc.SPECS.resolve(settings))) {
+        String broken = Tlc.checkWithout(rule, module, settings).broken();
+        if (broken != null) {
+          return broken;
+        }
+      }
+    }
+    return null;
+  }
+}
