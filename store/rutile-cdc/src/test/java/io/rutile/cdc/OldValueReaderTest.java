@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.memory.MemoryKvEngine;
@@ -76,9 +77,9 @@ class OldValueReaderTest {
     }
   }
 
-  @Test
-  void aReusedCursorAgreesWithAFreshOne() {
-    SplittableRandom random = new SplittableRandom(3);
+  @Seeds(1)
+  void aReusedCursorAgreesWithAFreshOne(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
     MemoryKvEngine engine = new MemoryKvEngine();
     WriteBatch batch = engine.newWriteBatch();
     for (int i = 0; i < KEYS * TIMES / 4; i++) {

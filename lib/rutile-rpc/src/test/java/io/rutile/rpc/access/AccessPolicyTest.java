@@ -7,6 +7,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.testing.Seeds;
 import io.rutile.proto.accesspb.Grant;
 import io.rutile.proto.accesspb.Policy;
 import io.rutile.proto.accesspb.Role;
@@ -71,9 +72,9 @@ class AccessPolicyTest {
     assertThat(caller.privileges().has(Right.CLUSTER)).isTrue();
   }
 
-  @Test
-  void aKeySetHasExactlyTheKeysOfItsPrefixes() {
-    SplittableRandom random = new SplittableRandom(1);
+  @Seeds(1)
+  void aKeySetHasExactlyTheKeysOfItsPrefixes(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
     for (int round = 0; round < 2_000; round++) {
       List<byte[]> prefixes = Stream.generate(() -> key(random)).limit(random.nextInt(5)).toList();
       KeySet set = KeySet.of(prefixes.stream().map(KeyRange::withPrefix).toList());

@@ -2,6 +2,7 @@ package io.rutile.pd.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
@@ -21,7 +22,7 @@ import org.junit.jupiter.api.Test;
  * a store is silent. With placement rules and without them.
  */
 class CopiesTest {
-  private static final long SEED = 42;
+  private static final long SEED = FirstSeed.get();
 
   private static List<PdSim> sims(Map<String, ?> replication) {
     return sims(replication, Map.of());

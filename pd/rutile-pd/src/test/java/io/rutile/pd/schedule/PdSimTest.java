@@ -2,6 +2,7 @@ package io.rutile.pd.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.RuleRole;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Small clusters: what must not happen, and what the checkers do. */
 class PdSimTest {
-  private static final long SEED = 42;
+  private static final long SEED = FirstSeed.get();
 
   private static PdConfig config(Map<String, ?> changes) {
     return PdConfig.DEFAULT.with(changes);

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.ScatterRangeScheduler;
@@ -20,7 +21,7 @@ import org.junit.jupiter.api.Test;
 
 /** Schedulers that are for some keys only leave all others alone. */
 class RangedSchedulersTest {
-  private static final long SEED = 7;
+  private static final long SEED = FirstSeed.get();
   private static final int FIRST = 11;
   private static final int END = 21;
 

@@ -3,6 +3,7 @@ package io.rutile.store.peer;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.proto.eraftpb.Entry;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +14,7 @@ import org.junit.jupiter.api.Test;
 
 /** The cache of a log's tail against a sorted map, and what it counts. */
 class EntryCacheTest {
-  private static final long SEED = 20_261;
+  private static final long SEED = FirstSeed.get();
 
   private final AtomicLong bytes = new AtomicLong();
   private final EntryCache cache = new EntryCache(bytes);

@@ -189,11 +189,11 @@ class VersionFilterTest {
     memory.close();
   }
 
-  @Test
+  @Seeds(1)
   @Timeout(60)
-  void rocksDropsGarbageAndKeepsWhatReadersSee() {
+  void rocksDropsGarbageAndKeepsWhatReadersSee(long seed) {
     GcMetrics counts = new GcMetrics(metrics);
-    Random random = new Random(7);
+    Random random = new Random(seed);
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
         VersionHistory history = new VersionHistory(engine, new SingleEngineKv(engine))) {
       Reports reports = new Reports(remover(engine, counts));

@@ -2,6 +2,7 @@ package io.rutile.verify.interop;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
@@ -25,7 +26,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 @EnabledIfSystemProperty(named = "rutile.previous", matches = ".+")
 class RollingUpgradeTest {
-  private static final long SEED = 3;
+  private static final long SEED = FirstSeed.get();
   private static final int ROWS_PER_STEP = 50;
 
   /** Large enough for its Raft entry to be compressed. */
