@@ -74,6 +74,8 @@ public final class LevelFiles {
 
   /**
    * The files that have keys of [lower, upper), in runs of files of which none overlaps another.
+   * Below L0, files are disjoint only by internal key: neighbors can share a user key, of which the
+   * first has the newer entry. A new run starts there.
    *
    * @param upper empty for no bound
    */
@@ -88,6 +90,12 @@ public final class LevelFiles {
       end--;
     }
     if (level > 0) {
+      for (int file = first + 1; file < end; file++) {
+        if (!isBefore(largest.get(file - 1), smallest.get(file))) {
+          runs.add(names.subList(first, file));
+          first = file;
+        }
+      }
       if (first < end) {
         runs.add(names.subList(first, end));
       }

@@ -1,6 +1,7 @@
 package io.rutile.engine.rocks.scan;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -30,6 +31,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is read past RocksDB's iterator must be what the iterator shows, or stop in time. */
 class MergingIteratorTest {
@@ -85,6 +88,35 @@ class MergingIteratorTest {
             try (EngineSnapshot now = engine.snapshot()) {
               compare(at, now, random);
             }
+          }
+        }
+      }
+    }
+  }
+
+  /** RocksDB moves L0 files into one level unchanged if each ends where an older one begins. */
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aKeyInTwoFilesOfOneLevelIsReadFromTheNewer(boolean deleted) {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      for (byte first = 6; first >= 0; first -= 2) {
+        WriteBatch batch = engine.newWriteBatch();
+        for (byte key = first; key <= first + 2; key++) {
+          batch.put(Cf.WRITE, new byte[] {key}, new byte[] {first});
+        }
+        if (deleted) {
+          batch.delete(Cf.WRITE, new byte[] {(byte) (first + 2)});
+        }
+        engine.write(batch, false);
+        engine.flush();
+      }
+      await().until(() -> engine.basicStatistics().level0Files() == 0);
+
+      assertThat(isScannedPastIterators(engine)).isTrue();
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        for (byte from = 0; from < 9; from++) {
+          for (byte to = 9; to > from; to--) {
+            compareShortScan(from + ".." + to, snapshot, new byte[] {from}, new byte[] {to}, 20);
           }
         }
       }
