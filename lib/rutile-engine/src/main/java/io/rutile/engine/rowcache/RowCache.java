@@ -47,7 +47,7 @@ public final class RowCache implements CachedRows, WriteTracker {
   public RowCache(long capacityBytes) {
     int count = Integer.highestOneBit(Math.clamp(capacityBytes / SHARD_BYTES_MIN, 1, SHARDS_MAX));
     this.shards = new RowShard[count];
-    Arrays.setAll(shards, i -> new RowShard(marks, capacityBytes / count));
+    Arrays.setAll(shards, i -> new RowShard(marks, capacityBytes / count, RowPage::new));
     this.offeredOnce =
         new byte
             [Integer.highestOneBit(Math.clamp(capacityBytes / ROW_BYTES_EXPECTED, 1, OFFERS_MAX))];

@@ -5,8 +5,11 @@ import io.rutile.engine.api.Cf;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.locks.StampedLock;
+import java.util.function.Supplier;
 import org.agrona.collections.Int2IntHashMap;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * The rows of a {@link RowCache} that share some bits of their hash: pages, and a table from hash
@@ -20,11 +23,12 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread. Only writers of the engine wait for the lock; to others a busy shard is a miss.
  */
 final class RowShard {
+  private static final Logger LOG = LoggerFactory.getLogger(RowShard.class);
   private static final int NOWHERE = -1;
 
   private final StampedLock lock = new StampedLock();
   private final WriteMarks marks;
-  private final int pagesMax;
+  private final Supplier<RowPage> allocator;
   private final List<RowPage> pages = new ArrayList<>();
 
   /** Page and offset by the low half of the hash; of rows that share it, one is kept. */
@@ -33,12 +37,14 @@ final class RowShard {
   /** The mark of all rows under which these were read. */
   private long markOfAll;
 
+  private int pagesMax;
   private long liveBytes;
   private int filling;
   private int swept;
 
-  RowShard(WriteMarks marks, long capacityBytes) {
+  RowShard(WriteMarks marks, long capacityBytes, Supplier<RowPage> allocator) {
     this.marks = marks;
+    this.allocator = allocator;
     this.pagesMax = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
   }
 
@@ -92,7 +98,7 @@ final class RowShard {
         beginAnew(all);
       }
       int size = RowPage.sizeOf(key, row);
-      // A failed allocation of direct memory fails only a read, but would stop an apply worker.
+      // Allocating direct memory can wait for a collection, so writers leave it to readers.
       if (findRoom(size, !byWriter)) {
         forget(
             places.put((int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
@@ -135,17 +141,26 @@ final class RowShard {
     }
     boolean crowded = 4 * liveBytes >= 3 * bytes();
     if (crowded && pages.size() < pagesMax) {
-      if (!mayAllocate) {
-        return false;
+      if (mayAllocate) {
+        grow();
       }
-      filling = pages.size();
-      pages.add(new RowPage());
-    } else {
+    } else if (!pages.isEmpty()) {
       swept = (swept + 1) % pages.size();
       filling = swept;
       sweep(swept, crowded);
     }
     return hasRoom(size);
+  }
+
+  /** Gives up for good at the first failure, since each takes the JVM about half a second. */
+  private void grow() {
+    try {
+      pages.add(allocator.get());
+      filling = pages.size() - 1;
+    } catch (OutOfMemoryError e) {
+      pagesMax = pages.size();
+      LOG.atWarn().setCause(e).log("out of memory; a row cache shard stops growing");
+    }
   }
 
   private boolean hasRoom(int size) {

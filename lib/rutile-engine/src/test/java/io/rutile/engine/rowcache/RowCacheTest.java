@@ -21,12 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** Rows are found as long as nothing that they depend on was written, and no longer. */
 class RowCacheTest {
@@ -156,6 +158,31 @@ class RowCacheTest {
     }
     assertThat(rows.sizeBytes()).isEqualTo(RowPage.BYTES);
     assertThat(found(Cf.DEFAULT, "key99")).isNull();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {0, 2})
+  void aShardThatRunsOutOfMemoryWorksWithThePagesItHas(int pages) {
+    AtomicInteger allocations = new AtomicInteger();
+    RowShard shard =
+        new RowShard(
+            new WriteMarks(),
+            1 << 20,
+            () -> {
+              if (allocations.incrementAndGet() > pages) {
+                throw new OutOfMemoryError("Cannot reserve direct buffer memory");
+              }
+              return new RowPage();
+            });
+    CachedRow row = new CachedRow(0, new byte[1000]);
+    for (int i = 0; i <= 200; i++) {
+      byte[] key = bytes("key" + i);
+      shard.offer(0, /* byWriter= */ false, BytesHash.of(key), Cf.DEFAULT, key, row);
+    }
+
+    byte[] last = bytes("key200");
+    assertThat(shard.find(BytesHash.of(last), Cf.DEFAULT, last) != null).isEqualTo(pages > 0);
+    assertThat(allocations).hasValue(pages + 1);
   }
 
   @Test

@@ -210,6 +210,9 @@ final class RandomHistory implements AutoCloseable {
   }
 
   private void writeRawKey(String key) {
+    if (random.nextBoolean()) {
+      reads().rawGet(key); // A put writes through to a cached row.
+    }
     if (random.nextInt(4) == 0) {
       succeed(
           stack
@@ -221,6 +224,9 @@ final class RandomHistory implements AutoCloseable {
       RawPutRequest.Builder request =
           RawPutRequest.newBuilder().setContext(CONTEXT).setKey(wire(key));
       succeed(stack.raw().put(request.setValue(wire(model.raw.get(key))).build()));
+    }
+    if (random.nextBoolean()) {
+      reads().rawGet(key);
     }
   }
 

@@ -92,7 +92,7 @@ record ReadChecks(StackUnderTest stack, StoreModel model, SplittableRandom rando
         .containsExactlyElementsOf(expected(keys, key -> model.read(key, readTs), limit));
   }
 
-  private void rawGet(String key) {
+  void rawGet(String key) {
     RawGetResponse response =
         stack.await(
             stack
