@@ -15,6 +15,7 @@ import java.io.IOException;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.Arrays;
 import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
@@ -250,12 +251,26 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
         source.families()[file.cf().ordinal()],
         List.of(live.smallestKey(), live.largestKey()),
         true);
-    if (liveFiles().containsKey(file.name())) {
-      setPaused(file.cf(), true);
-      return Drop.LATER;
+    Map<String, LiveFileMetaData> remaining = liveFiles();
+    if (!remaining.containsKey(file.name())) {
+      stillNeeded();
+      return Drop.DONE;
     }
-    stillNeeded();
-    return Drop.DONE;
+    if (!live.beingCompacted()
+        && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
+      return Drop.AT_CLOSE;
+    }
+    setPaused(file.cf(), true);
+    return Drop.LATER;
+  }
+
+  /** An open database deletes such neighbors only together. */
+  private static boolean shareKey(LiveFileMetaData file, LiveFileMetaData other) {
+    return !file.fileName().equals(other.fileName())
+        && familyOf(file) == familyOf(other)
+        && file.level() == other.level()
+        && (Arrays.equals(file.largestKey(), other.smallestKey())
+            || Arrays.equals(file.smallestKey(), other.largestKey()));
   }
 
   private void setPaused(Cf cf, boolean pause) throws RocksDBException {

@@ -141,6 +141,32 @@ class CorruptFilesTest {
   }
 
   @Test
+  void aFileThatSharesAKeyWithItsNeighborGoesWhenTheEngineCloses() throws IOException {
+    config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
+    Path file;
+    try (RocksKvEngine engine = open()) {
+      file = writeFlushed(engine, "b");
+      try (WriteBatch batch = engine.newWriteBatch()) {
+        batch.put(Cf.DEFAULT, key("b", 0), new byte[1]);
+        engine.write(batch, false);
+      }
+      writeFlushed(engine, "a");
+      await().until(() -> engine.basicStatistics().level0Files() == 0);
+      flipMiddle(file);
+      engine.integrity().verify(file.getFileName().toString());
+      deleteAll(engine, "b");
+
+      CorruptFile corrupt = onlyCorruptFile(engine);
+      await().until(() -> engine.integrity().drop(corrupt) == Drop.AT_CLOSE);
+    }
+    try (RocksKvEngine engine = open()) {
+      await().until(() -> Files.notExists(file));
+      assertThat(readAll(engine, "a")).isEqualTo(KEYS);
+      assertThat(readAll(engine, "b")).isZero();
+    }
+  }
+
+  @Test
   void aCorruptFileThatWasNotGivenUpOutlivesTheEngine() throws IOException {
     Path file;
     try (RocksKvEngine engine = open()) {
