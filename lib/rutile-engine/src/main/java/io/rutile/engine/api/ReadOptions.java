@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * @param entries how many entries a scan will look at, as far as that is known; 0 when it is not
  * @param around a range that holds the scan's and in which others scan too, so that what the engine
  *     finds out of it is worth keeping; null for none
- * @param afterTs the scan may omit versions with this timestamp or an older one, and so skip SST
- *     files that have no others; 0 to omit none
+ * @param afterTs the scan may omit versions and tombstones with this timestamp or an older one, and
+ *     so skip SST files that have no others; 0 to omit none
  */
 public record ReadOptions(
     boolean fillCache, long readaheadBytes, int entries, @Nullable KeyRange around, long afterTs) {

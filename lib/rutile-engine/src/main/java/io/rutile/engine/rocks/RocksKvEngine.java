@@ -374,20 +374,24 @@ public final class RocksKvEngine implements KvEngine {
     List<String> names = files.stream().map(Path::toString).toList();
     ingestions.writeLock().lock();
     try {
-      writes.flush(
-          "failed to ingest SST files " + names,
-          () -> {
-            try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
-              how.setMoveFiles(move);
-              how.setWriteGlobalSeqno(false); // others may have links to the file
-              database.ingestExternalFile(family(cf), names, how);
-            }
-            options.manifest().advance();
-          });
+      blocks.ingest(() -> ingestFiles(cf, names, move));
     } finally {
       changes.incrementAndGet();
       ingestions.writeLock().unlock();
     }
+  }
+
+  private void ingestFiles(Cf cf, List<String> names, boolean move) {
+    writes.flush(
+        "failed to ingest SST files " + names,
+        () -> {
+          try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
+            how.setMoveFiles(move);
+            how.setWriteGlobalSeqno(false); // others may have links to the file
+            database.ingestExternalFile(family(cf), names, how);
+          }
+          options.manifest().advance();
+        });
   }
 
   @Override

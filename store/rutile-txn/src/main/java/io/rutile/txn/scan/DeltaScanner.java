@@ -168,9 +168,8 @@ public final class DeltaScanner implements AutoCloseable {
    * Closes the engine cursors, which pin memtables and SST files. The scanner stays usable: it
    * opens new ones and resumes where it stopped.
    *
-   * <p>An open cursor also keeps the versions that GC drops in a compaction, which a snapshot does
-   * not. A caller of this method must therefore check after the scan that the GC safe point has not
-   * passed the versions that it needs.
+   * <p>Neither the snapshot nor an open cursor keeps the versions that GC drops in a compaction.
+   * Every user of a scanner must therefore hold the GC safe point back, or check it after the scan.
    */
   public void releaseCursors() {
     if (locks != null) {

@@ -11,6 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
@@ -69,6 +70,7 @@ public final class SstCatalog {
   private final RocksDB database;
   private final Supplier<Options> readerOptions;
   private final Map<Place, Listing> listings = new ConcurrentHashMap<>();
+  private final AtomicLong invalidations = new AtomicLong();
 
   /** Least recently used first. Guarded by {@code this}. */
   private final LinkedHashMap<String, Facts> byName = new LinkedHashMap<>(16, 0.75f, true);
@@ -83,7 +85,7 @@ public final class SstCatalog {
   }
 
   /**
-   * The levels that have files in a range, newest first, no older than this call.
+   * The levels that have files in a range, newest first, no older than the current super version.
    *
    * @param upper empty for no bound
    * @param around a range with frequent scans that contains this one; the list may cover all of it
@@ -108,9 +110,18 @@ public final class SstCatalog {
     return levels;
   }
 
+  /**
+   * Makes later calls of {@link #levels} list the files again. For a caller who has learned of a
+   * flush from the memtables' properties, which change before the super version does.
+   */
+  public void invalidateListings() {
+    invalidations.incrementAndGet();
+  }
+
+  /** Both terms only grow, so the sum changes whenever one does. */
   private OptionalLong version(ColumnFamilyHandle family) {
     try {
-      return OptionalLong.of(database.getLongProperty(family, VERSION));
+      return OptionalLong.of(invalidations.get() + database.getLongProperty(family, VERSION));
     } catch (RocksDBException e) {
       return OptionalLong.empty();
     }

@@ -32,7 +32,7 @@ import org.rocksdb.Snapshot;
  *
  * <p>A scan combines the memtables at one point in time with the files at a later one. What was
  * flushed or compacted in between is seen twice, never missed, and the snapshot is held, so
- * compactions keep everything that it sees.
+ * compactions keep everything that it sees, except the versions that GC drops.
  *
  * <p>Tombstones are the danger: an iterator hides them, and so hides that they cover keys in
  * another run. Point tombstones are noticed by {@link SkippedDeletions}, range tombstones by {@link
@@ -89,7 +89,10 @@ public final class BlockReader implements AutoCloseable {
         .forEach((cf, handle) ->
             families.put(
                 cf,
-                new Family(handle, new RangeTombstones(cf, database, handle), new ScanBackoff())));
+                new Family(
+                    handle,
+                    new RangeTombstones(cf, database, handle, catalog),
+                    new ScanBackoff())));
     this.files = new SstFileCache(source);
     this.timestamps = new FileTimestamps(catalog, files);
   }
@@ -163,6 +166,11 @@ public final class BlockReader implements AutoCloseable {
     } finally {
       recorded.forEach(RangeTombstones.Tombstone::markWritten);
     }
+  }
+
+  /** Runs an ingest. Every ingest must come through here. */
+  public void ingest(Runnable ingest) {
+    files.whileIngesting(ingest);
   }
 
   /**

@@ -24,6 +24,7 @@ final class SstFile {
 
   private final SstFileReader reader;
   private final @Nullable String refusal;
+  private final boolean ingested;
   private final boolean hasDeletions;
 
   /** Snapshots from this sequence number on see all of a file that was ingested; 0 for others. */
@@ -43,7 +44,7 @@ final class SstFile {
     try {
       reader.open(path.toString());
       TableProperties properties = reader.getTableProperties();
-      boolean ingested = properties.getUserCollectedProperties().containsKey(INGESTED);
+      this.ingested = properties.getUserCollectedProperties().containsKey(INGESTED);
       this.refusal =
           ingested && !WriterIdentity.isPresent(files, path)
               ? "a file has no writer identity, so its block cache keys are not unique"
@@ -82,7 +83,7 @@ final class SstFile {
 
   /** Entries of an ingested file do not carry their sequence numbers. */
   boolean isIngested() {
-    return visibleFrom != 0;
+    return ingested;
   }
 
   boolean hasDeletions() {

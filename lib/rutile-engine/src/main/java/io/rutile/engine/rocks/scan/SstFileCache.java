@@ -4,6 +4,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentMap;
+import java.util.concurrent.atomic.AtomicInteger;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDBException;
@@ -18,6 +19,7 @@ final class SstFileCache implements AutoCloseable {
   private final BlockReader.Source source;
   private final Options options;
   private final ConcurrentMap<String, SstFile> open = new ConcurrentHashMap<>();
+  private final AtomicInteger ingests = new AtomicInteger();
 
   SstFileCache(BlockReader.Source source) {
     this.source = source;
@@ -53,13 +55,31 @@ final class SstFileCache implements AutoCloseable {
     }
   }
 
+  /**
+   * RocksDB lists an ingested file before it publishes the file's sequence number, so until the
+   * ingest returns, nothing tells which snapshots see it.
+   */
+  void whileIngesting(Runnable ingest) {
+    ingests.incrementAndGet();
+    try {
+      ingest.run();
+    } finally {
+      ingests.decrementAndGet();
+    }
+  }
+
   private SstFile openFile(String name) {
     if (open.size() >= OPEN_MAX) {
       trim();
     }
     try {
+      boolean ingesting = ingests.get() > 0; // before the sequence number
       long latest = source.database().getLatestSequenceNumber();
       SstFile opened = new SstFile(path(name), options, source.files(), latest);
+      if (ingesting && opened.isIngested()) {
+        opened.closeIfUnused();
+        throw new FallbackException("an ingest is in progress");
+      }
       SstFile other = open.putIfAbsent(name, opened);
       if (other == null) {
         return opened;

@@ -28,6 +28,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.stream.IntStream;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -92,6 +93,33 @@ class MergingIteratorTest {
         }
       }
     }
+  }
+
+  /** Small files whose ranges touch reach the lower levels without being rewritten. */
+  @Seeds(4)
+  void agreesWithTheIteratorOnAdjacentFiles(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<byte[]> keys = Stream.generate(() -> key(random)).limit(40).sorted(Bytes.ORDER).toList();
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      int last = keys.size() - 1;
+      for (int step = 0; step < 40; step++) {
+        int first = Math.max(0, last - random.nextInt(5));
+        WriteBatch batch = engine.newWriteBatch();
+        keys.subList(first, last + 1).forEach(key -> batch.put(Cf.WRITE, key, value(random)));
+        if (random.nextInt(4) == 0) {
+          batch.delete(Cf.WRITE, keys.get(random.nextInt(first, last + 1)));
+        }
+        engine.write(batch, false);
+        engine.flush();
+        last = first == 0 ? keys.size() - 1 : first;
+        try (EngineSnapshot snapshot = engine.snapshot()) {
+          for (int scan = 0; scan < 10; scan++) {
+            compare("step " + step, snapshot, random);
+          }
+        }
+      }
+    }
+    assertThat(wholeScans).isPositive();
   }
 
   /** RocksDB moves L0 files into one level unchanged if each ends where an older one begins. */
