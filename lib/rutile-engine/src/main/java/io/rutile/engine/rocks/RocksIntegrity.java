@@ -258,6 +258,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
     if (!live.beingCompacted()
         && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
+      setPaused(file.cf(), false); // Another file that needs the pause renews it at its next try.
       return Drop.AT_CLOSE;
     }
     setPaused(file.cf(), true);

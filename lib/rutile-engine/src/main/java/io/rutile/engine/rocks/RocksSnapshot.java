@@ -18,8 +18,8 @@ import org.rocksdb.Snapshot;
 
 /**
  * A RocksDB snapshot. A cursor made from it pins the files and memtables that it reads, so it may
- * outlive the snapshot. An in-place cursor may move on to newer files, which lack what a compaction
- * filter or a file deletion has removed.
+ * outlive the snapshot. An in-place cursor may move on to newer files, and then sees the effects of
+ * compaction filters and file deletions.
  *
  * <p>To make a cursor costs more than to look at a key with it, so a few of those that are given
  * back wait here for the next user, until the snapshot is closed or stops pooling.

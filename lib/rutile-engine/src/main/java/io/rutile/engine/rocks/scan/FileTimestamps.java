@@ -36,6 +36,9 @@ final class FileTimestamps {
     Newest newest = catalog.newest(name);
     if (newest == null || !(newest.complete() || newest.isAfter(afterTs))) {
       newest = read(name, afterTs);
+      if (newest.equals(UNKNOWN) && files.isIngesting()) {
+        return true; // The file may be readable after the ingest.
+      }
       catalog.setNewest(name, newest);
     }
     return newest.isAfter(afterTs);

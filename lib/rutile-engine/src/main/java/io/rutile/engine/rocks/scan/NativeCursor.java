@@ -220,6 +220,9 @@ final class NativeCursor extends InPlaceCursor {
       byte[] key = key();
       endRuns();
       iterator.seek(key);
+      if (!settle()) {
+        return seekToLast(); // Only the newer files had the key.
+      }
     }
     IteratorCalls.prev(iteratorPlace);
     stepsBefore = STEPS_BEFORE;

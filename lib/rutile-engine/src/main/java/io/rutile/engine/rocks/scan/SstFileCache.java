@@ -68,12 +68,16 @@ final class SstFileCache implements AutoCloseable {
     }
   }
 
+  boolean isIngesting() {
+    return ingests.get() > 0;
+  }
+
   private SstFile openFile(String name) {
     if (open.size() >= OPEN_MAX) {
       trim();
     }
     try {
-      boolean ingesting = ingests.get() > 0; // before the sequence number
+      boolean ingesting = isIngesting(); // before the sequence number
       long latest = source.database().getLatestSequenceNumber();
       SstFile opened = new SstFile(path(name), options, source.files(), latest);
       if (ingesting && opened.isIngested()) {
