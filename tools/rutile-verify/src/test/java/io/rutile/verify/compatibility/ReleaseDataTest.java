@@ -34,7 +34,14 @@ class ReleaseDataTest {
   @TempDir Path directory;
 
   @ParameterizedTest
-  @CsvSource({"0.1.0, 1", "0.2.0-encrypted,", "0.3.0, 2", "0.3.1, 2", "0.3.1-wal-bypassed, 2"})
+  @CsvSource({
+    "0.1.0, 1",
+    "0.2.0-encrypted,",
+    "0.3.0, 2",
+    "0.3.1, 2",
+    "0.3.1-wal-bypassed, 2",
+    "0.4.0, 2"
+  })
   void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
     List<Path> files = unpack(fixture);
