@@ -127,7 +127,7 @@ class MergingIteratorTest {
   @ValueSource(booleans = {false, true})
   void aKeyInTwoFilesOfOneLevelIsReadFromTheNewer(boolean deleted) {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
-      for (byte first = 6; first >= 0; first -= 2) {
+      for (byte first : new byte[] {6, 4, 2, 0}) {
         WriteBatch batch = engine.newWriteBatch();
         for (byte key = first; key <= first + 2; key++) {
           batch.put(Cf.WRITE, new byte[] {key}, new byte[] {first});
