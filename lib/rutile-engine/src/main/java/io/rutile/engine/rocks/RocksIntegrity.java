@@ -226,7 +226,13 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
 
   @Override
   public Drop drop(CorruptFile file) {
-    return call(() -> tryDrop(file));
+    return call(() -> {
+      Drop outcome = tryDrop(file);
+      if (outcome != Drop.LATER) {
+        setPaused(file.cf(), false); // Another file that needs the pause renews it at its next try.
+      }
+      return outcome;
+    });
   }
 
   private synchronized Drop tryDrop(CorruptFile file) throws RocksDBException {
@@ -258,7 +264,6 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
     if (!live.beingCompacted()
         && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
-      setPaused(file.cf(), false); // Another file that needs the pause renews it at its next try.
       return Drop.AT_CLOSE;
     }
     setPaused(file.cf(), true);
@@ -274,7 +279,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
             || Arrays.equals(file.smallestKey(), other.largestKey()));
   }
 
-  private void setPaused(Cf cf, boolean pause) throws RocksDBException {
+  private synchronized void setPaused(Cf cf, boolean pause) throws RocksDBException {
     if (pause == paused.contains(cf)) {
       return;
     }

@@ -9,6 +9,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.CorruptFile;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineSnapshot;
@@ -31,6 +32,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.Semaphore;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
@@ -145,13 +147,7 @@ class CorruptFilesTest {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
     Path file;
     try (RocksKvEngine engine = open()) {
-      file = writeFlushed(engine, "b");
-      try (WriteBatch batch = engine.newWriteBatch()) {
-        batch.put(Cf.DEFAULT, key("b", 0), new byte[1]);
-        engine.write(batch, false);
-      }
-      writeFlushed(engine, "a");
-      await().until(() -> engine.basicStatistics().level0Files() == 0);
+      file = writeWithSharedKey(engine);
       flipMiddle(file);
       engine.integrity().verify(file.getFileName().toString());
       deleteAll(engine, "b");
@@ -163,6 +159,40 @@ class CorruptFilesTest {
       await().until(() -> Files.notExists(file));
       assertThat(readAll(engine, "a")).isEqualTo(KEYS);
       assertThat(readAll(engine, "b")).isZero();
+    }
+  }
+
+  @Test
+  void compactionsResumeWhileAnotherFileWaitsForTheClose() throws IOException {
+    config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
+    Semaphore gate = new Semaphore(1);
+    CompactionFilter gated =
+        () -> {
+          gate.acquireUninterruptibly();
+          gate.release();
+          return null;
+        };
+    try (RocksKvEngine engine = RocksKvEngine.open(db(), config, Map.of(Cf.DEFAULT, gated), null)) {
+      FileIntegrity integrity = engine.integrity();
+      for (Path file : List.of(writeWithSharedKey(engine), writeCompacted(engine, "c"))) {
+        flipMiddle(file);
+        integrity.verify(file.getFileName().toString());
+      }
+      List<CorruptFile> corrupt = integrity.inspect();
+      assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(Drop.AT_CLOSE);
+
+      gate.acquireUninterruptibly();
+      try {
+        writeFlushed(engine, "c");
+        writeFlushed(engine, "c");
+        await().until(gate::hasQueuedThreads);
+        assertThat(integrity.drop(corrupt.getLast())).isEqualTo(Drop.LATER);
+      } finally {
+        gate.release();
+      }
+
+      await().until(() -> integrity.drop(corrupt.getLast()) == Drop.DONE);
+      await().until(() -> engine.basicStatistics().level0Files() == 0);
     }
   }
 
@@ -373,6 +403,18 @@ class CorruptFilesTest {
       }
       engine.write(batch, false);
     }
+  }
+
+  /** Writes "b", and then "a" with the first key of "b". Needs an L0 trigger of 2. */
+  private Path writeWithSharedKey(RocksKvEngine engine) {
+    Path file = writeFlushed(engine, "b");
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      batch.put(Cf.DEFAULT, key("b", 0), new byte[1]);
+      engine.write(batch, false);
+    }
+    writeFlushed(engine, "a");
+    await().until(() -> engine.basicStatistics().level0Files() == 0);
+    return file;
   }
 
   private Path writeCompacted(RocksKvEngine engine, String prefix) {
