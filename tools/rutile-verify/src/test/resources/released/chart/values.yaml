@@ -1,3 +1,5 @@
+# This chart needs Helm 3.17 or later.
+
 image:
   # Push the image to a registry that your cluster can reach, and name it here.
   repository: rutile
@@ -16,6 +18,12 @@ tlsSecret: ""
 # "required" puts each PD member, and each store, on a node of its own. "preferred" lets a small test cluster share nodes.
 antiAffinity: required
 topologyKey: kubernetes.io/hostname
+
+# A Job that runs before each upgrade and rollback, and refuses to drop a pod that PD still uses.
+upgradeCheck:
+  enabled: true
+  # Also refuse an upgrade while a server is not ready.
+  requireHealthy: true
 
 # Set to null where the platform assigns user IDs, as OpenShift does.
 podSecurityContext:
@@ -44,6 +52,7 @@ pd:
 
 store:
   replicas: 3
+  # Kubernetes does not let storage or storageClass change after the install.
   storage: 100Gi
   storageClass: ""
   resources:

@@ -1,27 +1,45 @@
-#!/bin/bash
-# Starts a PD member. One that has data restarts by itself. A new one joins the cluster behind PD_URL; if none answers,
-# the first pod founds it and the others wait.
-set -eu
-curl=(curl --fail --silent --output /dev/null --max-time 3)
-flags=()
-if [[ $PD_URL == https:* ]]; then
-  tls=/etc/rutile-tls
-  curl+=(--cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key")
-  flags+=(--cacert "$tls/ca.crt" --cert "$tls/tls.crt" --key "$tls/tls.key")
-fi
+# Starts a PD member. One without data joins the cluster behind PD_URL. Silence does not prove that there is no cluster,
+# so pod 0 creates one only if every store answers that it has never joined any.
 
-until [[ -d /var/lib/rutile/member/wal ]]; do
-  if "${curl[@]}" "$PD_URL/pd/api/v2/ready"; then
-    flags+=(--join "$PD_URL")
-    break
-  elif [[ $HOSTNAME == *-0 ]]; then
-    break
+no_member_runs() {
+  for host in $(</etc/rutile/pd-hosts); do
+    if get "$scheme://$host:2379/health" >/dev/null; then
+      return 1
+    fi
+  done
+}
+
+stores_are_new() {
+  for host in $(</etc/rutile/store-hosts); do
+    case $(get "$scheme://$host:20180/ready?verbose") in
+      *'"joined_cluster":false'*) continue ;;
+      *'"joined_cluster":true'*) echo "not creating a cluster: $host already belongs to one" ;;
+      *) echo "not creating a cluster until $host reports that it is empty" ;;
+    esac
+    return 1
+  done
+}
+
+# As process 1, the shell would ignore SIGTERM while it waits.
+trap 'exit 0' TERM
+
+# A member with data ignores --join.
+origin=(--join "$PD_URL")
+until [[ -d /var/lib/rutile/member/wal ]] || get --fail "$PD_URL/pd/api/v2/ready" >/dev/null; do
+  if [[ $HOSTNAME == *-0 ]] && no_member_runs; then
+    if [[ -e /tmp/rebuild ]]; then
+      rm /tmp/rebuild
+      origin=(--rebuild-from "$(sed 's/$/:20180/' /etc/rutile/store-hosts | paste -sd,)")
+      break
+    elif stores_are_new; then
+      origin=()
+      break
+    fi
   fi
   echo "waiting for PD at $PD_URL"
-  sleep 2
+  sleep 1
 done
 
-scheme=${PD_URL%%:*}
-exec /pd-server --name "$HOSTNAME" --data-dir /var/lib/rutile --config /etc/rutile/config.toml "${flags[@]}" \
+exec /pd-server --name "$HOSTNAME" --data-dir /var/lib/rutile --config /etc/rutile/config.toml "${tls[@]}" "${origin[@]}" \
   --client-urls "$scheme://0.0.0.0:2379" --advertise-client-urls "$scheme://$HOSTNAME.$PEER_DOMAIN:2379" \
   --peer-urls "$scheme://0.0.0.0:2380" --advertise-peer-urls "$scheme://$HOSTNAME.$PEER_DOMAIN:2380"

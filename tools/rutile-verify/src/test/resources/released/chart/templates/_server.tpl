@@ -13,6 +13,22 @@ app.kubernetes.io/component: {{ .role }}
 {{ if .Values.tlsSecret }}https{{ else }}http{{ end }}://{{ .Release.Name }}-pd.{{ include "rutile.domain" . }}:2379
 {{- end }}
 
+{{/* A role's configuration file with defaults added. Takes a dict of root, role and defaults. */}}
+{{- define "rutile.config" -}}
+{{- $text := (get .root.Values .role).config -}}
+{{- if .defaults -}}
+  {{- $given := fromToml $text -}}
+  {{- with $given.Error }}{{ fail (print $.role ".config: " .) }}{{ end -}}
+  {{- $text = mergeOverwrite .defaults $given | toToml -}}
+{{- end -}}
+{{ $text }}
+{{- end }}
+
+{{/* Not empty if the chart labels the stores, which it does unless store.config has labels. */}}
+{{- define "rutile.labelsStores" -}}
+{{ if not (hasKey (fromToml .Values.store.config | dig "server" dict) "labels") }}true{{ end }}
+{{- end }}
+
 {{/* The handler of a readiness check. The kubelet has no client certificate, so with TLS the pod asks itself. */}}
 {{- define "rutile.ready" -}}
 {{- if .root.Values.tlsSecret -}}
@@ -29,7 +45,7 @@ httpGet: {port: {{ .httpPort }}, path: {{ .readyPath }}}
 {{- $all := .root.Values -}}
 {{- $values := get $all .role -}}
 {{- $name := printf "%s-%s" .root.Release.Name .role -}}
-{{- $script := .root.Files.Get (printf "files/start-%s.sh" .role) -}}
+{{- $script := print (.root.Files.Get "files/common.sh") "\n" (.root.Files.Get (printf "files/start-%s.sh" .role)) -}}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -38,6 +54,16 @@ metadata:
 data:
   config.toml: {{ .config | quote }}
   start.sh: | {{- $script | nindent 4 }}
+  {{- if eq .role "pd" }}
+  # These are not in the checksum, so that scaling restarts nothing.
+  {{- range $role := list "pd" "store" }}
+  {{- $set := printf "%s-%s" $.root.Release.Name $role }}
+  {{ $role }}-hosts: |
+    {{- range until (int (max 1 (get $all $role).replicas)) }}
+    {{ $set }}-{{ . }}.{{ $set }}-peer.{{ include "rutile.domain" $.root }}
+    {{- end }}
+  {{- end }}
+  {{- end }}
 ---
 apiVersion: v1
 kind: Service
@@ -93,6 +119,12 @@ spec:
       imagePullSecrets: {{ toJson $all.image.pullSecrets }}
       nodeSelector: {{ toJson $values.nodeSelector }}
       tolerations: {{ toJson $values.tolerations }}
+      topologySpreadConstraints:
+        - topologyKey: topology.kubernetes.io/zone
+          maxSkew: 1
+          whenUnsatisfiable: ScheduleAnyway
+          labelSelector:
+            matchLabels: {{- include "rutile.selector" . | nindent 14 }}
       affinity:
         podAntiAffinity:
           {{- $term := dict "topologyKey" $all.topologyKey "labelSelector" (dict "matchLabels" (include "rutile.selector" . | fromYaml)) }}
@@ -111,6 +143,11 @@ spec:
           env:
             - {name: PD_URL, value: {{ include "rutile.pdUrl" .root | quote }}}
             - {name: PEER_DOMAIN, value: "{{ $name }}-peer.{{ include "rutile.domain" .root }}"}
+            {{- if and (eq .role "store") (include "rutile.labelsStores" .root) }}
+            - {name: NODE_NAME, valueFrom: {fieldRef: {fieldPath: spec.nodeName}}}
+            # Kubernetes 1.35 and later copy this label from the node. Before that, it is empty.
+            - {name: ZONE, valueFrom: {fieldRef: {fieldPath: "metadata.labels['topology.kubernetes.io/zone']"}}}
+            {{- end }}
             {{- range $values.env }}
             - {{ toJson . }}
             {{- end }}

@@ -1,4 +1,9 @@
-{{- $pd := dict "root" . "role" "pd" "config" .Values.pd.config "ports" (dict "client" 2379 "peer" 2380) "httpPort" 2379 "readyPath" "/pd/api/v2/ready" -}}
+{{- $defaults := dict -}}
+{{- if include "rutile.labelsStores" . -}}
+  {{- $defaults = dict "replication" (dict "location-labels" (list "zone" "host")) -}}
+{{- end -}}
+{{- $config := include "rutile.config" (dict "root" . "role" "pd" "defaults" $defaults) -}}
+{{- $pd := dict "root" . "role" "pd" "config" $config "ports" (dict "client" 2379 "peer" 2380) "httpPort" 2379 "readyPath" "/pd/api/v2/ready" -}}
 {{ include "rutile.server" $pd }}
 ---
 # The address that clients and stores are given.
