@@ -3,6 +3,7 @@ package io.rutile.txn.mvcc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.EngineIterator;
+import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -21,6 +22,9 @@ final class Cursor implements AutoCloseable {
   private boolean valid;
   private byte @Nullable [] key;
   private byte @Nullable [] value;
+
+  /** The target of the last seek. The engine's cursor may end anywhere past that row. */
+  private byte[] sought = Bytes.EMPTY;
 
   /** Further keys to seek without a try, and how many that will be after the next vain one. */
   private int untried;
@@ -62,6 +66,7 @@ final class Cursor implements AutoCloseable {
    */
   boolean seekVersion(byte[] target) {
     statistics.seek++;
+    sought = target;
     return moved(iterator.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
   }
 
@@ -104,9 +109,20 @@ final class Cursor implements AutoCloseable {
     return false;
   }
 
+  /** Moves to the next record. Returns false only if the current row has no older version. */
   boolean next() {
     statistics.next++;
-    return moved(iterator.next());
+    byte[] last = key();
+    return moved(iterator.next()) || resumeAfter(last);
+  }
+
+  /** An end within a row that was reached by steps proves nothing, so this seeks into that row. */
+  private boolean resumeAfter(byte[] last) {
+    byte[] row = Arrays.copyOf(last, last.length - KeyCodec.TIMESTAMP_LENGTH);
+    long commitTs = KeyCodec.timestamp(last);
+    return commitTs != 0
+        && !KeyCodec.isVersionOf(sought, row)
+        && seekVersion(KeyCodec.appendTimestamp(row, commitTs - 1));
   }
 
   private boolean moved(boolean isValid) {

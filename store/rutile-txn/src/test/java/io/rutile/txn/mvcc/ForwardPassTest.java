@@ -27,6 +27,8 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** A reader that steps through the keys of a large command finds what one reader per key does. */
 class ForwardPassTest {
@@ -47,6 +49,50 @@ class ForwardPassTest {
         }
       }
     }
+  }
+
+  /** The engine's cursor gives up among the tombstones, in a row that it has only stepped into. */
+  @ParameterizedTest
+  @CsvSource({"false, false", "false, true", "true, false", "true, true"})
+  void findsAValueBehindTombstones(boolean flushed, boolean lastRow, @TempDir Path directory) {
+    int rows = 50;
+    try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small());
+        WriteBatch batch = engine.newWriteBatch()) {
+      for (int row = 0; row < rows; row++) {
+        batch.put(Cf.WRITE, version(row, 2), new Write(WriteType.PUT, 1, key(row)).encode());
+      }
+      int aged = lastRow ? rows - 1 : 40;
+      for (long ts = 3; ts < LAST_TS; ts++) {
+        batch.delete(Cf.WRITE, version(aged, ts));
+      }
+      batch.put(
+          Cf.WRITE, version(aged, LAST_TS), new Write(WriteType.ROLLBACK, LAST_TS, null).encode());
+      engine.write(batch, false);
+      if (flushed) {
+        engine.flush();
+      }
+
+      ReadStatistics statistics = new ReadStatistics();
+      try (RegionSnapshot snapshot = snapshot(engine);
+          PointGetter gets = PointGetter.ascending(snapshot, ReadSpec.at(LAST_TS), statistics);
+          MvccReader changes = new MvccReader(snapshot, statistics, rows);
+          MvccReader older = new MvccReader(snapshot, statistics, rows);
+          MvccReader commits = new MvccReader(snapshot, statistics, rows)) {
+        for (int row = 0; row < rows; row++) {
+          Write put = new Write(WriteType.PUT, 1, key(row));
+          assertThat(gets.get(key(row))).as("row %d", row).isNotNull();
+          assertThat(changes.newestChange(key(row), LAST_TS, LAST_TS))
+              .isEqualTo(new VersionedWrite(2, put));
+          assertThat(older.newestWrite(key(row), LAST_TS)).isNotNull();
+          assertThat(older.newestWrite(key(row), 2)).isEqualTo(new VersionedWrite(2, put));
+          assertThat(commits.commitRecord(key(row), 1)).isEqualTo(new CommitRecord.Single(2, put));
+        }
+      }
+    }
+  }
+
+  private static byte[] version(int row, long commitTs) {
+    return KeyCodec.appendTimestamp(KeyCodec.dataKey(key(row)), commitTs);
   }
 
   private static ReadStatistics compare(

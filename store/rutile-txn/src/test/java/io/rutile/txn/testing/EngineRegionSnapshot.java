@@ -55,6 +55,16 @@ public record EngineRegionSnapshot(
   }
 
   @Override
+  public EngineIterator nearby(Cf cf) {
+    return new Unprefixed(engine.nearby(cf));
+  }
+
+  @Override
+  public EngineIterator versions() {
+    return new Unprefixed(engine.versions());
+  }
+
+  @Override
   public DeadRanges deadRanges() {
     return engine.deadRanges().from(startKey);
   }
@@ -73,6 +83,11 @@ public record EngineRegionSnapshot(
     @Override
     public boolean seek(byte[] key) {
       return cursor.seek(KeyCodec.dataKey(key));
+    }
+
+    @Override
+    public boolean seek(byte[] key, int prefix) {
+      return cursor.seek(KeyCodec.dataKey(key), prefix + 1);
     }
 
     @Override
