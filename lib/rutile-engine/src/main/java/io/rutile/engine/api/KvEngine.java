@@ -69,11 +69,6 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   /** Adds the files atomically; they are moved, not copied, when {@code move}. */
   void ingest(Cf cf, List<Path> files, boolean move);
 
-  /** Ingests files into a range that is empty, and that nothing else reads or writes. */
-  default void fillEmptyRange(Cf cf, List<Path> files, boolean move) {
-    ingest(cf, files, move);
-  }
-
   /**
    * Whether compaction is so far behind that ingests should wait: their files would pile up in L0
    * and throttle all writes. As of the last {@link #maintain}; never blocks.

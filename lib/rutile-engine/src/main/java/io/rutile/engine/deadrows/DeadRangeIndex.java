@@ -103,7 +103,7 @@ public final class DeadRangeIndex implements WriteTracker {
   }
 
   @Override
-  public Pending beginFileChange(Cf cf, boolean onlyAdds) {
+  public Pending beginFileChange(Cf cf) {
     if (cf != Cf.WRITE) {
       return Pending.NONE;
     }

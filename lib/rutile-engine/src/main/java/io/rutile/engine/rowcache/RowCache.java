@@ -124,10 +124,10 @@ public final class RowCache implements CachedRows, WriteTracker {
     }
   }
 
-  /** Only rows that exist are cached, so adding others outdates none. */
+  /** Even an empty range may have cached rows: a compaction drops expired ones unreported. */
   @Override
-  public Pending beginFileChange(Cf cf, boolean onlyAdds) {
-    return onlyAdds ? Pending.NONE : beginAll();
+  public Pending beginFileChange(Cf cf) {
+    return beginAll();
   }
 
   /** Begins a write, which {@link WriteMarks#end} must end. Returns whether the row was cached. */

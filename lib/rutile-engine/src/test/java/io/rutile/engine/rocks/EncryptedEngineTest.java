@@ -112,7 +112,7 @@ class EncryptedEngineTest {
       byte[] written = Files.readAllBytes(file);
       for (int attempt = 0; attempt < 2; attempt++) {
         Path link = Files.createLink(directory.resolve("link.sst"), file);
-        engine.fillEmptyRange(Cf.DEFAULT, List.of(link), true);
+        engine.ingest(Cf.DEFAULT, List.of(link), true);
         assertThat(file).hasBinaryContent(written);
       }
     }

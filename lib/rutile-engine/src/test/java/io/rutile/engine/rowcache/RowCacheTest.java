@@ -140,7 +140,7 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "k", "1");
     WriteTracker.Pending put = rows.beginWrite(putOf("k", "2"));
     WriteTracker.Pending other =
-        ingest ? rows.beginFileChange(Cf.DEFAULT, false) : rows.beginWrite(putOf("k", "3"));
+        ingest ? rows.beginFileChange(Cf.DEFAULT) : rows.beginWrite(putOf("k", "3"));
 
     for (WriteTracker.Pending change : putEndsFirst ? List.of(put, other) : List.of(other, put)) {
       change.end(true);

@@ -15,7 +15,6 @@ import java.util.List;
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class DiskFullRetryEngine extends ForwardingEngine {
-  private final KvEngine engine;
   private final StoreDisk disk;
   private final DiskActivity activity;
 
@@ -24,7 +23,6 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
    */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
-    this.engine = engine;
     this.disk = disk;
     this.activity = activity;
   }
@@ -47,10 +45,5 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
   @Override
   public void ingest(Cf cf, List<Path> files, boolean move) {
     disk.persist(() -> super.ingest(cf, files, move));
-  }
-
-  @Override
-  public void fillEmptyRange(Cf cf, List<Path> files, boolean move) {
-    disk.persist(() -> engine.fillEmptyRange(cf, files, move));
   }
 }

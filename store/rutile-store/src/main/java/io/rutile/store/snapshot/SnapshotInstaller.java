@@ -83,7 +83,7 @@ public final class SnapshotInstaller {
         parts.forEach(part -> copy(engine, cf, part));
       } else {
         List<Path> links = SnapshotFiles.links(directory, key, parts);
-        engine.fillEmptyRange(cf, links == null ? parts : links, links != null);
+        engine.ingest(cf, links == null ? parts : links, links != null);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {

@@ -4,10 +4,15 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.error.CorruptionException;
+import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.index.IndexOptions;
+import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.eraftpb.SnapshotMetadata;
@@ -114,6 +119,21 @@ class SnapshotInstallerTest {
     assertThat(engine.get(Cf.WRITE, new byte[] {'z', 'b'})).containsExactly(2);
     byte[] state = engine.get(Cf.RAFT, LocalKeys.regionState(5));
     assertThat(RegionLocalState.parseFrom(state).getState()).isEqualTo(PeerState.Normal);
+  }
+
+  @Test
+  void aCachedRowThatACompactionDroppedDoesNotHideTheSnapshotsRow() throws Exception {
+    byte[] key = {'b'};
+    try (KvEngine cached = IndexedEngine.over(engine, IndexOptions.defaults(1 << 20))) {
+      try (EngineSnapshot before = cached.snapshot()) {
+        before.keep(Cf.WRITE, key, new CachedRow(0, new byte[] {1}));
+      }
+      assertThat(cached.cachedRows().find(Cf.WRITE, key)).isNotNull();
+
+      SnapshotInstaller.install(cached, directory, receive(), List.of());
+
+      assertThat(cached.cachedRows().find(Cf.WRITE, key)).isNull();
+    }
   }
 
   @Test
