@@ -104,16 +104,30 @@ final class Cursor implements AutoCloseable {
       if (step == steps) {
         return false;
       }
-      next();
+      if (isOnRowOf(target)) {
+        next();
+      } else {
+        step(); // An end before the target's row is left to the caller's seek.
+      }
     }
     return false;
   }
 
-  /** Moves to the next record. Returns false only if the current row has no older version. */
+  private boolean isOnRowOf(byte[] target) {
+    int rowLength = target.length - KeyCodec.TIMESTAMP_LENGTH;
+    return key().length == target.length
+        && Arrays.equals(key(), 0, rowLength, target, 0, rowLength);
+  }
+
+  /** Moves on from a version. Returns false only if its row has no older one. */
   boolean next() {
-    statistics.next++;
     byte[] last = key();
-    return moved(iterator.next()) || resumeAfter(last);
+    return step() || resumeAfter(last);
+  }
+
+  private boolean step() {
+    statistics.next++;
+    return moved(iterator.next());
   }
 
   /** An end within a row that was reached by steps proves nothing, so this seeks into that row. */

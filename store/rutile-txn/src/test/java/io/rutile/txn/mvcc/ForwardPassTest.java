@@ -11,6 +11,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.engine.staging.StagedEngine;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
@@ -23,9 +24,12 @@ import io.rutile.txn.request.RequestMemory;
 import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
@@ -87,6 +91,97 @@ class ForwardPassTest {
           assertThat(older.newestWrite(key(row), 2)).isEqualTo(new VersionedWrite(2, put));
           assertThat(commits.commitRecord(key(row), 1)).isEqualTo(new CommitRecord.Single(2, put));
         }
+      }
+    }
+  }
+
+  /** API V1 lets raw keys into the write CF, and those have no timestamp. */
+  @Test
+  void stepsOverAShortRawKey(@TempDir Path directory) {
+    int rows = 20;
+    try (KvEngine engine = RocksKvEngine.open(directory, RocksConfig.small());
+        WriteBatch batch = engine.newWriteBatch()) {
+      for (int row = 0; row < rows; row++) {
+        batch.put(Cf.WRITE, version(row, 2), new Write(WriteType.PUT, 1, key(row)).encode());
+      }
+      batch.put(Cf.WRITE, KeyCodec.dataKey(new byte[] {'y'}), new byte[] {1});
+      engine.write(batch, false);
+
+      try (RegionSnapshot snapshot = snapshot(engine);
+          PointGetter gets =
+              PointGetter.ascending(snapshot, ReadSpec.at(LAST_TS), new ReadStatistics())) {
+        for (int row = 0; row < rows; row++) {
+          assertThat(gets.get(key(row))).isNotNull();
+        }
+        assertThat(gets.get(KeyCodec.encode(new byte[] {'z'}))).isNull();
+      }
+    }
+  }
+
+  /** Cursors end early among tombstones, and beneath staged records, anywhere in a row. */
+  @Seeds(3)
+  void matchesAModelOfAgedRows(long seed, @TempDir Path directory) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<TreeMap<Long, WriteType>> model = new ArrayList<>();
+    try (KvEngine engine =
+        new StagedEngine(RocksKvEngine.open(directory, RocksConfig.small()), 4096, 4096)) {
+      for (int row = 0; row < 300; row++) {
+        model.add(new TreeMap<>());
+        try (WriteBatch batch = engine.newWriteBatch()) {
+          for (long ts = random.nextInt(3) == 0 ? 2 : LAST_TS; ts < LAST_TS; ts++) {
+            batch.delete(Cf.WRITE, version(row, ts));
+          }
+          engine.write(batch, false);
+        }
+      }
+      addVersions(engine, model, random);
+      engine.sync(); // Drains, so that only the later versions are staged.
+      addVersions(engine, model, random);
+
+      try (RegionSnapshot snapshot = snapshot(engine)) {
+        for (int pass = 0; pass < 20; pass++) {
+          compareWithModel(snapshot, model, random);
+        }
+      }
+    }
+  }
+
+  private static void addVersions(
+      KvEngine engine, List<TreeMap<Long, WriteType>> model, SplittableRandom random) {
+    for (int i = 0; i < 2 * model.size(); i++) {
+      int row = random.nextInt(model.size());
+      long commitTs = random.nextLong(2, LAST_TS);
+      WriteType type = WriteType.values()[random.nextInt(WriteType.values().length)];
+      byte[] value = type == WriteType.PUT ? key(row) : null;
+      model.get(row).put(commitTs, type);
+      try (WriteBatch batch = engine.newWriteBatch()) {
+        batch.put(Cf.WRITE, version(row, commitTs), new Write(type, commitTs - 1, value).encode());
+        engine.write(batch, false);
+      }
+    }
+  }
+
+  private static void compareWithModel(
+      RegionSnapshot snapshot, List<TreeMap<Long, WriteType>> model, SplittableRandom random) {
+    long readTs = random.nextLong(2, LAST_TS);
+    ReadStatistics statistics = new ReadStatistics();
+    try (PointGetter gets = PointGetter.ascending(snapshot, ReadSpec.at(readTs), statistics);
+        MvccReader reader = new MvccReader(snapshot, statistics, model.size())) {
+      for (int row = 0; row < model.size(); row += random.nextInt(3)) {
+        TreeMap<Long, WriteType> versions = model.get(row);
+        long changeTs =
+            versions.headMap(readTs, true).descendingKeySet().stream()
+                .filter(
+                    ts -> versions.get(ts) == WriteType.PUT || versions.get(ts) == WriteType.DELETE)
+                .findFirst()
+                .orElse(0L);
+        KvRow got = gets.get(key(row));
+        assertThat(got == null ? 0 : got.commitTs())
+            .as("row %d", row)
+            .isEqualTo(versions.get(changeTs) == WriteType.PUT ? changeTs : 0);
+        assertThat(reader.newestWrite(key(row), LAST_TS) == null).isEqualTo(versions.isEmpty());
+        VersionedWrite change = reader.newestChange(key(row), readTs, readTs);
+        assertThat(change == null ? 0 : change.commitTs()).as("row %d", row).isEqualTo(changeTs);
       }
     }
   }
