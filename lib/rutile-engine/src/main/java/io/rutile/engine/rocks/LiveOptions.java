@@ -2,7 +2,9 @@ package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.rocks.ffi.BlockCacheCalls;
+import java.util.EnumSet;
 import java.util.List;
+import java.util.Set;
 import java.util.stream.Stream;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.MutableColumnFamilyOptions;
@@ -30,6 +32,9 @@ final class LiveOptions {
 
   /** Guarded by {@code this}. */
   private boolean backlogAllowed;
+
+  /** Guarded by {@code this}. Their compactions stay off, whatever the configuration says. */
+  private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
 
   LiveOptions(
       RocksDB database, ColumnFamilyHandle[] families, RocksOptions options, RocksConfig started) {
@@ -73,13 +78,33 @@ final class LiveOptions {
     }
     backlogAllowed = allowed;
     for (Cf cf : Cf.values()) {
-      var changes = withStalls(MutableColumnFamilyOptions.builder(), current.of(cf), allowed);
-      try {
-        database.setOptions(families[cf.ordinal()], changes.build());
-      } catch (RocksDBException e) {
-        // The change is in effect even if RocksDB fails to write its OPTIONS file.
-        LOG.warn("failed to save a change of the write stalls", e);
+      apply(cf, withStalls(MutableColumnFamilyOptions.builder(), current.of(cf), allowed));
+    }
+  }
+
+  /** Pauses the automatic compactions of these column families, and resumes those of the others. */
+  synchronized void pauseCompactions(Set<Cf> wanted) {
+    for (Cf cf : Cf.values()) {
+      boolean changed = wanted.contains(cf) ? paused.add(cf) : paused.remove(cf);
+      if (changed) {
+        apply(
+            cf,
+            MutableColumnFamilyOptions.builder()
+                .setDisableAutoCompactions(isCompactionOff(cf, current.of(cf))));
       }
+    }
+  }
+
+  private boolean isCompactionOff(Cf cf, CfConfig config) {
+    return paused.contains(cf) || config.disableAutoCompactions();
+  }
+
+  private void apply(Cf cf, MutableColumnFamilyOptionsBuilder changes) {
+    try {
+      database.setOptions(families[cf.ordinal()], changes.build());
+    } catch (RocksDBException e) {
+      // The change is in effect even if RocksDB fails to write its OPTIONS file.
+      LOG.warn("failed to save an option change [cf={}]", cf, e);
     }
   }
 
@@ -140,7 +165,7 @@ final class LiveOptions {
             .setTargetFileSizeBase(to.targetFileSizeBase())
             .setLevel0FileNumCompactionTrigger(to.level0CompactionTrigger())
             .setMaxCompactionBytes(to.maxCompactionBytes())
-            .setDisableAutoCompactions(to.disableAutoCompactions());
+            .setDisableAutoCompactions(isCompactionOff(cf, to));
     withStalls(changes, to, backlogAllowed);
     TitanConfig titan = to.titan();
     if (!titan.equals(from.titan())) {

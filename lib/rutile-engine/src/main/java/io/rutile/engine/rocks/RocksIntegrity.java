@@ -16,7 +16,6 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
-import java.util.EnumSet;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -26,10 +25,10 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.LiveFileMetaData;
-import org.rocksdb.MutableColumnFamilyOptions;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -70,8 +69,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** The sequence number at which each file was first given up. */
   private final Map<String, Long> abandonedAt = new HashMap<>();
 
-  /** Column families whose compactions are paused, since they keep claiming a corrupt file. */
-  private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
+  /** Files that a compaction keeps from being dropped. Their CFs' compactions are paused. */
+  private final Set<String> claimed = new HashSet<>();
 
   RocksIntegrity(Source source) {
     this.source = source;
@@ -188,11 +187,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
       abandonedAt.keySet().retainAll(corrupt.keySet());
       unreadable.retainAll(corrupt.keySet());
     }
-    for (Cf cf : List.copyOf(paused)) {
-      if (abandonedAt.keySet().stream().map(corrupt::get).noneMatch(file -> file.cf() == cf)) {
-        setPaused(cf, false);
-      }
-    }
+    adjustPauses();
     adjustStalls();
     return List.copyOf(corrupt.values());
   }
@@ -229,10 +224,15 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return call(() -> {
       Drop outcome = tryDrop(file);
       if (outcome != Drop.LATER) {
-        setPaused(file.cf(), false); // Another file that needs the pause renews it at its next try.
+        release(file);
       }
       return outcome;
     });
+  }
+
+  private synchronized void release(CorruptFile file) {
+    claimed.remove(file.name());
+    adjustPauses();
   }
 
   private synchronized Drop tryDrop(CorruptFile file) throws RocksDBException {
@@ -266,7 +266,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
         && remaining.values().stream().anyMatch(other -> shareKey(live, other))) {
       return Drop.AT_CLOSE;
     }
-    setPaused(file.cf(), true);
+    claimed.add(file.name());
+    adjustPauses();
     return Drop.LATER;
   }
 
@@ -279,21 +280,12 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
             || Arrays.equals(file.smallestKey(), other.largestKey()));
   }
 
-  private synchronized void setPaused(Cf cf, boolean pause) throws RocksDBException {
-    if (pause == paused.contains(cf)) {
-      return;
-    }
-    boolean disabled = pause || source.live().current().of(cf).disableAutoCompactions();
+  private synchronized void adjustPauses() {
+    claimed.retainAll(corrupt.keySet());
     source
-        .database()
-        .setOptions(
-            source.families()[cf.ordinal()],
-            MutableColumnFamilyOptions.builder().setDisableAutoCompactions(disabled).build());
-    if (pause) {
-      paused.add(cf);
-    } else {
-      paused.remove(cf);
-    }
+        .live()
+        .pauseCompactions(
+            claimed.stream().map(corrupt::get).map(CorruptFile::cf).collect(Collectors.toSet()));
   }
 
   /**

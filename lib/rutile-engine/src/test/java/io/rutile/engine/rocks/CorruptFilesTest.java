@@ -28,6 +28,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.Arrays;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -43,6 +44,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 
 /** An engine with a corrupt file finds it, stays writable, and drops it without reading it. */
 class CorruptFilesTest {
+  private static final String PAUSED = "disable_auto_compactions=true";
   private static final int KEYS = 100;
 
   private final SplittableRandom random = new SplittableRandom(FirstSeed.get());
@@ -163,7 +165,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void compactionsResumeWhileAnotherFileWaitsForTheClose() throws IOException {
+  void compactionsStayPausedJustWhileAFileWaitsForOne() throws IOException {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
     Semaphore gate = new Semaphore(1);
     CompactionFilter gated =
@@ -187,6 +189,11 @@ class CorruptFilesTest {
         writeFlushed(engine, "c");
         await().until(gate::hasQueuedThreads);
         assertThat(integrity.drop(corrupt.getLast())).isEqualTo(Drop.LATER);
+        assertThat(savedOptions()).containsOnlyOnce(PAUSED);
+
+        engine.configure(config.with(Map.of("rocksdb.defaultcf.max-write-buffer-number", 7)));
+        assertThat(integrity.drop(corrupt.getFirst())).isEqualTo(Drop.AT_CLOSE);
+        assertThat(savedOptions()).contains("max_write_buffer_number=7").containsOnlyOnce(PAUSED);
       } finally {
         gate.release();
       }
@@ -441,6 +448,14 @@ class CorruptFilesTest {
       found += engine.get(Cf.DEFAULT, key(prefix, i)) == null ? 0 : 1;
     }
     return found;
+  }
+
+  private String savedOptions() throws IOException {
+    return Files.readString(
+        files("").stream()
+            .filter(file -> file.getFileName().toString().matches("OPTIONS-\\d+"))
+            .max(Comparator.naturalOrder())
+            .orElseThrow());
   }
 
   private List<Path> files(String suffix) throws IOException {
