@@ -16,6 +16,10 @@ import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
+import io.rutile.proto.backup.BackupGrpc;
+import io.rutile.proto.backup.BackupRequest;
+import io.rutile.proto.backup.Noop;
+import io.rutile.proto.backup.StorageBackend;
 import io.rutile.proto.kvrpcpb.FlushRequest;
 import io.rutile.proto.kvrpcpb.FlushResponse;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -32,6 +36,7 @@ import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -73,6 +78,10 @@ class RetentionTest {
           .contains("below the GC safe point");
       assertThat(flush(channels, cluster, abandoned).getErrors(0).getAbort())
           .contains("below the GC safe point");
+      assertThat(backupErrors(channels, cluster, 0, abandoned))
+          .anyMatch(error -> error.contains("below the GC safe point"));
+      assertThat(backupErrors(channels, cluster, abandoned, running))
+          .anyMatch(error -> error.contains("below the GC safe point"));
       assertThat(get("overdue", db.timestamp()).getNotFound()).isTrue();
       assertThat(get("kept", running).getValue().toStringUtf8()).isEqualTo("value");
       assertThat(get("abandoned", db.timestamp()).getNotFound()).isTrue();
@@ -124,6 +133,22 @@ class RetentionTest {
                 .setMinCommitTs(startTs + 1)
                 .setGeneration(1)
                 .build());
+  }
+
+  private static List<String> backupErrors(
+      ChannelPool channels, RutileCluster cluster, long sinceTs, long backupTs) {
+    BackupRequest request =
+        BackupRequest.newBuilder()
+            .setEndKey(ByteString.copyFromUtf8("l"))
+            .setStartVersion(sinceTs)
+            .setEndVersion(backupTs)
+            .setStorageBackend(StorageBackend.newBuilder().setNoop(Noop.getDefaultInstance()))
+            .build();
+    List<String> errors = new ArrayList<>();
+    BackupGrpc.newBlockingStub(channels.channel(cluster.storeAddresses().getFirst()))
+        .backup(request)
+        .forEachRemaining(response -> errors.add(response.getError().getMsg()));
+    return errors;
   }
 
   private static int setRetention(RutileCluster cluster, String retention)

@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.txn.concurrency.ConcurrencyView;
+import io.rutile.txn.gc.RetentionGuard;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -61,6 +62,7 @@ public final class BackupEndpoint {
       Store store,
       KvEngine engine,
       ConcurrencyView concurrency,
+      RetentionGuard retention,
       BackgroundQuota quota,
       APIVersion apiVersion,
       Path folder,

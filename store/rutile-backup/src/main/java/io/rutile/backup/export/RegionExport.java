@@ -20,6 +20,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.command.ReadPreparation;
 import io.rutile.txn.error.KeyErrors;
+import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
@@ -169,12 +170,23 @@ final class RegionExport {
         bounds.add(batch.isEmpty() ? part.range().end() : format.boundary(batch.getFirst()));
       } while (!batch.isEmpty());
       rows.close();
+      checkRetention();
       for (int i = 0; i < sets.size(); i++) {
         List<File> saved = sets.get(i).save(name(bounds.get(i), storeId, nowMillis));
         answers.accept(response(bounds.get(i), bounds.get(i + 1), saved));
       }
     } finally {
       sets.forEach(FileSet::close);
+    }
+  }
+
+  /** GC removes versions from open snapshots too, so this follows the last read. */
+  private void checkRetention() {
+    BackupRequest request = task.request();
+    if (!request.getIsRawKv()) {
+      long oldest =
+          request.getStartVersion() == 0 ? request.getEndVersion() : request.getStartVersion();
+      task.parts().retention().check(oldest, part.range().start(), part.range().end());
     }
   }
 
@@ -219,6 +231,8 @@ final class RegionExport {
   static Error error(Throwable failure) {
     Error.Builder error = Error.newBuilder().setMsg(text(failure));
     return switch (failure) {
+      // Clients take a key error for a lock to resolve.
+      case TxnException txn when txn.error() instanceof TxnError.BelowSafePoint -> error.build();
       case TxnException txn -> error.setKvError(KeyErrors.of(txn)).build();
       case RegionErrorException region -> error.setRegionError(region.error()).build();
       default -> error.build();

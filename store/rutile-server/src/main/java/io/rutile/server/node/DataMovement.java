@@ -167,6 +167,7 @@ final class DataMovement implements AutoCloseable {
                 with.store(),
                 with.engine(),
                 with.storage().concurrency(),
+                with.storage().retention(),
                 with.storage().resourceGroups().quota(),
                 config.storage().api(),
                 Path.of(config.storage().dataDir()).resolve("backup"),

@@ -341,6 +341,10 @@ public final class TxnStorage implements AutoCloseable {
     return concurrency;
   }
 
+  public RetentionGuard retention() {
+    return retention;
+  }
+
   /** What is known of pipelined transactions, for safe timestamps. */
   public PipelinedTxns pipelined() {
     return pipelined;

@@ -140,6 +140,7 @@ final class MovementStore implements SimUpper.Extension {
             with.store(),
             with.engine(),
             with.storage().concurrency(),
+            with.storage().retention(),
             with.storage().resourceGroups().quota(),
             APIVersion.V1,
             directory.resolve("backup"),
