@@ -35,7 +35,6 @@ final class ForegroundProcess {
     // gRPC logs through java.util.logging, whose default is to print to the terminal.
     SLF4JBridgeHandler.removeHandlersForRootLogger();
     SLF4JBridgeHandler.install();
-    UnresolvedNames.silence();
     Runtime.getRuntime().addShutdownHook(new Thread(this::stop, "stop"));
     // Units and pods take any other status than 0 for a failure.
     Signals.handle("TERM", () -> end("SIGTERM"));

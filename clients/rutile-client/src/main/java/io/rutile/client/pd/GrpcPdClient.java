@@ -154,6 +154,11 @@ public final class GrpcPdClient implements PdClient {
   }
 
   @Override
+  public Optional<String> leaderFailure() {
+    return leaders.leaderFailure();
+  }
+
+  @Override
   public String leaderAddress() {
     String leader = leaders.members().leader();
     return leader == null ? "" : ChannelPool.withoutScheme(leader);

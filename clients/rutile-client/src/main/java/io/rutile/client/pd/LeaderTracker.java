@@ -20,6 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicReference;
@@ -63,6 +64,9 @@ final class LeaderTracker {
   /** Who did not act as leader last. */
   private volatile @Nullable String suspected;
 
+  /** Why the suspected leader does not answer, until it does or a member names another. */
+  private volatile @Nullable String leaderFailure;
+
   LeaderTracker(ChannelPool channels, List<String> endpoints) {
     this.channels = channels;
     this.endpoints = List.copyOf(endpoints);
@@ -71,6 +75,10 @@ final class LeaderTracker {
 
   Members members() {
     return members;
+  }
+
+  Optional<String> leaderFailure() {
+    return Optional.ofNullable(leaderFailure);
   }
 
   /** The leader as known; a stage that is complete unless the leader must be found first. */
@@ -123,6 +131,7 @@ final class LeaderTracker {
   private synchronized Members replace(Members expected, Members found) {
     if (members == expected) {
       members = found;
+      leaderFailure = null;
     }
     return members;
   }
@@ -207,7 +216,11 @@ final class LeaderTracker {
       synchronized (LeaderTracker.this) {
         denied |= UnaryCalls.toPdException(failure).kind() == Kind.PERMISSION_DENIED;
         foreign += WrongServerException.caused(failure) ? 1 : 0;
-        failures.add(url + ": " + CallFailures.describe(failure));
+        String reason = url + ": " + CallFailures.describe(failure);
+        failures.add(reason);
+        if (url.equals(suspected)) {
+          leaderFailure = reason;
+        }
       }
     }
 
@@ -236,6 +249,9 @@ final class LeaderTracker {
       memberAnswered = true;
       String named = leaderOf(response);
       String current = members.leader();
+      if (url.equals(suspected) || (named != null && !named.equals(suspected))) {
+        leaderFailure = null;
+      }
       if (named == null) {
         failures.add(url + ": knows no leader");
       } else if (named.equals(suspected)) {

@@ -41,6 +41,11 @@ public interface PdClient extends AutoCloseable {
   /** Where the leader is believed to be, {@code host:port}. */
   String leaderAddress();
 
+  /** The leader's advertised address and the error, while the leader cannot be reached there. */
+  default Optional<String> leaderFailure() {
+    return Optional.empty();
+  }
+
   /** One timestamp. Concurrent callers share requests. */
   CompletableFuture<Long> tso();
 

@@ -91,6 +91,22 @@ class PdDiscoveryTest {
   }
 
   @Test
+  void namesALeaderThatIsOutOfReachUntilItAnswers() {
+    members.forEach(member -> member.leader = c);
+    dns.put("c", "127.0.0.4");
+    try (GrpcPdClient client = connect(a)) {
+      CompletableFuture<Long> id = client.allocId(1);
+      await().until(() -> client.leaderFailure().isPresent());
+      assertThat(client.leaderFailure()).contains(c.url + ": connection refused");
+
+      dns.put("c", "127.0.0.3");
+
+      assertThat(id.join()).isEqualTo(5);
+      await().until(() -> client.leaderFailure().isEmpty());
+    }
+  }
+
+  @Test
   void idleClientFindsTheNextLeader() throws Exception {
     a.leader = a;
     LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url));

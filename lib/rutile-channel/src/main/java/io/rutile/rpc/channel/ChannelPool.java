@@ -54,6 +54,10 @@ public final class ChannelPool implements AutoCloseable {
   /** Netty's 30 s would keep a channel on a deleted pod's IP address long after DNS has changed. */
   private static final int CONNECT_MILLIS = 3_000;
 
+  static {
+    UnresolvedNames.silence();
+  }
+
   /** Resolves host names. */
   public interface Dns {
     InetAddress[] lookUp(String host) throws UnknownHostException;
@@ -227,7 +231,7 @@ public final class ChannelPool implements AutoCloseable {
   @SuppressWarnings("deprecation") // The alternative registers a resolver for the whole JVM.
   private ManagedChannel open(String target) {
     NettyChannelBuilder builder =
-        NettyChannelBuilder.forTarget("dns:///rutile")
+        NettyChannelBuilder.forTarget(UnresolvedNames.TARGET)
             .nameResolverFactory(HostResolver.factory(target, dns))
             .withOption(ChannelOption.CONNECT_TIMEOUT_MILLIS, CONNECT_MILLIS)
             .directExecutor()

@@ -29,6 +29,9 @@ import org.jspecify.annotations.Nullable;
  * another leader. The {@link Watchdog} polls for both.
  */
 final class Attempt<Q extends MessageLite, A> {
+  private static final String STORE_REMEDY =
+      "; if the store is up, give it an --advertise-addr that clients can reach";
+
   private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
@@ -52,7 +55,7 @@ final class Attempt<Q extends MessageLite, A> {
   /** See {@link Router#attempt}. */
   CompletableFuture<Optional<A>> run(Function<Context, Q> request) {
     return backoff
-        .within(router.regions().address(storeId()), "no response from PD")
+        .awaitPd(router.regions().address(storeId()))
         .handle((address, failure) ->
             failure == null ? send(address, request.apply(context)) : onUnknownStore(failure))
         .thenCompose(Function.identity());
@@ -147,7 +150,7 @@ final class Attempt<Q extends MessageLite, A> {
     }
     return sent && !WrongServerException.caused(failure)
         ? onUnanswered(reason, failure)
-        : Futures.retryAfter(backoff.pauseForLeader(reason, failure));
+        : Futures.retryAfter(backoff.pauseForLeader(reason + STORE_REMEDY, failure));
   }
 
   private CompletableFuture<Optional<A>> onUnanswered(String reason, @Nullable Throwable cause) {

@@ -105,8 +105,8 @@ public final class Backoff {
         Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause);
   }
 
-  /** The result of {@code future}, or a timeout at the deadline. */
-  <T> CompletableFuture<T> within(CompletableFuture<T> future, String reasonIfLate) {
+  /** The result of a request to PD, or a timeout at the deadline. */
+  <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
     if (future.isDone()) {
       return future;
     }
@@ -115,7 +115,7 @@ public final class Backoff {
         .watchdog()
         .watch(now -> {
           if (!bounded.isDone() && isOver(now)) {
-            lastReason = reasonIfLate;
+            lastReason = cluster.pdFailure("no response from PD");
             bounded.completeExceptionally(timedOut());
           }
           return bounded.isDone();

@@ -101,7 +101,7 @@ public final class Cluster {
       return failedFuture(backoff.closed());
     }
     return backoff
-        .within(request.apply(pd), "no response from PD")
+        .awaitPd(request.apply(pd))
         .exceptionallyCompose(
             failure -> onPdFailure(failure, backoff).thenCompose(again -> askPd(request, backoff)));
   }
@@ -112,11 +112,21 @@ public final class Cluster {
       return failedFuture(failure);
     }
     if (refusal.category() == ErrorCategory.RETRY_LATER || closed) {
-      return backoff.pause("PD: " + refusal.getMessage(), refusal);
+      return backoff.pause(pdFailure("PD: " + refusal.getMessage()), refusal);
     }
     boolean denied = refusal.kind() == PdException.Kind.PERMISSION_DENIED;
     Kind kind = denied ? Kind.PERMISSION_DENIED : Kind.REJECTED;
     return failedFuture(backoff.failure(kind, "PD: " + refusal.getMessage(), refusal));
+  }
+
+  /** Why PD does not serve: its leader is out of reach, or else {@code otherwise}. */
+  String pdFailure(String otherwise) {
+    return pd.leaderFailure()
+        .map(failure ->
+            "cannot reach PD's leader at "
+                + failure
+                + "; if it is up, give it --advertise-client-urls that clients can reach")
+        .orElse(otherwise);
   }
 
   /** Lets {@link #close} wait for work whose caller does not, such as committing secondary keys. */
