@@ -18,11 +18,12 @@ const CONDITIONS = {
   'disk-stalled': ['Stalled disk', 'bad'],
 };
 
-/** The probe's verdict, and PD's own state when that differs: it decides scheduling, but changes later. */
+/** The probe's verdict, and PD's own state once that has left Up: it decides scheduling, but changes later. */
 function state({ store }) {
   const [text, mood] = CONDITIONS[health.stores[store.id]] || ['Unknown'];
+  const differs = store.state_name !== text && store.state_name !== 'Up' && !isStale();
   return h('span', { class: 'whole', 'data-store': store.id }, badge(text, mood),
-    text !== store.state_name && !isStale() ? h('small', { class: 'aside' }, `in PD: ${store.state_name}`) : null);
+    differs ? h('small', { class: 'aside' }, `for scheduling: ${store.state_name}`) : null);
 }
 
 function space({ status }) {
@@ -33,7 +34,7 @@ function space({ status }) {
     h('meter', {
       min: 0, max: capacity || 1, value: taken, high: capacity * 0.8, optimum: 0, 'aria-label': `${bytes(taken)} of disk space used`,
     }),
-    h('span', {}, capacity ? `${bytes(used)} data · ${bytes(capacity - taken)} free` : 'no heartbeat yet'));
+    h('span', {}, capacity ? `${bytes(used)} data · ${bytes(capacity - taken)} of ${bytes(capacity)} free` : 'no heartbeat yet'));
 }
 
 function labels({ store }) {
@@ -69,6 +70,8 @@ function affected(kind) {
 
 function clusterTiles(stores) {
   const size = (field) => bytes(stores.reduce((sum, { status }) => sum + parseBytes(status[field]), 0));
+  // Stores can share a disk, so a sum would overstate it.
+  const available = stores.filter(({ status }) => parseBytes(status.capacity)).map(({ status }) => parseBytes(status.available));
   const up = Object.keys(health.stores).filter((id) => !isLost(id) && health.stores[id] !== 'unknown').length;
   const [unavailable, underReplicated] = ['regions-unavailable', 'regions-under-replicated'].map(affected);
   const regions = unavailable ? `${count(unavailable)} unavailable` : underReplicated ? `${count(underReplicated)} under-replicated` : 'fully replicated';
@@ -76,7 +79,7 @@ function clusterTiles(stores) {
     tile('Stores', isStale() ? '?' : `${count(up)} of ${count(Object.keys(health.stores).length)}`, 'up'),
     tile('Regions', isStale() ? '?' : count(health.regions), isStale() ? 'unknown' : regions),
     tile('Data', size('used_size'), 'all replicas'),
-    tile('Free', size('available'), 'on all disks'),
+    tile('Free', available.length ? bytes(Math.min(...available)) : '–', 'on the fullest store'),
   ];
 }
 
