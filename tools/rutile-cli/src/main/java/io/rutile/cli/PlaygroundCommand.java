@@ -153,6 +153,11 @@ final class PlaygroundCommand implements Callable<Integer> {
         out.println("Not all regions have three replicas yet.");
       }
       printEndpoints(out, members, endpoints);
+      if (stores >= PlaygroundReplicas.REPLICAS && !oneProcess) {
+        suggestFailover(out, pdEndpoints(hosts, members), endpoints);
+      }
+      out.println("Ctrl-C stops it.");
+      out.flush();
     });
   }
 
@@ -249,11 +254,20 @@ final class PlaygroundCommand implements Callable<Integer> {
     out.println("  " + rutile + " kv get hello" + kvFlags(pd));
     out.println("  curl " + pd.clientUrl() + "/pd/api/v1/stores");
     out.println("  curl " + "http://" + stores.getFirst().statusAddress() + "/metrics");
-    if (stores.size() > 1) {
-      out.println("  kill -9 " + stores.getLast().process());
-    }
-    out.println("Ctrl-C stops it.");
-    out.flush();
+  }
+
+  private static void suggestFailover(
+      PrintWriter out, List<String> pd, List<StoreEndpoint> stores) {
+    long leader = PlaygroundReplicas.busiestLeader(pd, Clock.system()).orElse(0L);
+    stores.stream()
+        .filter(store -> store.storeId() == leader)
+        .forEach(store ->
+            out.println(
+                "  kill -9 "
+                    + store.process()
+                    + "   # store "
+                    + leader
+                    + ", which leads the most regions"));
   }
 
   /** The flags that {@code rutile kv} needs for this cluster. */

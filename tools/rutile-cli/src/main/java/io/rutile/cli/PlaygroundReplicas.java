@@ -5,17 +5,22 @@ import io.rutile.base.clock.Clock;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
+import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.locks.LockSupport;
+import java.util.stream.Collectors;
 
 /** A new cluster begins with one replica; any store may be killed only once there are three. */
 final class PlaygroundReplicas {
   static final int REPLICAS = 3;
 
+  private static final int REGIONS_COUNTED = 1_000;
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final Duration PAUSE = Duration.ofMillis(50);
 
@@ -34,6 +39,21 @@ final class PlaygroundReplicas {
         LockSupport.parkNanos(PAUSE.toNanos());
       }
       return false;
+    }
+  }
+
+  /** The store that leads the most regions, whose death shows a failover; empty if none leads. */
+  static Optional<Long> busiestLeader(List<String> pdEndpoints, Clock clock) {
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+        PdClient pd = GrpcPdClient.connect(channels, pdEndpoints, clock, PATIENCE)) {
+      return PdClient.await(pd.scanRegions(Bytes.EMPTY, Bytes.EMPTY, REGIONS_COUNTED)).stream()
+          .map(RegionInfo::leader)
+          .filter(leader -> leader != null && leader.getStoreId() != 0)
+          .collect(Collectors.groupingBy(Peer::getStoreId, Collectors.counting()))
+          .entrySet()
+          .stream()
+          .max(Map.Entry.comparingByValue())
+          .map(Map.Entry::getKey);
     }
   }
 

@@ -3,6 +3,7 @@ package io.rutile.base.config;
 import io.rutile.base.text.Texts;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
@@ -148,7 +149,7 @@ enum ValueType {
         }
         labels.put(key, text);
       }
-      return Map.copyOf(labels);
+      return Collections.unmodifiableMap(labels);
     }
 
     @Override
@@ -161,7 +162,7 @@ enum ValueType {
         }
         labels.put(label.substring(0, equals).strip(), label.substring(equals + 1).strip());
       }
-      return Map.copyOf(labels);
+      return Collections.unmodifiableMap(labels);
     }
   };
 

@@ -34,7 +34,9 @@ public final class RawException extends RutileException {
   }
 
   static RawException ttlNotEnabled() {
-    return new RawException("TtlNotEnabled", "ttl is not enabled, but get put request with ttl");
+    return new RawException(
+        "TtlNotEnabled",
+        "ttl is not enabled, but get put request with ttl; TTL needs a cluster that was created with storage.enable-ttl (playground --enable-ttl) or API V2");
   }
 
   static RawException getTtlNotEnabled() {

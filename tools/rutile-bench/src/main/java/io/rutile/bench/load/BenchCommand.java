@@ -60,8 +60,8 @@ public final class BenchCommand implements Callable<Integer> {
   @Option(
       names = "--pd",
       split = ",",
-      defaultValue = "127.0.0.1:2379",
-      description = "PD endpoints (default: ${DEFAULT-VALUE}).")
+      defaultValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
+      description = "PD endpoints (default: the variable RUTILE_PD, or 127.0.0.1:2379).")
   List<String> pd = List.of();
 
   @Option(
@@ -147,12 +147,14 @@ public final class BenchCommand implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
+      converter = Seconds.class,
       defaultValue = "5",
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
+      converter = Seconds.class,
       defaultValue = "5",
       description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;
@@ -191,7 +193,10 @@ public final class BenchCommand implements Callable<Integer> {
   @Override
   public Integer call() throws Exception {
     LoadConfig config = config();
-    Progress progress = new Progress(!json && System.console() != null);
+    Progress progress =
+        new Progress(
+            !json && System.console() != null,
+            json ? _ -> {} : requireSpec().commandLine().getErr()::println);
     try (ClusterTarget cluster = new ClusterTarget("cluster", config, pd);
         @Nullable ClusterTarget other =
             beside.isEmpty() ? null : new ClusterTarget("beside", config, beside)) {

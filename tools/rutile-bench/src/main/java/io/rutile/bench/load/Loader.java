@@ -32,6 +32,7 @@ final class Loader {
   void load(Progress progress) throws InterruptedException {
     Bytes value = Bytes.of(new Commands(config).value().toByteArray());
     int step = Math.max(1, Math.min(BATCH_KEYS, BATCH_BYTES_MAX / config.valueBytes()));
+    progress.announce("loading " + config.keys() + " keys");
     try (@Nullable ProgressBar bar = progress.open("load", config.keys(), " keys");
         ExecutorService writers = Executors.newFixedThreadPool(WRITERS)) {
       List<Future<?>> writes = new ArrayList<>();

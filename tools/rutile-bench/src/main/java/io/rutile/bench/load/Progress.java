@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import java.util.Locale;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
+import java.util.function.Consumer;
 import me.tongfei.progressbar.ProgressBar;
 import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
@@ -14,9 +15,19 @@ final class Progress {
   private static final long STEP_MILLIS = 200;
 
   private final boolean shown;
+  private final Consumer<String> phases;
 
-  Progress(boolean shown) {
+  /**
+   * @param shown whether there is a terminal for progress bars
+   * @param phases without one, gets a line as each phase begins
+   */
+  Progress(boolean shown, Consumer<String> phases) {
     this.shown = shown;
+    this.phases = shown ? _ -> {} : phases;
+  }
+
+  void announce(String phase) {
+    phases.accept(phase);
   }
 
   /** Warm-up and measurement of a run, if there is one; returns early when the run is aborted. */
@@ -24,8 +35,12 @@ final class Progress {
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);
     try (@Nullable ProgressBar bar = open(measurement.name(), total, " ms")) {
+      if (warmupSeconds > 0) {
+        announce(measurement.name() + ": warming up for " + warmupSeconds + " s");
+      }
       pass(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
       if (seconds > 0) {
+        announce(measurement.name() + ": measuring for " + seconds + " s");
         measurement.start();
         pass(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
         measurement.stop();

@@ -62,8 +62,8 @@ final class SerializableBench implements Callable<Integer> {
 
   @Option(
       names = "--pd",
-      defaultValue = "127.0.0.1:2379",
-      description = "PD endpoints (default: ${DEFAULT-VALUE}).")
+      defaultValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
+      description = "PD endpoints (default: the variable RUTILE_PD, or 127.0.0.1:2379).")
   String pd = "";
 
   @Option(

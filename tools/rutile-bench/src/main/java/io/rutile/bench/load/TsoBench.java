@@ -45,8 +45,8 @@ final class TsoBench implements Callable<Integer> {
   @Option(
       names = "--pd",
       split = ",",
-      defaultValue = "127.0.0.1:2379",
-      description = "PD endpoints (default: ${DEFAULT-VALUE}).")
+      defaultValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
+      description = "PD endpoints (default: the variable RUTILE_PD, or 127.0.0.1:2379).")
   List<String> pd = List.of();
 
   @Option(
@@ -63,12 +63,14 @@ final class TsoBench implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
+      converter = Seconds.class,
       defaultValue = "3",
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
+      converter = Seconds.class,
       defaultValue = "10",
       description = "Duration of a measurement in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds;

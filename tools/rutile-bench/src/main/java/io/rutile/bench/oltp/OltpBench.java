@@ -4,6 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.error.BenchException;
+import io.rutile.bench.load.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
 import io.rutile.client.internal.route.Futures;
 import java.io.IOException;
@@ -94,11 +95,13 @@ public final class OltpBench implements Callable<Integer> {
 
   @Option(
       names = "--warmup",
+      converter = Seconds.class,
       description = "Warm-up time of each load in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds = 30;
 
   @Option(
       names = "--duration",
+      converter = Seconds.class,
       description = "Duration of a round in seconds (default: ${DEFAULT-VALUE}).")
   int durationSeconds = 5;
 

@@ -1,5 +1,6 @@
 package io.rutile.bench.raft;
 
+import io.rutile.bench.load.Seconds;
 import picocli.CommandLine.Option;
 
 /** How {@link RaftLoad} loads whatever replicates. */
@@ -16,11 +17,16 @@ final class LoadOptions {
       description = "Size of a write in the Raft log, in bytes (default: ${DEFAULT-VALUE}).")
   int entryBytes;
 
-  @Option(names = "--warmup", defaultValue = "5", description = "Seconds (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--warmup",
+      converter = Seconds.class,
+      defaultValue = "5",
+      description = "Seconds (${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(
       names = "--duration",
+      converter = Seconds.class,
       defaultValue = "10",
       description =
           "Duration of the measured load in seconds; 0 to skip it (default:"

@@ -3,6 +3,7 @@ package io.rutile.bench.raft;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
+import io.rutile.bench.load.Seconds;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.io.IOException;
 import java.io.PrintWriter;
@@ -79,6 +80,7 @@ public final class RaftBench implements Callable<Integer> {
 
   @Option(
       names = "--idle",
+      converter = Seconds.class,
       defaultValue = "0",
       description =
           "Duration of the idle measurement in seconds, with all regions hibernated; 0"

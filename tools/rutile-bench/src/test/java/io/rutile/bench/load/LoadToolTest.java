@@ -27,7 +27,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 class LoadToolTest {
-  static final Progress QUIET = new Progress(false);
+  static final Progress QUIET = new Progress(false, _ -> {});
 
   @TempDir Path directory;
 

@@ -33,9 +33,9 @@ final class Cluster implements AutoCloseable {
     @Option(
         names = {"-u", "--pd"},
         split = ",",
-        defaultValue = "127.0.0.1:2379",
+        defaultValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
         paramLabel = "HOST:PORT,...",
-        description = "PD endpoints (default: ${DEFAULT-VALUE})")
+        description = "PD endpoints (default: the variable RUTILE_PD, or 127.0.0.1:2379)")
     List<String> pd = List.of();
 
     @Option(names = "--ca", paramLabel = "FILE", description = "CA certificate for TLS")

@@ -1,5 +1,6 @@
 package io.rutile.cli.kv;
 
+import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.IOException;
@@ -16,7 +17,11 @@ final class GetCommand extends KvSubcommand {
   @Parameters(paramLabel = "KEY")
   private String key;
 
-  @Option(names = "--at", paramLabel = "TS", description = "Read at this earlier timestamp")
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      converter = TimestampFlag.class,
+      description = "Read at this earlier time: 2026-01-31T12:00:00Z or a TSO timestamp")
   private @Nullable Long timestamp;
 
   @Option(

@@ -3,6 +3,7 @@ package io.rutile.cli.kv;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Causes;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.bench.load.Seconds;
 import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.TlsFlags;
@@ -70,8 +71,9 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
 
   @Option(
       names = "--timeout",
-      paramLabel = "SECONDS",
-      defaultValue = "20",
+      paramLabel = "DURATION",
+      converter = Seconds.class,
+      defaultValue = "20s",
       description = "Time limit of each request, including retries (default: ${DEFAULT-VALUE})")
   private int timeoutSeconds;
 

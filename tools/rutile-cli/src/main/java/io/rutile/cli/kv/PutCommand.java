@@ -1,5 +1,6 @@
 package io.rutile.cli.kv;
 
+import io.rutile.bench.load.Seconds;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.IOException;
@@ -27,8 +28,10 @@ final class PutCommand extends KvSubcommand {
 
   @Option(
       names = "--ttl",
-      paramLabel = "SECONDS",
-      description = "Time after which the key expires; needs --raw and storage.enable-ttl")
+      paramLabel = "DURATION",
+      converter = Seconds.class,
+      description =
+          "Time after which the key expires, such as 90 (seconds) or 1h30m; needs --raw and storage.enable-ttl")
   private @Nullable Integer ttlSeconds;
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.cli.kv;
 
+import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
@@ -33,7 +34,11 @@ final class ScanCommand extends KvSubcommand {
   @Option(names = "--keys-only", description = "Leave out the values")
   private boolean keysOnly;
 
-  @Option(names = "--at", paramLabel = "TS", description = "Read at this earlier timestamp")
+  @Option(
+      names = "--at",
+      paramLabel = "TIME",
+      converter = TimestampFlag.class,
+      description = "Read at this earlier time: 2026-01-31T12:00:00Z or a TSO timestamp")
   private @Nullable Long timestamp;
 
   @Mixin private Printer.Flags output;

@@ -1,5 +1,6 @@
 package io.rutile.cli.kv;
 
+import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.Bytes;
 import io.rutile.client.Change;
 import io.rutile.client.Rutile;
@@ -23,8 +24,9 @@ final class WatchCommand extends KvSubcommand {
 
   @Option(
       names = "--since",
-      paramLabel = "TS",
-      description = "Begin with the first commit after this timestamp (default: now)")
+      paramLabel = "TIME",
+      converter = TimestampFlag.class,
+      description = "Begin with the first commit after this time or TSO timestamp (default: now)")
   private @Nullable Long since;
 
   @Option(

@@ -34,12 +34,16 @@ public final class MoveCommand implements Callable<Integer> {
   static final class Task {
     @Option(
         names = "--check",
+        arity = "0..1",
+        fallbackValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
         paramLabel = "PD",
         description = "Check whether Rutile stores can join the cluster, and list any blockers")
     private @Nullable String check;
 
     @Option(
         names = "--progress",
+        arity = "0..1",
+        fallbackValue = "${env:RUTILE_PD:-127.0.0.1:2379}",
         paramLabel = "PD",
         description =
             "Show how much of the cluster has moved to Rutile and the estimated time remaining")

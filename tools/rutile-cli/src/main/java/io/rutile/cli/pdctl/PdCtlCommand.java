@@ -25,9 +25,9 @@ public final class PdCtlCommand implements Callable<Integer> {
   @Option(
       names = {"-u", "--pd"},
       paramLabel = "URL",
-      defaultValue = "${env:PD_ADDR:-127.0.0.1:2379}",
+      defaultValue = "${env:PD_ADDR:-${env:RUTILE_PD:-127.0.0.1:2379}}",
       description =
-          "Comma-separated PD addresses (default: PD_ADDR from the environment, or 127.0.0.1:2379)")
+          "Comma-separated PD addresses (default: the variable PD_ADDR or RUTILE_PD, or 127.0.0.1:2379)")
   private String pd = "";
 
   @Option(

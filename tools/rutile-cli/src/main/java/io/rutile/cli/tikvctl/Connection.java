@@ -22,7 +22,12 @@ final class Connection {
               + " store are used")
   @Nullable String host;
 
-  @Option(names = "--pd", split = ",", paramLabel = "HOST:PORT,...", description = "PD endpoints")
+  @Option(
+      names = "--pd",
+      split = ",",
+      paramLabel = "HOST:PORT,...",
+      defaultValue = "${env:RUTILE_PD}",
+      description = "PD endpoints (default: the variable RUTILE_PD)")
   @Nullable List<String> pd;
 
   @Option(names = "--ca-path", paramLabel = "FILE", description = "CA certificate for TLS")

@@ -1,6 +1,7 @@
 package io.rutile.cli.tikvctl;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.debug.DebugClient;
 import io.rutile.client.internal.route.RegionWalk;
 import io.rutile.client.pd.PdClient;
@@ -48,7 +49,8 @@ final class FlashbackVerbs {
         names = {"-v", "--version-ts"},
         required = true,
         paramLabel = "TS",
-        description = "TSO timestamp to flash back to")
+        converter = TimestampFlag.class,
+        description = "Time or TSO timestamp to flash back to")
     long version;
 
     @Option(
@@ -183,7 +185,8 @@ final class FlashbackVerbs {
         names = {"-v", "--version-ts"},
         required = true,
         paramLabel = "TS",
-        description = "TSO timestamp to flash back to")
+        converter = TimestampFlag.class,
+        description = "Time or TSO timestamp to flash back to")
     long version;
 
     @Override
