@@ -186,6 +186,7 @@
                   <includes>
                     <include>bin/find-jdk</include>
                     <include>LICENSE</include>
+                    <include>NOTICE</include>
                   </includes>
                 </resource>
               </resources>
