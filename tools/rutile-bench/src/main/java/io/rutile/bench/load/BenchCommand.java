@@ -4,6 +4,7 @@ import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.copr.CoprBench;
 import io.rutile.bench.copr.TidbCalls;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.OltpBench;
 import io.rutile.bench.raft.RaftBench;
 import java.io.IOException;

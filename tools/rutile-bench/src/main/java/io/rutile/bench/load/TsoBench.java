@@ -3,6 +3,7 @@ package io.rutile.bench.load;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.bench.error.BenchException;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.TsoRange;

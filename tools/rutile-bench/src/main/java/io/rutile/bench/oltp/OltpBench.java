@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.error.BenchException;
-import io.rutile.bench.load.Seconds;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
 import io.rutile.client.internal.route.Futures;
 import java.io.IOException;

@@ -1,6 +1,6 @@
 package io.rutile.bench.raft;
 
-import io.rutile.bench.load.Seconds;
+import io.rutile.bench.flags.Seconds;
 import picocli.CommandLine.Option;
 
 /** How {@link RaftLoad} loads whatever replicates. */

@@ -3,7 +3,7 @@ package io.rutile.bench.raft;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
 import io.rutile.base.file.TempDirectory;
-import io.rutile.bench.load.Seconds;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.io.IOException;
 import java.io.PrintWriter;

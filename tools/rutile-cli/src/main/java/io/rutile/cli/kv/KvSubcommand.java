@@ -3,7 +3,7 @@ package io.rutile.cli.kv;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Causes;
 import io.rutile.base.tls.TlsFiles;
-import io.rutile.bench.load.Seconds;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.TlsFlags;

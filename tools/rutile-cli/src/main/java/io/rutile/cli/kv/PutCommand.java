@@ -1,6 +1,6 @@
 package io.rutile.cli.kv;
 
-import io.rutile.bench.load.Seconds;
+import io.rutile.bench.flags.Seconds;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.IOException;

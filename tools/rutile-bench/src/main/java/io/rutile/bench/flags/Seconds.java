@@ -1,4 +1,4 @@
-package io.rutile.bench.load;
+package io.rutile.bench.flags;
 
 import io.rutile.base.config.ReadableDuration;
 import java.time.Duration;
