@@ -7,6 +7,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockRecord;
@@ -91,6 +92,31 @@ public final class MvccReader implements AutoCloseable {
     }
     statistics.write().processedKeys++;
     return new VersionedWrite(commitTs, versions.write().toWrite());
+  }
+
+  /** The hint for a record above all of the key's records. Never unknown. */
+  public LastChange lastChange(byte[] encodedKey) {
+    Cursor writes = seek(encodedKey, TimeStamp.MAX);
+    for (long distance = 1;
+        writes.valid() && KeyCodec.isVersionOf(writes.key(), encodedKey);
+        distance++) {
+      if (write.parse(writes.value()).type().changesValue()) {
+        return new LastChange.Exist(KeyCodec.timestamp(writes.key()), distance);
+      }
+      switch (write.lastChange()) {
+        case LastChange.Exist(long commitTs, long further) -> {
+          return new LastChange.Exist(commitTs, distance + further);
+        }
+        case LastChange.NotExist none -> {
+          return none;
+        }
+        case LastChange.Unknown _ -> {
+          writes.next();
+          anchorAtPosition(writes, encodedKey);
+        }
+      }
+    }
+    return LastChange.NOT_EXIST;
   }
 
   /** The value of a Put, from its record or the default family. */

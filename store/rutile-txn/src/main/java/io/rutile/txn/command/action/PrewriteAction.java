@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Prewrites one key: judges the lock that stands there, looks for versions that the transaction
- * does not know of, and lays its own lock. One seek in the write family, or none where the
+ * does not know of, and lays its own lock. One seek in the write CF, and usually none where the
  * transaction holds the key by a pessimistic lock.
  *
  * <p>The order of the checks is part of the protocol, since it decides which error a client gets.
@@ -73,6 +73,10 @@ public final class PrewriteAction {
       return checkOnly();
     }
     LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
+    if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
+      long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
+      lastChange = LastChanges.find(reader, mutation.encodedKey(), seenTs);
+    }
     if (lockType != LockType.LOCK && writer.notesBefore()) {
       LastChange known = txn.unwritten() ? LastChange.NOT_EXIST : lastChange;
       writer.noteBefore(LastChanges.valueBefore(mutation.encodedKey(), newest, known));
