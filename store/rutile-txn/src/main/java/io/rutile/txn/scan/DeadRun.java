@@ -6,8 +6,8 @@ import io.rutile.engine.api.DeadRanges;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deleted rows that a forward scan has passed since its last other row. It tells the scan what
- * it can skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
+ * The deleted rows that a scan has passed since its last other row. It tells the scan what it can
+ * skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
  */
 final class DeadRun {
   /** Rows between two lookups. */
@@ -30,7 +30,9 @@ final class DeadRun {
     this.readTs = readTs;
   }
 
-  /** Starts a run at the scan's lower bound; returns where to seek, or null for the first row. */
+  /**
+   * Starts a run at a forward scan's lower bound; returns where to seek, or null for the first row.
+   */
   byte @Nullable [] begin(byte[] lower) {
     start = lower;
     return skipFrom(lower);
@@ -51,6 +53,21 @@ final class DeadRun {
     return ++walkedRows % LOOKUP_ROWS == 0 ? skipFrom(row) : null;
   }
 
+  /**
+   * Like {@link #add}, for a reverse scan.
+   *
+   * @return the key before which to continue, or null for the previous row
+   */
+  byte @Nullable [] addBefore(byte[] row, long commitTs) {
+    if (start == null) {
+      lastRow = row;
+    }
+    start = row;
+    deletedTs = Math.max(deletedTs, commitTs);
+    DeadRanges.Range range = ++walkedRows % LOOKUP_ROWS == 0 ? usableAt(row) : null;
+    return range == null ? null : range.start();
+  }
+
   /** The scan has reached its end, or a row that may have a value. */
   void end() {
     byte[] first = start;
@@ -68,12 +85,19 @@ final class DeadRun {
 
   private byte @Nullable [] skipFrom(byte[] key) {
     byte[] end = null;
-    for (DeadRanges.Range range = ranges.at(key);
-        range != null && Long.compareUnsigned(range.deletedTs(), readTs) <= 0;
-        range = ranges.at(range.end())) {
-      deletedTs = Math.max(deletedTs, range.deletedTs());
+    for (DeadRanges.Range range = usableAt(key); range != null; range = usableAt(range.end())) {
       end = range.end();
     }
     return end;
+  }
+
+  /** The range around the key that this scan may skip, which then becomes part of the run. */
+  private DeadRanges.@Nullable Range usableAt(byte[] key) {
+    DeadRanges.Range range = ranges.at(key);
+    if (range == null || Long.compareUnsigned(range.deletedTs(), readTs) > 0) {
+      return null;
+    }
+    deletedTs = Math.max(deletedTs, range.deletedTs());
+    return range;
   }
 }

@@ -17,10 +17,12 @@ final class DescendingRows extends NewestRows {
   /** Versions of one key to walk over before seeking. */
   private static final int VERSION_BOUND = 16;
 
+  private final DeadRun deadRun;
   private boolean started;
 
   DescendingRows(EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     super(reader, spec, range, statistics);
+    this.deadRun = new DeadRun(reader.deadRanges(), spec.readTs());
   }
 
   @Override
@@ -41,6 +43,7 @@ final class DescendingRows extends NewestRows {
           return true;
         }
       } else if (!valid) {
+        deadRun.end();
         return false;
       } else {
         holdKey();
@@ -56,6 +59,7 @@ final class DescendingRows extends NewestRows {
   }
 
   private boolean atLock() {
+    deadRun.end();
     byte[] key = locks.key();
     byte[] record = locks.take();
     unsettled = true;
@@ -80,11 +84,17 @@ final class DescendingRows extends NewestRows {
     int changeLength = 0;
     for (int seen = 0; seen < VERSION_BOUND; seen++) {
       if (!isOnHeldKey()) {
+        if (changeTs == 0 || OffHeap.getByte(heldRecord.address()) == 'D') {
+          skipDeadRows(changeTs);
+          return false;
+        }
+        deadRun.end();
         return show(changeTs, changeLength);
       }
       long timestamp = cursorTimestamp();
       if (Long.compareUnsigned(timestamp, spec.readTs()) > 0) {
         unsettled = true;
+        deadRun.end();
         skipVersions();
         refuseNewer(timestamp);
         return show(changeTs, changeLength);
@@ -116,19 +126,42 @@ final class DescendingRows extends NewestRows {
 
   /** Finds the version from above, for keys with very many. */
   private boolean seekVersion() {
-    unsettled = true; // What lies above the timestamp is passed over.
     byte[] key = heldKeyBytes();
-    long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();
-    writeStatistics.countSeek();
-    moved(writes.seek(KeyCodec.appendTimestamp(key, from)));
-    if (isOnHeldKey() && Long.compareUnsigned(cursorTimestamp(), spec.readTs()) > 0) {
-      long newest = cursorTimestamp();
-      seekBefore(key);
-      refuseNewer(newest);
+    seekTo(key, TimeStamp.MAX);
+    long newest = isOnHeldKey() ? cursorTimestamp() : 0;
+    boolean settled = Long.compareUnsigned(newest, spec.readTs()) <= 0;
+    if (!settled) {
+      unsettled = true;
+      deadRun.end();
+      if (spec.refusesNewerVersions()) {
+        seekBefore(key);
+        refuseNewer(newest);
+      }
+      seekTo(key, spec.readTs());
     }
     long changeTs = walkToChange();
     seekBefore(key);
+    if (settled && (changeTs == 0 || holdsDelete())) {
+      // A hint of "no earlier change" may lie above a Delete, below which older readers see a
+      // value.
+      skipDeadRows(changeTs == 0 ? newest : changeTs);
+      return false;
+    }
+    deadRun.end();
     return showHeld(changeTs);
+  }
+
+  private void seekTo(byte[] key, long timestamp) {
+    writeStatistics.countSeek();
+    moved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
+  }
+
+  /** The held key is deleted; seeks over the rows before it that are known to be so too. */
+  private void skipDeadRows(long deletedTs) {
+    byte[] skipTo = deadRun.addBefore(heldKeyBytes(), deletedTs);
+    if (skipTo != null && valid) {
+      seekBefore(skipTo);
+    }
   }
 
   private void refuseNewer(long timestamp) {

@@ -31,6 +31,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class DeadRangesTest {
   private static final int ROWS = 400;
@@ -71,6 +73,26 @@ class DeadRangesTest {
       write(head + 1, WriteType.PUT);
     }
     assertThat(worst).isLessThan(200);
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {1, 10})
+  void theTopOfAStackCostsTheSameHoweverManyRowsWereDeleted(int rewrites) {
+    long worst = 0;
+    write(0, WriteType.PUT);
+    for (int top = 1; top < 600; top++) {
+      for (int i = 0; i < rewrites; i++) {
+        write(top, WriteType.PUT);
+        write(top, WriteType.DELETE);
+      }
+      ReadStatistics statistics = new ReadStatistics();
+      try (EngineSnapshot snapshot = engine.snapshot()) {
+        EngineReader region = region(snapshot, Bytes.EMPTY);
+        assertThat(scan(region, Bytes.EMPTY, now, statistics, true)).containsExactly(0);
+      }
+      worst = Math.max(worst, statistics.write().totalOperations());
+    }
+    assertThat(worst).isLessThan(100L * 2 * rewrites);
   }
 
   @Test
@@ -163,8 +185,9 @@ class DeadRangesTest {
       long readTs = random.nextBoolean() ? now : now - random.nextInt(20);
       ReadStatistics skipping = new ReadStatistics();
       ReadStatistics walking = new ReadStatistics();
-      assertThat(scan(region, from, readTs, skipping))
-          .isEqualTo(scan(plain, from, readTs, walking));
+      boolean reverse = random.nextBoolean();
+      assertThat(scan(region, from, readTs, skipping, reverse))
+          .isEqualTo(scan(plain, from, readTs, walking, reverse));
       savedSteps += walking.write().steps() - skipping.write().steps();
     }
   }
@@ -177,9 +200,18 @@ class DeadRangesTest {
 
   private static List<Integer> scan(
       EngineReader region, byte[] from, long readTs, ReadStatistics statistics) {
+    return scan(region, from, readTs, statistics, false);
+  }
+
+  private static List<Integer> scan(
+      EngineReader region, byte[] from, long readTs, ReadStatistics statistics, boolean reverse) {
+    ReadSpec spec = ReadSpec.at(readTs);
     List<Integer> found = new ArrayList<>();
     ScanRange range = new ScanRange(from, Bytes.EMPTY, true);
-    try (NewestRows rows = NewestRows.ascending(region, ReadSpec.at(readTs), range, statistics)) {
+    try (NewestRows rows =
+        reverse
+            ? NewestRows.descending(region, spec, range, statistics)
+            : NewestRows.ascending(region, spec, range, statistics)) {
       rows.hold();
       while (rows.next()) {
         byte[] key = KeyCodec.decode(OffHeap.toArray(rows.keyAddress(), rows.keyLength()));
