@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.batch.EncodedBatch;
 import java.util.ArrayList;
@@ -23,7 +24,8 @@ import org.slf4j.LoggerFactory;
  * the square of their number.
  *
  * <p>Therefore a range with few keys is deleted key by key, and before one with many is deleted the
- * memtable is flushed if it holds some of them. Stateless.
+ * memtable is flushed if it holds some of them. Point tombstones count as well: a log that is
+ * trimmed a little at a time would otherwise step over all its earlier trims. Stateless.
  */
 final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
@@ -33,6 +35,9 @@ final class RangeDeletions {
 
   /** The most that point deletes may add to a batch, which is on the heap. */
   private static final int POINT_BYTES_MAX = 4 << 20;
+
+  /** A range may hold this many times more tombstones than keys, so that flushes stay rare. */
+  private static final long TOMBSTONES_PER_KEY = 2;
 
   private RangeDeletions() {}
 
@@ -88,7 +93,7 @@ final class RangeDeletions {
     return resolved;
   }
 
-  /** The keys of the range; null if they exceed a limit or are corrupt. */
+  /** The keys of the range; null if they or its tombstones exceed a limit, or are corrupt. */
   private static @Nullable List<byte[]> keys(
       RocksKvEngine engine, Cf cf, byte[] start, byte[] end, int keysMax, long bytesMax) {
     List<byte[]> keys = new ArrayList<>();
@@ -96,6 +101,7 @@ final class RangeDeletions {
       return keys;
     }
     long bytes = 0;
+    ReadCounters before = engine.readCounters();
     ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
     try (RocksCursor cursor = engine.open(cf, start, end, once, null)) {
       for (boolean valid = cursor.seekToFirst();
@@ -113,7 +119,8 @@ final class RangeDeletions {
       }
       return null;
     }
-    return keys.size() > keysMax ? null : keys;
+    long tombstones = engine.readCounters().since(before).deletesSkipped();
+    return keys.size() > keysMax || tombstones > TOMBSTONES_PER_KEY * keysMax ? null : keys;
   }
 
   private static void flushCovered(RocksKvEngine engine, Cf cf, byte[] start, byte[] end) {

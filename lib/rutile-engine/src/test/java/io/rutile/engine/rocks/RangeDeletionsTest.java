@@ -3,13 +3,16 @@ package io.rutile.engine.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.nio.file.Path;
 import java.util.Arrays;
+import java.util.Map;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -43,5 +46,31 @@ class RangeDeletionsTest {
         assertThat(left.seekToFirst()).isFalse();
       }
     }
+  }
+
+  @Test
+  void aLogThatIsTrimmedFromItsStartDoesNotSlowDownWithAge() {
+    RocksConfig config = RocksConfig.small().with(Map.of("rocksdb.point-deletes-max", "200"));
+    byte[] first = Numbers.longBytes(0);
+    long worst = 0;
+    try (RocksKvEngine engine = RocksKvEngine.open(temporary.resolve("db"), config)) {
+      for (int head = 0; head < 10_000; head += 100) {
+        ReadCounters before = engine.readCounters();
+        try (EncodedBatch batch = new EncodedBatch()) {
+          for (int entry = head; entry < head + 100; entry++) {
+            batch.put(Cf.DEFAULT, Numbers.longBytes(entry), Bytes.EMPTY);
+          }
+          batch.deleteRange(Cf.DEFAULT, first, Numbers.longBytes(head));
+          engine.write(batch, false);
+        }
+        try (EngineIterator log =
+            engine.iterator(Cf.DEFAULT, first, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+          assertThat(log.seekToFirst()).isTrue();
+          assertThat(log.key()).isEqualTo(Numbers.longBytes(head));
+        }
+        worst = Math.max(worst, engine.readCounters().since(before).deletesSkipped());
+      }
+    }
+    assertThat(worst).isBetween(1L, 1500L);
   }
 }
