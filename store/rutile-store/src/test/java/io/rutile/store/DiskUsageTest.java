@@ -2,6 +2,7 @@ package io.rutile.store;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.errorpb.DiskFull;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
@@ -55,6 +56,30 @@ class DiskUsageTest {
       cluster.disk(cluster.indexOf(followers.getFirst())).fill(Usage.NORMAL);
       client[0].put("b", "2");
       assertThat(client[0].get("b")).isEqualTo("2");
+    }
+  }
+
+  @Test
+  void aFollowerThatIsShortOfSpaceKeepsNoLogForAStoreThatIsDown() {
+    SimClient[] client = new SimClient[1];
+    try (SimCluster cluster = replicated(63, client)) {
+      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+      int follower = (leader(cluster) + 1) % 3;
+      RaftLog log = cluster.log(follower);
+      cluster.crash((follower + 1) % 3);
+      for (int i = 0; i < 100; i++) {
+        client[0].put("a", "v" + i);
+      }
+      cluster.runNanos(30 * SECOND);
+      assertThat(log.lastIndex(region) - log.firstIndex(region)).isGreaterThan(99);
+
+      cluster.disk(follower).fill(Usage.ALMOST_FULL);
+      client[0].put("a", "last");
+
+      assertThat(
+              cluster.runUntil(
+                  () -> log.lastIndex(region) - log.firstIndex(region) < 10, 30 * SECOND))
+          .isTrue();
     }
   }
 

@@ -35,7 +35,11 @@ final class RealStore {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
   /** What the store keeps; belongs to the test. */
-  record Data(KvEngine engine, RaftLog log) {}
+  record Data(KvEngine engine, RaftLog log, SimDisk disk) {
+    Data(KvEngine engine, RaftLog log) {
+      this(engine, log, new SimDisk());
+    }
+  }
 
   private RealStore() {}
 
@@ -58,7 +62,7 @@ final class RealStore {
             version,
             directory.resolve("snap"),
             1,
-            new SimDisk(),
+            data.disk(),
             TxnHooks.NONE,
             List.of(),
             new MetricRegistry(),

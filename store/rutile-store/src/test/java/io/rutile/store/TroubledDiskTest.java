@@ -19,6 +19,7 @@ import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimDisk;
 import io.rutile.store.testing.SimPd;
 import java.lang.reflect.Proxy;
 import java.nio.file.Path;
@@ -44,6 +45,7 @@ class TroubledDiskTest {
 
   @TempDir Path directory;
 
+  private final SimDisk disk = new SimDisk();
   private final Queue<String> fatal = new ConcurrentLinkedQueue<>();
   private final SimPd pd = new SimPd(io.rutile.base.clock.Clock.system());
 
@@ -68,7 +70,7 @@ class TroubledDiskTest {
     return RealStore.open(
         directory,
         config,
-        new RealStore.Data(engine, log),
+        new RealStore.Data(engine, log, disk),
         pd.gateway(),
         APIVersion.V1,
         (reason, cause) -> fatal.add(reason + ": " + cause.getMessage()));
@@ -191,9 +193,11 @@ class TroubledDiskTest {
   }
 
   /** By its own limits no region would cut its log here. */
-  @Test
-  void regionsCutTheirLogsWhenAllTogetherTakeTooMuchOfTheDisk() {
-    RaftLogConfig tiny = new RaftLogConfig(4096, 64 << 10, true, 0);
+  @ParameterizedTest
+  @CsvSource({"65536, 1000000000", "1000000000, 60000"})
+  void regionsCutTheirLogsWhenAllTogetherTakeTooMuchOfTheDisk(long threshold, long available) {
+    disk.setAvailable(available);
+    RaftLogConfig tiny = new RaftLogConfig(4096, threshold, true, 0);
     RaftstoreConfig greedy =
         config(1)
             .with("raftstore.raft-log-gc-tick-interval", "1d")
@@ -204,7 +208,7 @@ class TroubledDiskTest {
       for (int i = 0; i < 200; i++) {
         RealStore.put(store, context, "key-" + i, 1_000).join();
       }
-      RealStore.await("room", () -> log.usedBytes() <= tiny.purgeThresholdBytes());
+      RealStore.await("room", () -> log.usedBytes() <= Math.min(threshold, available));
       RealStore.put(store, context, "after", 1).join();
     }
     assertThat(fatal).isEmpty();

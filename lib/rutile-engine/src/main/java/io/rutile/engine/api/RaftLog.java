@@ -65,7 +65,16 @@ public interface RaftLog extends AutoCloseable {
    * old entries alone keep many segments alive, or take too much heap, are named to {@code
    * laggard}, which should make them compact their log.
    */
-  void purge(LongConsumer laggard);
+  default void purge(LongConsumer laggard) {
+    purge(Long.MAX_VALUE, laggard);
+  }
+
+  /**
+   * Like {@link #purge(LongConsumer)}, on a disk with limited room.
+   *
+   * @param maxBytes lowers the size that the log tries to keep to
+   */
+  void purge(long maxBytes, LongConsumer laggard);
 
   @Override
   void close();

@@ -46,24 +46,33 @@ final class LogPurger {
   }
 
   /** Frees what can be freed; one call at a time does, others return at once. */
-  void purge(LongConsumer laggard) {
+  void purge(long maxBytes, LongConsumer laggard) {
     if (!purging.tryLock()) {
       return;
     }
     try {
+      long threshold =
+          Math.clamp(maxBytes, config.targetFileSizeBytes(), config.purgeThresholdBytes());
       delete(locked(log.directory()::takeSurplus));
       long end = locked(() -> log.activeSegment().id);
-      Segment oldest = locked(() -> freeable(end));
+      Segment oldest = locked(() -> freeable(end, threshold));
       while (oldest != null) {
         moveRemains(oldest);
         Segment emptied = oldest;
         delete(locked(() -> log.dropOldest(emptied)));
-        oldest = locked(() -> freeable(end));
+        oldest = locked(() -> freeable(end, threshold));
       }
-      nameLaggards(locked(this::lastSurplus), laggard);
+      while (log.directory().recycledCount() > 0 && bytesWithRecycled() > maxBytes) {
+        delete(locked(log.directory()::takeRecycled));
+      }
+      nameLaggards(locked(() -> lastSurplus(threshold)), laggard);
     } finally {
       purging.unlock();
     }
+  }
+
+  private long bytesWithRecycled() {
+    return log.sumPositions() + log.directory().recycledCount() * config.targetFileSizeBytes();
   }
 
   private <T extends @Nullable Object> T locked(Supplier<T> look) {
@@ -89,14 +98,13 @@ final class LogPurger {
   }
 
   /** The oldest segment before {@code end}, when it is worth while to empty it. */
-  private @Nullable Segment freeable(long end) {
+  private @Nullable Segment freeable(long end, long threshold) {
     Segment oldest = log.oldestClosed();
     if (oldest == null || oldest.id >= end) {
       return null;
     }
     long live = oldest.liveBytes();
     long used = log.sumPositions();
-    long threshold = config.purgeThresholdBytes();
     // Most of what is live in the newest closed segment is about to be truncated.
     boolean settled = oldest.id + 1 < end || used > threshold;
     boolean worthWhile =
@@ -108,8 +116,8 @@ final class LogPurger {
   }
 
   /** Id of the last segment that has to go for the log to keep to its threshold; 0 for none. */
-  private long lastSurplus() {
-    long surplus = log.sumPositions() - config.purgeThresholdBytes();
+  private long lastSurplus(long threshold) {
+    long surplus = log.sumPositions() - threshold;
     long last = 0;
     for (Segment segment : log.closedSegments()) {
       if (surplus <= 0) {

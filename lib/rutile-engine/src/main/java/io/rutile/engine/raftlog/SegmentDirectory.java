@@ -221,6 +221,11 @@ final class SegmentDirectory {
     return ++sparePurges >= SPARE_PURGES ? recycled.removeLast() : null;
   }
 
+  /** Gives up a recycled file, if there is one, for the caller to delete. */
+  @Nullable Path takeRecycled() {
+    return recycled.pollLast();
+  }
+
   void close() throws IOException {
     synced.close();
     lock.close();

@@ -271,10 +271,10 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   @Override
-  public void purge(LongConsumer laggard) {
+  public void purge(long maxBytes, LongConsumer laggard) {
     int slot = enter();
     try {
-      purger.purge(laggard);
+      purger.purge(maxBytes, laggard);
     } finally {
       gate.exit(slot);
     }

@@ -163,7 +163,7 @@ public final class MemoryRaftLog implements RaftLog {
 
   /** Entries that are compacted are gone at once, so there is nothing to reclaim. */
   @Override
-  public synchronized void purge(LongConsumer laggard) {
+  public synchronized void purge(long maxBytes, LongConsumer laggard) {
     requireOpen();
   }
 

@@ -136,20 +136,38 @@ class SegmentRaftLogTest {
   }
 
   @Test
+  void aSmallDiskLowersTheThresholdAndGetsRecycledFilesBack() {
+    try (SegmentRaftLog log = open(temporary.resolve("log"))) {
+      for (int index = 1; index <= 10; index++) {
+        append(log, 7, index, 900);
+      }
+      List<Long> laggards = new ArrayList<>();
+      log.purge(log.usedBytes() / 2, laggards::add);
+      assertThat(laggards).containsExactly(7L);
+      compact(log, 7, 11);
+      log.purge(laggards::add);
+      assertThat(log.contents().spareFiles()).isPositive();
+      log.purge(0, laggards::add);
+      assertThat(log.contents().spareFiles()).isZero();
+      assertThat(laggards).containsExactly(7L);
+    }
+  }
+
+  @Test
   void theLongestLogsAreNamedWhenTheIndexTakesTooMuchHeap() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       LogPurger purger = new LogPurger(log, TINY, 500);
       List<Long> laggards = new ArrayList<>();
       append(log, 1, 1, 10);
       for (int index = 1; index <= 20; index++) {
-        purger.purge(laggards::add);
+        purger.purge(Long.MAX_VALUE, laggards::add);
         append(log, 7, index, 10);
       }
       assertThat(laggards).isEmpty();
-      purger.purge(laggards::add);
+      purger.purge(Long.MAX_VALUE, laggards::add);
       assertThat(laggards).containsExactly(7L);
       compact(log, 7, 10);
-      purger.purge(group -> assertThat(group).isNull());
+      purger.purge(Long.MAX_VALUE, group -> assertThat(group).isNull());
     }
   }
 

@@ -66,6 +66,11 @@ final class FileDiskSpace implements DiskSpace {
   }
 
   @Override
+  public long reservedBytes() {
+    return reservedBytes;
+  }
+
+  @Override
   public long usedBytes() {
     return reading.used;
   }

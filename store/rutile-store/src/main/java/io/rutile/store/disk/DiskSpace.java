@@ -8,6 +8,11 @@ public interface DiskSpace {
   /** Bytes that may still be written. */
   long availableBytes();
 
+  /** Of the available bytes, those that are kept free: below this the disk is almost full. */
+  default long reservedBytes() {
+    return 0;
+  }
+
   /** Bytes that this store uses. */
   long usedBytes();
 

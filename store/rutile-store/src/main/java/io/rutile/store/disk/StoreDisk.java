@@ -97,6 +97,11 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
   }
 
   @Override
+  public long reservedBytes() {
+    return space.reservedBytes();
+  }
+
+  @Override
   public long usedBytes() {
     return space.usedBytes();
   }

@@ -15,7 +15,9 @@ import org.slf4j.LoggerFactory;
  * writes are not synced one by one, the log is what repeats them after a power loss. Gathers cuts
  * for a few ticks, syncs the engine once for all of them, then lets the log writer cut, and has the
  * log free its files. Regions whose entries keep the log above its threshold are asked now and then
- * to cut theirs, also where a follower lacks them. Safe for use by any thread.
+ * to cut theirs, also where a follower lacks them. The same happens, at every pass, once the log
+ * takes more of the disk than is left for writes: an absent follower then needs snapshots, but the
+ * others keep serving. Safe for use by any thread.
  */
 final class LogCuts {
   private static final Logger LOG = LoggerFactory.getLogger(LogCuts.class);
@@ -47,7 +49,7 @@ final class LogCuts {
     if (++ticks % TICKS != 0) {
       return;
     }
-    LongConsumer laggards = ticks % FORCE_TICKS == 0 ? force : regionId -> {};
+    boolean forceDue = ticks % FORCE_TICKS == 0;
     List<LogCommand.Compact> cuts = gathered;
     gathered = new ArrayList<>();
     store
@@ -56,7 +58,7 @@ final class LogCuts {
           if (!cuts.isEmpty()) {
             cut(cuts);
           }
-          purge(laggards);
+          purge(forceDue);
         });
   }
 
@@ -66,9 +68,11 @@ final class LogCuts {
   }
 
   /** What is moved to free a file needs room itself: on a full disk the next pass tries again. */
-  private void purge(LongConsumer laggards) {
+  private void purge(boolean forceDue) {
+    long used = store.raftLog().usedBytes();
+    long spare = Math.max(0, store.disk().availableBytes() - store.disk().reservedBytes());
     try {
-      store.raftLog().purge(laggards);
+      store.raftLog().purge(used / 2 + spare / 2, forceDue || used > spare ? force : _ -> {});
     } catch (EngineException e) {
       if (!StoreDisk.isFull(e)) {
         throw e;

@@ -6,27 +6,38 @@ import io.rutile.proto.raftcmdpb.CompactLogRequest;
 import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.core.RaftStatus;
 import io.rutile.store.settings.RaftstoreConfig;
+import java.util.Set;
+import java.util.stream.Collectors;
 
 /**
  * Cuts a leader's log. Owned by: store loop.
  *
  * <p>Normally as far as every follower has it; when the log has grown beyond its limits, further,
  * so that a slow follower will need a snapshot instead. So too when the logs of all regions
- * together take too much of the disk, but only once nothing is left that every follower has.
+ * together take too much of the disk, but only once nothing is left that every follower has. While
+ * a follower is short of disk space, nothing is kept for peers on stores that are down, since the
+ * follower cannot truncate its log by itself.
  */
 final class LogGc {
   private final Replica replica;
   private final AdminQueue admin;
   private final AdminProposer proposer;
   private final ReadyHandler readies;
+  private final PeerDisks disks;
   private int skippedTicks;
   private long bytesAtCut;
 
-  LogGc(Replica replica, AdminQueue admin, AdminProposer proposer, ReadyHandler readies) {
+  LogGc(
+      Replica replica,
+      AdminQueue admin,
+      AdminProposer proposer,
+      ReadyHandler readies,
+      PeerDisks disks) {
     this.replica = replica;
     this.admin = admin;
     this.proposer = proposer;
     this.readies = readies;
+    this.disks = disks;
   }
 
   /** The store's log wants room: entries that a follower lacks go too. */
@@ -86,8 +97,11 @@ final class LogGc {
       long appendedBytes,
       boolean force) {
     long replicated = appliedIndex;
+    Set<Long> abandoned = disks.isAnyFilled() ? downPeers() : Set.of();
     for (PeerProgress progress : status.progress()) {
-      replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
+      if (!abandoned.contains(progress.id())) {
+        replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
+      }
     }
     long cut;
     if (force && replicated > firstIndex) {
@@ -109,5 +123,13 @@ final class LogGc {
     skippedTicks = 0;
     long kept = cut - 1;
     return kept < firstIndex ? 0 : kept;
+  }
+
+  private Set<Long> downPeers() {
+    Set<Long> downStores = replica.store().liveness().view().downStores();
+    return replica.image().region().getPeersList().stream()
+        .filter(member -> downStores.contains(member.getStoreId()))
+        .map(member -> member.getId())
+        .collect(Collectors.toSet());
   }
 }

@@ -139,7 +139,7 @@ public final class Peer {
     this.mergeTarget = new MergeTarget(replica, proposer, maxTs, splits, reports);
     this.flashbacks = new Flashbacks(replica, proposer);
     this.orders = new PeerOrders(replica, membership, handover, merge, splits);
-    this.logGc = new LogGc(replica, admin, proposer, readies);
+    this.logGc = new LogGc(replica, admin, proposer, readies, disks);
     this.periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
     this.leaderWatch = new LeaderWatch(replica, links, merge);
     this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));

@@ -90,6 +90,13 @@ final class PeerDisks {
     return (self ? replica.store().disk().usage() : usageOf(member)) == Usage.NORMAL;
   }
 
+  /** Whether any other peer has said that it is short of space. */
+  boolean isAnyFilled() {
+    return !filled.isEmpty()
+        && replica.image().region().getPeersList().stream()
+            .anyMatch(member -> usageOf(member) != Usage.NORMAL);
+  }
+
   /** Whether the peer could take writes if it led. */
   boolean mayLead(Peer member) {
     return usageOf(member) != Usage.ALREADY_FULL;

@@ -7,6 +7,12 @@ public final class SimDisk implements DiskSpace {
   private static final long CAPACITY = 1L << 40;
 
   private volatile Usage usage = Usage.NORMAL;
+  private volatile long availableBytes = CAPACITY / 2;
+
+  /** Sets what is available while the usage is normal. */
+  public void setAvailable(long bytes) {
+    availableBytes = bytes;
+  }
 
   public void fill(Usage changed) {
     usage = changed;
@@ -19,7 +25,7 @@ public final class SimDisk implements DiskSpace {
 
   @Override
   public long availableBytes() {
-    return usage == Usage.NORMAL ? CAPACITY / 2 : 0;
+    return usage == Usage.NORMAL ? availableBytes : 0;
   }
 
   @Override
