@@ -79,7 +79,7 @@ public final class Admission {
       return busy("imports are suspended", TimeUnit.NANOSECONDS.toMillis(pause) + 1);
     }
     if (mode() == SwitchMode.Normal
-        && engine.statistics().level0Files() + underWay.size() >= settings.level0Files()) {
+        && engine.basicStatistics().level0Files() + underWay.size() >= settings.level0Files()) {
       return busy("too many sst files are ingesting", 0);
     }
     Set<ByteString> keys = new HashSet<>();

@@ -5,14 +5,16 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.SparseRange;
 import io.rutile.engine.rocks.catalog.SstCatalog;
+import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
 import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.Iterator;
 import java.util.List;
 import java.util.Optional;
 import java.util.Queue;
 import java.util.concurrent.LinkedBlockingQueue;
+import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.SstFileMetaData;
 
 /**
  * Finds the ranges whose disk space is held by deleted data, without reading any. RocksDB compacts
@@ -33,8 +35,8 @@ final class DeletedSpace {
 
   private static final long MIN_TOMBSTONES = 10_000;
 
-  /** Files with the most tombstones that are weighed at a time, in each column family. */
-  private static final int CANDIDATES = 16;
+  /** Files with the most tombstones that are weighed in a pass, in each column family. */
+  private static final int CANDIDATES = 256;
 
   private static final int MAX_NOTED = 4096;
 
@@ -44,12 +46,17 @@ final class DeletedSpace {
     }
   }
 
-  private record Garbage(SparseRange range, double bytes) {}
+  private record Candidate(Sst file, long tombstones) {}
+
+  private record Garbage(Sst file, SparseRange range, double bytes) {}
 
   private final SstCatalog catalog;
   private final ColumnFamilyHandle[] families;
   private final RangeEstimates estimates;
   private final Queue<Span> deletedRanges = new LinkedBlockingQueue<>(MAX_NOTED);
+
+  /** What is left of the current pass; null between passes. Guarded by {@code this}. */
+  private @Nullable Iterator<Garbage> pass;
 
   DeletedSpace(SstCatalog catalog, ColumnFamilyHandle[] families, RangeEstimates estimates) {
     this.catalog = catalog;
@@ -62,27 +69,60 @@ final class DeletedSpace {
     deletedRanges.offer(range);
   }
 
-  /** The range that is most worth compacting. */
-  Optional<SparseRange> worst() {
+  /**
+   * The next range that is worth compacting, the best first. A pass lists the files once, and ends
+   * with an empty answer.
+   */
+  synchronized Optional<SparseRange> worst() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {
       if (fileBytes(range) >= MIN_BYTES) {
         return Optional.of(range.sparse(1));
       }
     }
-    List<Garbage> found = new ArrayList<>();
-    for (Cf cf : Cf.data()) {
-      for (SstFileMetaData file : catalog.mostTombstones(families[cf.ordinal()], CANDIDATES)) {
-        Span span = new Span(cf, file.smallestKey(), Bytes.next(file.largestKey()));
-        long entries = estimates.keys(families[cf.ordinal()], span.start(), span.end());
-        double share = Math.min(1, file.numDeletions() / (double) Math.max(1, entries));
-        double bytes = share * fileBytes(span);
-        if (share >= DELETED_SHARE
-            && (bytes >= MIN_BYTES || file.numDeletions() >= MIN_TOMBSTONES)) {
-          found.add(new Garbage(span.sparse(share), bytes));
-        }
+    if (pass == null) {
+      pass = survey();
+    }
+    while (pass.hasNext()) {
+      Garbage garbage = pass.next();
+      if (stillExists(garbage)) {
+        return Optional.of(garbage.range());
       }
     }
-    return found.stream().max(Comparator.comparingDouble(Garbage::bytes)).map(Garbage::range);
+    pass = null;
+    return Optional.empty();
+  }
+
+  private Iterator<Garbage> survey() {
+    List<Garbage> found = new ArrayList<>();
+    for (Cf cf : Cf.data()) {
+      // RocksDB drops the tombstones of the last level by itself.
+      catalog.upperLevels(families[cf.ordinal()]).stream()
+          .map(file -> new Candidate(file, catalog.summary(file.name()).tombstones()))
+          .filter(candidate -> candidate.tombstones() > 0)
+          .sorted(Comparator.comparingLong(Candidate::tombstones).reversed())
+          .limit(CANDIDATES)
+          .forEach(candidate -> weigh(cf, candidate).ifPresent(found::add));
+    }
+    found.sort(Comparator.comparingDouble(Garbage::bytes).reversed());
+    return found.iterator();
+  }
+
+  private Optional<Garbage> weigh(Cf cf, Candidate candidate) {
+    Sst file = candidate.file();
+    Span span = new Span(cf, file.smallest(), Bytes.next(file.largest()));
+    long entries = estimates.keys(families[cf.ordinal()], span.start(), span.end());
+    double share = Math.min(1, candidate.tombstones() / (double) Math.max(1, entries));
+    double bytes = share * fileBytes(span);
+    return share >= DELETED_SHARE
+            && (bytes >= MIN_BYTES || candidate.tombstones() >= MIN_TOMBSTONES)
+        ? Optional.of(new Garbage(file, span.sparse(share), bytes))
+        : Optional.empty();
+  }
+
+  private boolean stillExists(Garbage garbage) {
+    byte[] key = garbage.file().smallest();
+    return catalog.files(families[garbage.range().cf().ordinal()], key, Bytes.next(key)).stream()
+        .anyMatch(file -> file.name().equals(garbage.file().name()));
   }
 
   private long fileBytes(Span span) {

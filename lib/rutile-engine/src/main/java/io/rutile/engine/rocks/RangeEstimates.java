@@ -5,6 +5,8 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.catalog.SstSummary;
+import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
+import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
 import java.util.function.ToLongFunction;
@@ -46,11 +48,11 @@ final class RangeEstimates {
    * out, the range has the same share as of the files with the keys.
    */
   long bytes(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
-    long inMemory = size(family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
+    long inMemory = size(database, family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
     long inFiles = fileBytes(family, start, end);
     long blobs = inFiles == 0 ? 0 : metrics.liveBlobBytes(cf);
     if (blobs > 0) {
-      long allFiles = fileBytes(family, Bytes.EMPTY, Bytes.EMPTY);
+      long allFiles = allFileBytes(database, family);
       blobs = Math.round(blobs * Math.min(1, inFiles / (double) Math.max(1, allFiles)));
     }
     return inMemory + prorate(family, start, end, inFiles, SstSummary::rawBytes) + blobs;
@@ -58,12 +60,15 @@ final class RangeEstimates {
 
   /** Bytes of the range in SST files, as they are on disk. */
   long fileBytes(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return size(family, start, end, SizeApproximationFlag.INCLUDE_FILES);
+    return size(database, family, start, end, SizeApproximationFlag.INCLUDE_FILES);
   }
 
   CompactionCost cost(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return new CompactionCost(
-        fileBytes(family, start, end), catalog.summary(family, start, end).fileBytes());
+    long wholeFiles =
+        catalog.files(family, start, end).stream()
+            .mapToLong(file -> catalog.summary(file.name()).fileBytes())
+            .sum();
+    return new CompactionCost(fileBytes(family, start, end), wholeFiles);
   }
 
   /** Entries in memtables, by RocksDB's estimate. */
@@ -80,7 +85,11 @@ final class RangeEstimates {
         + prorate(family, start, end, fileBytes(family, start, end), SstSummary::puts);
   }
 
-  /** The share of a property of the files that overlap the range, by the bytes it has of them. */
+  /**
+   * The range's share of a property of the files. Those that lie within the range count in full.
+   * The rest of its bytes on disk is divided among the others, and converted at each one's own
+   * rate.
+   */
   private long prorate(
       ColumnFamilyHandle family,
       byte[] start,
@@ -90,13 +99,57 @@ final class RangeEstimates {
     if (fileBytes == 0) {
       return 0;
     }
-    SstSummary files = catalog.summary(family, start, end);
-    return Math.round(
-        property.applyAsLong(files) * (fileBytes / (double) Math.max(1, files.fileBytes())));
+    double total = 0;
+    long restBytes = fileBytes;
+    List<Sst> partial = new ArrayList<>();
+    for (Sst file : catalog.files(family, start, end)) {
+      if (file.isWithin(start, end)) {
+        SstSummary whole = catalog.summary(file.name());
+        total += property.applyAsLong(whole);
+        restBytes -= whole.fileBytes();
+      } else {
+        partial.add(file);
+      }
+    }
+    double[] weights =
+        partial.stream().mapToDouble(file -> weight(family, file, start, end)).toArray();
+    double allWeights = Arrays.stream(weights).sum();
+    for (int i = 0; i < weights.length && restBytes > 0; i++) {
+      if (weights[i] > 0) {
+        Sst file = partial.get(i);
+        SstSummary typical = catalog.typical(file, start, end);
+        double rate = property.applyAsLong(typical) / (double) Math.max(1, typical.fileBytes());
+        double share = rate * restBytes * weights[i] / allWeights;
+        total += Math.min(share, property.applyAsLong(catalog.summary(file.name())));
+      }
+    }
+    return Math.round(total);
   }
 
-  private long size(
-      ColumnFamilyHandle family, byte[] start, byte[] end, SizeApproximationFlag what) {
+  /**
+   * About how many of a file's bytes lie in the range. RocksDB measures only all levels together,
+   * so the file is taken to be spread like those.
+   */
+  private double weight(ColumnFamilyHandle family, Sst file, byte[] start, byte[] end) {
+    byte[] past = Bytes.next(file.largest());
+    byte[] from = Bytes.compare(start, file.smallest()) > 0 ? start : file.smallest();
+    long overlap = fileBytes(family, from, Bytes.smallerEnd(end, past));
+    long span = catalog.spanBytes(file.name(), () -> fileBytes(family, file.smallest(), past));
+    return catalog.summary(file.name()).fileBytes()
+        * Math.min(1, overlap / (double) Math.max(1, span));
+  }
+
+  /** Bytes of all live SST files. RocksDB's properties would add them up under its mutex. */
+  static long allFileBytes(RocksDB database, ColumnFamilyHandle family) {
+    return size(database, family, Bytes.EMPTY, Bytes.EMPTY, SizeApproximationFlag.INCLUDE_FILES);
+  }
+
+  private static long size(
+      RocksDB database,
+      ColumnFamilyHandle family,
+      byte[] start,
+      byte[] end,
+      SizeApproximationFlag what) {
     try (Slice from = new Slice(start);
         Slice to = new Slice(bound(end))) {
       return database.getApproximateSizes(family, List.of(new Range(from, to)), what)[0];

@@ -87,7 +87,7 @@ final class RestingMemtables {
   private double bytesAtStake(ColumnFamilyHandle family) throws RocksDBException {
     long tombstones = database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table");
     long live = database.getLongProperty(family, "rocksdb.estimate-num-keys");
-    long fileBytes = database.getLongProperty(family, "rocksdb.live-sst-files-size");
+    long fileBytes = RangeEstimates.allFileBytes(database, family);
     return database.getLongProperty(family, "rocksdb.cur-size-active-mem-table")
         + fileBytes * (tombstones / (double) Math.max(1, live + tombstones));
   }

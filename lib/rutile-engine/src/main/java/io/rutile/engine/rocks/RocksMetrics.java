@@ -9,6 +9,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.HistogramData;
 import org.rocksdb.HistogramType;
@@ -19,13 +20,20 @@ import org.rocksdb.TickerType;
 
 /**
  * Reads RocksDB's properties, tickers and histograms under TiKV's names and labels, so that its
- * dashboards work. Called within the engine's gate, by any thread.
+ * dashboards work. It avoids the properties that walk all SST files under RocksDB's mutex, for
+ * which every snapshot waits. Called within the engine's gate, by any thread.
  */
 final class RocksMetrics {
   private static final String DB = "kv";
   private static final int LEVELS = 7;
   private static final long MILLIS_PER_SECOND = 1_000;
-  private static final String COMPACTIONS = "compaction.Sum.CompCount";
+
+  /** A level of more files has its compression measured only when their number has changed much. */
+  private static final int WALKED_FILES_MAX = 256;
+
+  private record Level(Cf cf, int number) {}
+
+  private record Compression(long files, double ratio) {}
 
   private record Ticker(TickerType type, String metric, String label) {}
 
@@ -161,6 +169,7 @@ final class RocksMetrics {
   private final ColumnFamilyHandle[] families;
   private final RocksOptions options;
   private final Clock clock = Clock.system();
+  private final Map<Level, Compression> compressions = new ConcurrentHashMap<>();
 
   RocksMetrics(RocksDB database, ColumnFamilyHandle[] families, RocksOptions options) {
     this.database = database;
@@ -239,7 +248,7 @@ final class RocksMetrics {
     long tables = 0;
     for (ColumnFamilyHandle family : families) {
       files +=
-          database.getLongProperty(family, "rocksdb.total-sst-files-size")
+          RangeEstimates.allFileBytes(database, family)
               + database.getLongProperty(family, "rocksdb.total-blob-file-size");
       tables += database.getLongProperty(family, "rocksdb.cur-size-all-mem-tables");
     }
@@ -248,7 +257,8 @@ final class RocksMetrics {
 
   private void readFamily(Cf cf, Reading reading) throws RocksDBException {
     String name = cf.wireName();
-    long files = reading.property(cf, "rocksdb.total-sst-files-size");
+    long files = RangeEstimates.allFileBytes(database, families[cf.ordinal()]);
+    reading.properties.put("rocksdb.total-sst-files-size/" + name, files);
     long blobs = reading.property(cf, "rocksdb.total-blob-file-size");
     long tables = reading.property(cf, "rocksdb.cur-size-all-mem-tables");
     reading.usedBytes += files + blobs + tables;
@@ -276,7 +286,7 @@ final class RocksMetrics {
       long count = filesAt(cf, level, reading);
       reading.gauge("num_files_at_level", count, "cf", name, "level", Integer.toString(level));
       if (count > 0) {
-        readCompression(cf, level, reading);
+        readCompression(new Level(cf, level), count, reading);
       }
       if (level == 0) {
         reading.level0Files = Math.max(reading.level0Files, count);
@@ -292,28 +302,31 @@ final class RocksMetrics {
     return count;
   }
 
-  private void readCompression(Cf cf, int level, Reading reading) throws RocksDBException {
-    String ratio =
-        database.getProperty(families[cf.ordinal()], "rocksdb.compression-ratio-at-level" + level);
-    if (ratio != null && !ratio.startsWith("-")) {
-      Map<String, String> labels = labels("cf", cf.wireName(), "level", Integer.toString(level));
-      reading.metrics.add(
-          new EngineMetric(name("compression_ratio"), labels, Double.parseDouble(ratio), false));
+  private void readCompression(Level level, long files, Reading reading) throws RocksDBException {
+    Compression known = compressions.get(level);
+    if (known == null || files <= WALKED_FILES_MAX || Math.abs(files - known.files) > files / 10) {
+      String ratio =
+          database.getProperty(
+              families[level.cf.ordinal()], "rocksdb.compression-ratio-at-level" + level.number);
+      known = new Compression(files, ratio == null ? -1 : Double.parseDouble(ratio));
+      compressions.put(level, known);
+    }
+    if (known.ratio >= 0) {
+      Map<String, String> labels =
+          labels("cf", level.cf.wireName(), "level", Integer.toString(level.number));
+      reading.metrics.add(new EngineMetric(name("compression_ratio"), labels, known.ratio, false));
     }
   }
 
-  /** RocksDB has no counters of these by family, but maps of texts. */
   private void readCompactions(Cf cf, Reading reading) throws RocksDBException {
     ColumnFamilyHandle family = families[cf.ordinal()];
     String name = cf.wireName();
-    String done = database.getMapProperty(family, "rocksdb.cfstats").get(COMPACTIONS);
-    reading.gauge(
-        "event_total",
-        done == null ? 0 : (long) Double.parseDouble(done),
-        "cf",
-        name,
-        "type",
-        "compaction");
+    long done =
+        options.compactions().entrySet().stream()
+            .filter(count -> count.getKey().family().equals(name))
+            .mapToLong(count -> count.getValue().sum())
+            .sum();
+    reading.gauge("event_total", done, "cf", name, "type", "compaction");
     Map<String, String> stalls = database.getMapProperty(family, "rocksdb.cf-write-stall-stats");
     STALLS.forEach((reason, type) -> {
       String count = stalls.get(reason);

@@ -77,6 +77,19 @@ class DeletedSpaceTest {
   }
 
   @Test
+  void aPassListsTheFilesOnceAndTheNextFindsWhatIsNew() {
+    delete(0, KEYS / 2, 1);
+    engine.flush();
+    assertThat(reclaimSpace()).isTrue();
+    delete(KEYS / 2, KEYS, 1);
+    engine.flush();
+
+    assertThat(reclaimSpace()).as("in the same pass").isFalse();
+    assertThat(reclaimSpace()).isTrue();
+    assertThat(engine.diskUse().usedBytes()).isLessThan(fullBytes / 10);
+  }
+
+  @Test
   void aFewTombstonesAreNotWorthACompaction() {
     deleteEvery(20);
     engine.flush();
@@ -114,8 +127,12 @@ class DeletedSpaceTest {
   }
 
   private void deleteEvery(int step) {
+    delete(0, KEYS, step);
+  }
+
+  private void delete(int from, int to, int step) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      for (int key = 0; key < KEYS; key += step) {
+      for (int key = from; key < to; key += step) {
         batch.delete(Cf.DEFAULT, Numbers.longBytes(key));
       }
       engine.write(batch, false);

@@ -1,25 +1,28 @@
 package io.rutile.engine.rocks.catalog;
 
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.rocks.ffi.LevelFiles;
+import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
-import org.rocksdb.LevelMetaData;
 import org.rocksdb.Options;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
-import org.rocksdb.SstFileMetaData;
 import org.rocksdb.SstFileReader;
 import org.rocksdb.TableProperties;
 import org.slf4j.Logger;
@@ -41,6 +44,14 @@ public final class SstCatalog {
   private static final int MAX_FILES = 1 << 16;
 
   private static final int MAX_LISTS = 4096;
+  private static final int LAST_LEVEL = 6;
+  private static final int PAGE_FILES = 256;
+
+  /** A smaller file cannot distort a region's size by much. */
+  private static final long MIN_SAMPLED_BYTES = 4 << 20;
+
+  /** A file is uniform if no sample differs from its mean compression by this factor. */
+  private static final double UNIFORM_FACTOR = 1.5;
 
   /** Changes whenever a file or a memtable comes or goes. */
   private static final String VERSION = "rocksdb.current-super-version-number";
@@ -60,6 +71,13 @@ public final class SstCatalog {
   private static final class Facts {
     volatile @Nullable SstSummary summary;
     volatile @Nullable Newest newest;
+    volatile @Nullable Boolean uniform;
+    volatile @Nullable Long spanBytes;
+  }
+
+  @FunctionalInterface
+  private interface FileRead<T> {
+    T from(SstFileReader reader) throws RocksDBException, IOException;
   }
 
   private record Place(int family, KeyRange range) {}
@@ -70,6 +88,7 @@ public final class SstCatalog {
   private final RocksDB database;
   private final Supplier<Options> readerOptions;
   private final Map<Place, Listing> listings = new ConcurrentHashMap<>();
+  private final Map<Integer, List<byte[]>> pageEnds = new ConcurrentHashMap<>();
   private final AtomicLong invalidations = new AtomicLong();
 
   /** Least recently used first. Guarded by {@code this}. */
@@ -131,27 +150,93 @@ public final class SstCatalog {
     return LevelFiles.in(database.getNativeHandle(), family.getNativeHandle(), lower, upper);
   }
 
-  /** The sums over the whole files that overlap [start, end). */
-  public SstSummary summary(ColumnFamilyHandle family, byte[] start, byte[] end) {
+  /** The files that overlap [start, end). */
+  public List<Sst> files(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return list(family, start, end).stream()
-        .flatMap(level -> level.runs(start, end).stream())
-        .flatMap(List::stream)
-        .map(this::summary)
-        .reduce(SstSummary.EMPTY, SstSummary::plus);
+        .flatMap(level -> level.files().stream())
+        .filter(file -> file.overlaps(start, end))
+        .toList();
   }
 
   /**
-   * The files with the most point tombstones, other than those being compacted and those of the
-   * last level, whose tombstones RocksDB drops by itself.
+   * The files above the last level. RocksDB lists files under its mutex, for which every snapshot
+   * waits, so they are listed in pages, which end where the previous call suggests.
    */
-  public List<SstFileMetaData> mostTombstones(ColumnFamilyHandle family, int limit) {
-    List<LevelMetaData> levels = database.getColumnFamilyMetaData(family).levels();
-    return levels.subList(0, levels.size() - 1).stream()
-        .flatMap(level -> level.files().stream())
-        .filter(file -> file.numDeletions() > 0 && !file.beingCompacted())
-        .sorted(Comparator.comparingLong(SstFileMetaData::numDeletions).reversed())
-        .limit(limit)
-        .toList();
+  public List<Sst> upperLevels(ColumnFamilyHandle family) {
+    Map<String, Sst> files = new HashMap<>();
+    byte[] from = Bytes.EMPTY;
+    for (byte[] to : pageEnds.getOrDefault(family.getID(), List.of(Bytes.EMPTY))) {
+      for (int level = 0; level < LAST_LEVEL; level++) {
+        LevelFiles.in(database.getNativeHandle(), family.getNativeHandle(), level, from, to)
+            .forEach(page -> page.files().forEach(file -> files.put(file.name(), file)));
+      }
+      from = to;
+    }
+    List<Sst> sorted =
+        files.values().stream().sorted(Comparator.comparing(Sst::largest, Bytes.ORDER)).toList();
+    List<byte[]> ends = new ArrayList<>();
+    for (int file = PAGE_FILES; file < sorted.size(); file += PAGE_FILES) {
+      ends.add(Bytes.next(sorted.get(file).largest()));
+    }
+    ends.add(Bytes.EMPTY);
+    pageEnds.put(family.getID(), ends);
+    return sorted;
+  }
+
+  /**
+   * Entries whose size on disk and uncompressed is typical of the file's part of [start, end). That
+   * is the whole file, unless it holds data that compresses very differently.
+   */
+  public SstSummary typical(Sst file, byte[] start, byte[] end) {
+    SstSummary whole = summary(file.name());
+    if (whole.rawBytes() < MIN_SAMPLED_BYTES
+        || Thread.currentThread().isVirtual()
+        || isUniform(file, whole)) {
+      return whole;
+    }
+    byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
+    // Where samples disagree, nothing says which prevails, except the mean of the file.
+    List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
+    samples.sort(Comparator.comparingDouble(SstSummary::compression));
+    if (samples.isEmpty()) {
+      return whole;
+    }
+    if (whole.compression() < samples.getFirst().compression()) {
+      return samples.getFirst();
+    }
+    return whole.compression() > samples.getLast().compression() ? samples.getLast() : whole;
+  }
+
+  /**
+   * The bytes that all levels had in a file's key range when this was first asked. Measuring that
+   * for a file in level 0 visits most other files.
+   */
+  public long spanBytes(String name, LongSupplier measure) {
+    Facts facts = facts(name);
+    Long bytes = facts.spanBytes;
+    if (bytes == null) {
+      bytes = measure.getAsLong();
+      facts.spanBytes = bytes;
+    }
+    return bytes;
+  }
+
+  private boolean isUniform(Sst file, SstSummary whole) {
+    Facts facts = facts(file.name());
+    Boolean uniform = facts.uniform;
+    if (uniform == null) {
+      uniform =
+          sample(file, file.smallest(), Bytes.next(file.largest())).stream()
+              .mapToDouble(sample -> sample.compression() / whole.compression())
+              .allMatch(factor -> factor < UNIFORM_FACTOR && factor > 1 / UNIFORM_FACTOR);
+      facts.uniform = uniform;
+    }
+    return uniform;
+  }
+
+  private List<SstSummary> sample(Sst file, byte[] start, byte[] end) {
+    List<SstSummary> samples = read(file.name(), reader -> BlockSamples.of(reader, start, end));
+    return samples == null ? List.of() : samples;
   }
 
   /** Null until a scan has {@linkplain #setNewest recorded} it. */
@@ -171,30 +256,34 @@ public final class SstCatalog {
     return facts;
   }
 
-  private SstSummary summary(String name) {
+  /** All zero if the file is gone. */
+  public SstSummary summary(String name) {
     Facts facts = facts(name);
     SstSummary summary = facts.summary;
     if (summary == null) {
-      summary = read(name);
+      summary = read(name, reader -> summarize(name, reader.getTableProperties()));
       facts.summary = summary;
     }
     return summary == null ? SstSummary.EMPTY : summary;
   }
 
+  private SstSummary summarize(String name, TableProperties file) throws IOException {
+    return new SstSummary(
+        Files.size(directory.resolve(name)),
+        file.getRawKeySize() + file.getRawValueSize(),
+        file.getNumEntries() - file.getNumDeletions(),
+        file.getNumDeletions());
+  }
+
   /** RocksJava's {@code getPropertiesOfTablesInRange} returns an object of the wrong class. */
-  private @Nullable SstSummary read(String name) {
+  private <T> @Nullable T read(String name, FileRead<T> read) {
     try (Options options = readerOptions.get();
         SstFileReader reader = new SstFileReader(options)) {
-      Path path = directory.resolve(name);
-      reader.open(path.toString());
-      TableProperties file = reader.getTableProperties();
-      return new SstSummary(
-          Files.size(path),
-          file.getRawKeySize() + file.getRawValueSize(),
-          file.getNumEntries() - file.getNumDeletions());
+      reader.open(directory.resolve(name).toString());
+      return read.from(reader);
     } catch (RocksDBException | IOException e) {
       // Usually a compaction has just deleted it. Reads report any other cause.
-      LOG.atDebug().addKeyValue("file", name).setCause(e).log("failed to read table properties");
+      LOG.atDebug().addKeyValue("file", name).setCause(e).log("failed to read an SST file");
       return null;
     }
   }

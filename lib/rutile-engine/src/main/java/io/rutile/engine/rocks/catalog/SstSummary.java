@@ -1,16 +1,16 @@
 package io.rutile.engine.rocks.catalog;
 
 /**
- * The table properties of an SST file, or their sums over several.
+ * The table properties of an SST file, or the same for some of its blocks.
  *
  * @param rawBytes of keys and values before compression
  * @param puts entries other than tombstones
  */
-public record SstSummary(long fileBytes, long rawBytes, long puts) {
-  static final SstSummary EMPTY = new SstSummary(0, 0, 0);
+public record SstSummary(long fileBytes, long rawBytes, long puts, long tombstones) {
+  static final SstSummary EMPTY = new SstSummary(0, 0, 0, 0);
 
-  SstSummary plus(SstSummary other) {
-    return new SstSummary(
-        fileBytes + other.fileBytes, rawBytes + other.rawBytes, puts + other.puts);
+  /** Uncompressed bytes per byte on disk. */
+  double compression() {
+    return rawBytes / (double) Math.max(1, fileBytes);
   }
 }

@@ -12,6 +12,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
+import java.util.stream.IntStream;
 
 /**
  * The files of a level that overlap a range, in key order, or for level 0 in no order. Asked by the
@@ -31,6 +32,10 @@ public final class LevelFiles {
       function("column_family_metadata_options_set_start_key", BOUND);
   private static final MethodHandle SET_END =
       function("column_family_metadata_options_set_end_key", BOUND);
+  private static final MethodHandle SET_LEVEL =
+      function(
+          "column_family_metadata_options_set_level",
+          FunctionDescriptor.ofVoid(JAVA_LONG, JAVA_INT));
   private static final MethodHandle FREE_OPTIONS =
       function("column_family_metadata_options_destroy", ACTION);
   private static final MethodHandle NEW_METADATA =
@@ -59,6 +64,19 @@ public final class LevelFiles {
       function("sst_file_metadata_get_largestkey", ELEMENT);
 
   private static final int NAME_MAX = 64;
+  private static final int ALL_LEVELS = -1;
+
+  /** A file's name, without directory, and its first and last key. */
+  public record Sst(String name, byte[] smallest, byte[] largest) {
+    /** An empty {@code upper} is no bound. */
+    public boolean overlaps(byte[] lower, byte[] upper) {
+      return !isBefore(largest, lower) && (upper.length == 0 || isBefore(smallest, upper));
+    }
+
+    public boolean isWithin(byte[] lower, byte[] upper) {
+      return !isBefore(smallest, lower) && (upper.length == 0 || isBefore(largest, upper));
+    }
+  }
 
   private final int level;
 
@@ -110,6 +128,13 @@ public final class LevelFiles {
     return runs;
   }
 
+  /** All listed files. In level 0 they include those that only overlap another one. */
+  public List<Sst> files() {
+    return IntStream.range(0, names.size())
+        .mapToObj(i -> new Sst(names.get(i), smallest.get(i), largest.get(i)))
+        .toList();
+  }
+
   private static boolean isBefore(byte[] key, byte[] other) {
     return Arrays.compareUnsigned(key, other) < 0;
   }
@@ -127,6 +152,12 @@ public final class LevelFiles {
    * @param upper empty for no bound
    */
   public static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
+    return in(database, family, ALL_LEVELS, lower, upper);
+  }
+
+  /** The same for one level. */
+  public static List<LevelFiles> in(
+      long database, long family, int onlyLevel, byte[] lower, byte[] upper) {
     try (OffHeapBuffer start = new OffHeapBuffer();
         OffHeapBuffer end = new OffHeapBuffer();
         OffHeapBuffer handles = new OffHeapBuffer()) {
@@ -134,6 +165,7 @@ public final class LevelFiles {
       OffHeap.putLong(handles.address(), database);
       OffHeap.putLong(handles.address() + 2 * Long.BYTES, family);
       long options = (long) NEW_OPTIONS.invokeExact();
+      SET_LEVEL.invokeExact(options, onlyLevel);
       SET_START.invokeExact(options, start.set(lower), (long) lower.length);
       if (upper.length > 0) {
         SET_END.invokeExact(options, end.set(upper), (long) upper.length);

@@ -1,0 +1,103 @@
+package io.rutile.engine.rocks.catalog;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.rocks.ffi.PerfContext;
+import java.math.BigInteger;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import org.rocksdb.ReadOptions;
+import org.rocksdb.SstFileReader;
+import org.rocksdb.SstFileReaderIterator;
+
+/**
+ * Measures how well a range of an SST file compresses, from a few blocks at its start, middle and
+ * end. The sizes of blocks on disk come from the thread's read counters, so a virtual thread gets
+ * no samples. Owned by one thread.
+ */
+final class BlockSamples {
+  private static final int BLOCKS = 2;
+
+  /** Ends a sample whose blocks are not seen to change. */
+  private static final long MAX_RAW_BYTES = 1 << 20;
+
+  private final SstFileReaderIterator entries;
+  private final byte[] start;
+  private final byte[] end;
+  private final List<SstSummary> samples = new ArrayList<>();
+
+  private BlockSamples(SstFileReaderIterator entries, byte[] start, byte[] end) {
+    this.entries = entries;
+    this.start = start;
+    this.end = end;
+  }
+
+  /** Up to three samples of [start, end); none if it holds too few whole blocks. */
+  static List<SstSummary> of(SstFileReader file, byte[] start, byte[] end) {
+    try (ReadOptions reads = new ReadOptions().setFillCache(false);
+        SstFileReaderIterator entries = file.newIterator(reads)) {
+      return new BlockSamples(entries, start, end).take();
+    }
+  }
+
+  private List<SstSummary> take() {
+    entries.seek(start);
+    if (!isInRange()) {
+      return samples;
+    }
+    byte[] first = entries.key();
+    sample(entries::next);
+    entries.seekForPrev(end);
+    if (entries.isValid() && !isInRange()) {
+      entries.prev();
+    }
+    if (isInRange()) {
+      byte[] last = entries.key();
+      sample(entries::prev);
+      entries.seek(midpoint(first, last));
+      sample(entries::next);
+    }
+    return samples;
+  }
+
+  /** Skips the rest of the current block, which may be shared with other data. */
+  private void sample(Runnable step) {
+    long before = PerfContext.readCounters().blockReadBytes();
+    long read = before;
+    long walkedBytes = 0;
+    long rawBytes = 0;
+    long puts = 0;
+    int blocks = 0;
+    while (isInRange() && walkedBytes < MAX_RAW_BYTES) {
+      long bytes = (long) entries.key().length + Long.BYTES + entries.value().length;
+      walkedBytes += bytes;
+      if (blocks > 0) {
+        rawBytes += bytes;
+        puts++;
+      }
+      step.run();
+      long now = PerfContext.readCounters().blockReadBytes();
+      if (now != read && blocks++ == BLOCKS) {
+        samples.add(new SstSummary(read - before, rawBytes, puts, 0));
+        return;
+      }
+      read = now;
+    }
+  }
+
+  private boolean isInRange() {
+    return entries.isValid() && Bytes.inRange(entries.key(), start, end);
+  }
+
+  /** The mean of two keys read as fractions. */
+  private static byte[] midpoint(byte[] low, byte[] high) {
+    int length = Math.max(low.length, high.length);
+    byte[] mean =
+        new BigInteger(1, Arrays.copyOf(low, length))
+            .add(new BigInteger(1, Arrays.copyOf(high, length)))
+            .shiftRight(1)
+            .setBit(length * Byte.SIZE)
+            .toByteArray();
+    return Arrays.copyOfRange(mean, 1, mean.length);
+  }
+}
