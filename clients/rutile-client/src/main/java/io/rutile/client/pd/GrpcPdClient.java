@@ -28,6 +28,7 @@ import io.rutile.proto.pdpb.AskBatchSplitRequest;
 import io.rutile.proto.pdpb.AskBatchSplitResponse;
 import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.BootstrapResponse;
+import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesResponse;
 import io.rutile.proto.pdpb.GetAllStoresRequest;
 import io.rutile.proto.pdpb.GetAllStoresResponse;
 import io.rutile.proto.pdpb.GetMembersRequest;
@@ -355,6 +356,11 @@ public final class GrpcPdClient implements PdClient {
   @Override
   public CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints() {
     return safePoints.ofKeyspaces();
+  }
+
+  @Override
+  public CompletableFuture<GetAllKeyspacesGCStatesResponse> gcStates() {
+    return safePoints.allStates(true);
   }
 
   @Override

@@ -9,6 +9,7 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metastoragepb.KeyValue;
 import io.rutile.proto.pdpb.BootstrapResponse;
+import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesResponse;
 import io.rutile.proto.pdpb.GetMembersResponse;
 import io.rutile.proto.pdpb.GetOperatorResponse;
 import io.rutile.proto.pdpb.GlobalConfigItem;
@@ -107,6 +108,15 @@ public interface PdClient extends AutoCloseable {
 
   /** Safe points of the keyspaces that keep their own, by keyspace id. */
   CompletableFuture<Map<Integer, Long>> keyspaceGcSafePoints();
+
+  /**
+   * The GC state of the cluster and of every keyspace, with all barriers and service safe points.
+   * Fails with {@link PdException.Kind#UNIMPLEMENTED} if PD is too old to list them.
+   */
+  default CompletableFuture<GetAllKeyspacesGCStatesResponse> gcStates() {
+    return CompletableFuture.failedFuture(
+        new PdException(PdException.Kind.UNIMPLEMENTED, "GC barriers cannot be listed"));
+  }
 
   /**
    * The safe point that applies to one keyspace. The default looks it up in {@link

@@ -91,17 +91,20 @@ final class SafePointCalls {
     return orElse(orElse(states(), this::safePointsV2), () -> completedFuture(Map.of()));
   }
 
+  CompletableFuture<GetAllKeyspacesGCStatesResponse> allStates(boolean withBarriers) {
+    return calls.call(
+        PDGrpc.getGetAllKeyspacesGCStatesMethod(),
+        id ->
+            GetAllKeyspacesGCStatesRequest.newBuilder()
+                .setHeader(header(id))
+                .setExcludeGcBarriers(!withBarriers)
+                .setExcludeGlobalGcBarriers(!withBarriers)
+                .build(),
+        GetAllKeyspacesGCStatesResponse::getHeader);
+  }
+
   private CompletableFuture<Map<Integer, Long>> states() {
-    return calls
-        .call(
-            PDGrpc.getGetAllKeyspacesGCStatesMethod(),
-            id ->
-                GetAllKeyspacesGCStatesRequest.newBuilder()
-                    .setHeader(header(id))
-                    .setExcludeGcBarriers(true)
-                    .setExcludeGlobalGcBarriers(true)
-                    .build(),
-            GetAllKeyspacesGCStatesResponse::getHeader)
+    return allStates(false)
         .thenApply(response ->
             response.getGcStatesList().stream()
                 .filter(GCState::getIsKeyspaceLevelGc)

@@ -47,7 +47,7 @@ public record StorageSection(
         long reservedBytes,
     @Setting(
             about =
-                "Interval between checks for regions with many expired RawKV keys (API V1 with TTL).",
+                "Interval between checks for expired RawKV keys. In API V2, small stores check more often.",
             byDefault = "12h",
             min = "1s",
             online = true)

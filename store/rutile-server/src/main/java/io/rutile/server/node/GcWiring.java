@@ -1,5 +1,6 @@
 package io.rutile.server.node;
 
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RetentionKey;
 import io.rutile.engine.api.EngineReader;
@@ -7,6 +8,10 @@ import io.rutile.importer.Admission;
 import io.rutile.importer.StoredFiles;
 import io.rutile.proto.importsstpb.SwitchMode;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.pdpb.GCBarrierInfo;
+import io.rutile.proto.pdpb.GCState;
+import io.rutile.proto.pdpb.GetAllKeyspacesGCStatesResponse;
+import io.rutile.proto.pdpb.GlobalGCBarrierInfo;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.metadata.KeptMetadata;
@@ -21,7 +26,9 @@ import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.txn.upgrade.OrphanSweep;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 
 /**
  * Gives garbage collection, and the deletion of expired raw keys, what they stand on: PD's safe
@@ -69,6 +76,45 @@ final class GcWiring {
         .ifPresent(checker ->
             live.onChange(config -> checker.setInterval(config.storage().ttlCheckPollInterval())));
     return worker;
+  }
+
+  static void startRawExpiry(
+      TxnStorage storage, GcWorker worker, Store store, PdClient pd, LiveConfig live) {
+    if (live.current().storage().api() == APIVersion.V2) {
+      storage.startRawExpiry(
+          worker,
+          () -> led(store),
+          () -> pd.gcStates().thenApply(GcWiring::belowBarriers),
+          () -> live.current().storage().ttlCheckPollInterval());
+    }
+  }
+
+  /** Tools that know no keyspaces set their barriers for the cluster, so those hold everywhere. */
+  static SafePoints belowBarriers(GetAllKeyspacesGCStatesResponse states) {
+    long cluster = TimeStamp.MAX;
+    for (GlobalGCBarrierInfo barrier : states.getGlobalGcBarriersList()) {
+      cluster = earlier(cluster, barrier.getBarrierTs());
+    }
+    for (GCState state : states.getGcStatesList()) {
+      cluster = state.getIsKeyspaceLevelGc() ? cluster : oldestBarrier(state, cluster);
+    }
+    Map<Integer, Long> keyspaces = new HashMap<>();
+    for (GCState state : states.getGcStatesList()) {
+      if (state.getIsKeyspaceLevelGc()) {
+        keyspaces.put(state.getKeyspaceScope().getKeyspaceId(), oldestBarrier(state, cluster));
+      }
+    }
+    return new SafePoints(cluster, keyspaces).exclusive();
+  }
+
+  private static long oldestBarrier(GCState state, long atMost) {
+    return state.getGcBarriersList().stream()
+        .mapToLong(GCBarrierInfo::getBarrierTs)
+        .reduce(atMost, GcWiring::earlier);
+  }
+
+  private static long earlier(long one, long other) {
+    return Long.compareUnsigned(one, other) < 0 ? one : other;
   }
 
   private static boolean isApplyingSnapshot(EngineReader data) {

@@ -57,8 +57,9 @@ record StoreLayers(
     var imports = new GcWiring.Imports(data.imports(), movement.importer().admission());
     var safePoints =
         GcWiring.forCollection(member.pd(), config.storage().api(), member.memory().kept());
-    hooks.bindCollection(
-        GcWiring.start(storage, store, data.filter(), imports, safePoints, context.live()));
+    var gc = GcWiring.start(storage, store, data.filter(), imports, safePoints, context.live());
+    hooks.bindCollection(gc);
+    GcWiring.startRawExpiry(storage, gc, store, member.pd(), context.live());
     return layers;
   }
 

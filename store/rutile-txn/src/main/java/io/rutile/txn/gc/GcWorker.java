@@ -123,6 +123,12 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     poll();
   }
 
+  /** Makes every later round end with another job. Called after {@link #start}, by its thread. */
+  public void addJob(GcJob next) {
+    GcJob before = job;
+    job = (safePoints, done) -> before.round(safePoints, () -> next.round(safePoints, done));
+  }
+
   /** Changes what can change while it runs: everything. */
   public void setSettings(GcSettings changed) {
     settings = changed;

@@ -48,6 +48,14 @@ public final class RawCollector implements GcJob {
   @FunctionalInterface
   public interface LedRegions {
     List<LedRegion> led();
+
+    /** Leaves out regions of transactional keys, which a snapshot would wake for nothing. */
+    default LedRegions withRawKeys() {
+      return () ->
+          led().stream()
+              .filter(region -> RawVersionSweep.hasRawKeys(region.start(), region.end()))
+              .toList();
+    }
   }
 
   /**

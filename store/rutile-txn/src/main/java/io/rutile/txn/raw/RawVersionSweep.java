@@ -12,6 +12,7 @@ import io.rutile.txn.gc.GarbageSweep;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,16 +28,30 @@ public final class RawVersionSweep implements GarbageSweep {
 
   @Override
   public Batch next(RegionSnapshot snapshot, byte[] from, Aim aim) {
-    byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;
-    byte[] end = snapshot.endKey();
-    byte[] bound = end.length == 0 || Bytes.compare(end, AFTER_RAW_KEYS) > 0 ? AFTER_RAW_KEYS : end;
     Run run = new Run(aim);
+    scan(snapshot, from, run::over);
+    return run.batch();
+  }
+
+  /** Whether an encoded range can hold raw keys. */
+  static boolean hasRawKeys(byte[] start, byte[] end) {
+    return Bytes.compare(start, AFTER_RAW_KEYS) < 0
+        && (end.length == 0 || Bytes.compare(end, FIRST_RAW_KEY) > 0);
+  }
+
+  /**
+   * Hands over a cursor on the region's first raw version from {@code from} on, if there is one.
+   */
+  static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> walk) {
+    byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;
+    byte[] bound = Bytes.smallerEnd(snapshot.endKey(), AFTER_RAW_KEYS);
     if (Bytes.compare(begin, bound) < 0) {
       try (EngineIterator versions = snapshot.iterator(Cf.DEFAULT, begin, bound, SCAN)) {
-        run.over(versions, begin);
+        if (versions.seek(begin)) {
+          walk.accept(versions);
+        }
       }
     }
-    return run.batch();
   }
 
   /** The state of one batch. Owned by one thread. */
@@ -57,14 +72,12 @@ public final class RawVersionSweep implements GarbageSweep {
       return new Batch(modifies, bytes, next, scanned, modifies.size(), dueAt);
     }
 
-    void over(EngineIterator versions, byte[] begin) {
-      boolean valid = versions.seek(begin);
-      while (valid && next == null) {
+    void over(EngineIterator versions) {
+      while (versions.valid() && next == null) {
         byte[] key = KeyCodec.truncateTimestamp(versions.key());
         if (isFull() || !walk(versions, key)) {
           next = key;
         }
-        valid = versions.valid();
       }
     }
 

@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
 /**
  * Compacts the regions of an API V1TTL store in which much has expired, so that {@link TtlFilter}
  * frees the space even where nothing is written any more. It scans each local region until it has
- * seen enough, and replicates nothing. (In API V2, GC removes expired versions.)
+ * seen enough, and replicates nothing. (API V2 has {@link RawExpiry} instead.)
  *
  * <p>Threads: each step is a task of the given worker, and hands over to the next.
  */

@@ -31,6 +31,7 @@ import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.raw.BatchedCausalTimestamps;
 import io.rutile.txn.raw.RawCollector;
+import io.rutile.txn.raw.RawExpiry;
 import io.rutile.txn.raw.RawService;
 import io.rutile.txn.raw.RawVersionSweep;
 import io.rutile.txn.raw.TtlChecker;
@@ -52,6 +53,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.BooleanSupplier;
 import java.util.function.LongConsumer;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -290,9 +292,26 @@ public final class TxnStorage implements AutoCloseable {
     started.protectWith(retention);
     started.start(
         options.settings().apiVersion() == APIVersion.V2
-            ? new RawCollector(started.runtime(), options.raftKv(), led, new RawVersionSweep())
+            ? new RawCollector(
+                started.runtime(), options.raftKv(), led.withRawKeys(), new RawVersionSweep())
             : GcJob.NONE);
     return started;
+  }
+
+  /**
+   * Begins to remove expired raw keys of API V2 without waiting for a safe point; once.
+   *
+   * @param barriers see {@link RawExpiry.Limits}
+   */
+  public void startRawExpiry(
+      GcWorker worker,
+      RawCollector.LedRegions led,
+      SafePoints.Source barriers,
+      Supplier<Duration> maxPause) {
+    var limits =
+        new RawExpiry.Limits(
+            barriers, () -> options.oracle().allocate(1).thenApply(this::resolveRaw), maxPause);
+    worker.addJob(new RawExpiry(worker.runtime(), options.raftKv(), led.withRawKeys(), limits));
   }
 
   public RawKv raw() {

@@ -19,8 +19,12 @@ import io.rutile.txn.gc.GarbageSweep;
 import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Random;
+import java.util.Set;
 import java.util.TreeMap;
 
 /** Random versions of raw keys: the newest of each key stays what it was, and little else stays. */
@@ -28,7 +32,7 @@ class RawVersionSweepTest {
   private static final RegionContext CONTEXT = RegionContext.of(Context.getDefaultInstance());
   private static final long NOW_SECONDS = 1000;
 
-  private final RawVersionSweep sweep = new RawVersionSweep();
+  private GarbageSweep sweep = new RawVersionSweep();
 
   @Seeds(40)
   void theNewestVersionsStayWhatTheyWere(long seed) {
@@ -45,6 +49,42 @@ class RawVersionSweepTest {
         assertThat(collect(raftKv, safePoint, 100, 1 << 20)).as("second pass").isZero();
       }
       assertThat(versionsAbove(raftKv, 0).size()).isEqualTo(newest(raftKv).size());
+    }
+  }
+
+  @Seeds(40)
+  void expiryRemovesOnlyTheOldestVersionsAndOnlyDeadOnes(long seed) {
+    Random random = new Random(seed);
+    sweep = new ExpiredVersionSweep();
+    try (MemoryKvEngine engine = new MemoryKvEngine()) {
+      SingleEngineKv raftKv = new SingleEngineKv(engine);
+      write(raftKv, history(random));
+      long horizon = random.nextInt(120);
+      TreeMap<String, String> visible = newest(raftKv);
+      Map<String, Long> firstKept = new HashMap<>();
+      scan(
+          raftKv,
+          (key, ts, stored) -> {
+            if (ts > horizon || RawFormatV2.INSTANCE.visible(stored, NOW_SECONDS) != null) {
+              firstKept.put(key, ts);
+            }
+          });
+      Set<String> kept = new HashSet<>();
+      Set<String> expired = new HashSet<>();
+      scan(
+          raftKv,
+          (key, ts, stored) -> {
+            if (ts >= firstKept.getOrDefault(key, Long.MAX_VALUE)) {
+              kept.add(key + "@" + ts);
+            } else if (RawFormatV2.INSTANCE.visible(stored, 0) != null) {
+              expired.add(key + "@" + ts);
+            }
+          });
+
+      collect(raftKv, horizon, 1 + random.nextInt(3), 1 + random.nextInt(90));
+
+      assertThat(newest(raftKv)).isEqualTo(visible);
+      assertThat(versionsAbove(raftKv, 0).keySet()).containsAll(kept).noneMatch(expired::contains);
     }
   }
 

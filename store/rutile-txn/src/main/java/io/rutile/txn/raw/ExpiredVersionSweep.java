@@ -1,0 +1,111 @@
+package io.rutile.txn.raw;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.region.Modify;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.gc.GarbageSweep;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Deque;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Finds the expired versions of raw keys in API V2 that can go without a GC safe point: a key's
+ * oldest versions, as long as each is expired or a deletion. They go oldest first, so nothing is
+ * ever uncovered.
+ *
+ * <p>An expired version above one that has not expired is an overwrite, and waits for the safe
+ * point like any other. Nothing refuses a change feed that resumes between the two, and it would
+ * keep the older value for good. A feed that misses what is removed here ends up with no live value
+ * either way.
+ *
+ * <p>The aim's safe point is the newest version that may go. No write may be in flight below it.
+ */
+final class ExpiredVersionSweep implements GarbageSweep {
+  @Override
+  public Batch next(RegionSnapshot snapshot, byte[] from, Aim aim) {
+    Run run = new Run(aim);
+    RawVersionSweep.scan(snapshot, from, run::over);
+    return new Batch(
+        run.modifies, run.bytes, run.next, run.scanned, run.modifies.size(), run.dueAt);
+  }
+
+  /** The state of one batch. Owned by one thread. */
+  private static final class Run {
+    private final Aim aim;
+    private final List<Modify> modifies = new ArrayList<>();
+    private long bytes;
+    private long scanned;
+    private int keys;
+    private long dueAt = TimeStamp.MAX;
+    private byte @Nullable [] next;
+
+    Run(Aim aim) {
+      this.aim = aim;
+    }
+
+    void over(EngineIterator versions) {
+      while (versions.valid() && next == null) {
+        byte[] key = KeyCodec.truncateTimestamp(versions.key());
+        boolean full =
+            keys >= aim.maxKeys() || bytes >= aim.maxBytes() || scanned >= aim.maxScanned();
+        if (full || !walk(versions, key)) {
+          next = key;
+        }
+      }
+    }
+
+    /**
+     * Goes over the versions of a key, newest first; false if not all that can go fit the batch.
+     */
+    private boolean walk(EngineIterator versions, byte[] key) {
+      Deque<byte[]> oldestFirst = new ArrayDeque<>();
+      long capacity = Math.max(1, (aim.maxBytes() - bytes) / versions.key().length);
+      boolean anyExpired = false;
+      boolean complete = true;
+      long blockedUntil = TimeStamp.MAX;
+      for (; versions.valid() && KeyCodec.isVersionOf(versions.key(), key); versions.next()) {
+        scanned++;
+        byte[] version = versions.key();
+        long ts = KeyCodec.timestamp(version);
+        RawValue written = RawFormatV2.INSTANCE.visible(versions.value(), 0);
+        if (Long.compareUnsigned(ts, aim.safePoint()) > 0
+            || (written != null && !RawFormat.expired(written.expireSeconds(), aim.nowSeconds()))) {
+          oldestFirst.clear();
+          anyExpired = false;
+          complete = true;
+          blockedUntil = written == null ? ts : removableAt(ts, written.expireSeconds());
+        } else {
+          anyExpired |= written != null;
+          oldestFirst.addFirst(version);
+          if (oldestFirst.size() > capacity) {
+            oldestFirst.removeLast();
+            complete = false;
+          }
+        }
+      }
+      dueAt = Long.compareUnsigned(blockedUntil, dueAt) < 0 ? blockedUntil : dueAt;
+      if (!anyExpired) {
+        return true;
+      }
+      keys++;
+      for (byte[] version : oldestFirst) {
+        modifies.add(new Modify.Delete(Cf.DEFAULT, version));
+        bytes += version.length;
+      }
+      return complete;
+    }
+
+    private static long removableAt(long ts, long expireSeconds) {
+      long expireMillis = TimeUnit.SECONDS.toMillis(expireSeconds);
+      return expireMillis <= 0 || expireMillis > TimeStamp.physicalMillis(Long.MAX_VALUE)
+          ? TimeStamp.MAX
+          : Math.max(ts, TimeStamp.compose(expireMillis, 0));
+    }
+  }
+}

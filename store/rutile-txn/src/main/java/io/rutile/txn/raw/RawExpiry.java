@@ -1,0 +1,113 @@
+package io.rutile.txn.raw;
+
+import io.rutile.base.error.Async;
+import io.rutile.region.RaftKv;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.txn.gc.GarbageSweep;
+import io.rutile.txn.gc.GcJob;
+import io.rutile.txn.gc.GcRuntime;
+import io.rutile.txn.gc.SafePoints;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.CompletionStage;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Removes expired raw keys in API V2, where a cluster without TiDB has no GC safe point by default.
+ * A pass has a {@link RawCollector} apply {@link ExpiredVersionSweep} to the regions that have
+ * changed or in which something is due. It keeps every version from the oldest GC barrier on, which
+ * is how backups and change feeds say what they need.
+ *
+ * <p>The pause after a pass grows with what it has read, so a small store frees space within
+ * minutes, and a large one is not scanned all the time.
+ *
+ * <p>Owned by: the GC thread.
+ */
+public final class RawExpiry implements GcJob {
+  private static final Logger LOG = LoggerFactory.getLogger(RawExpiry.class);
+  private static final long MIN_PAUSE_NANOS = TimeUnit.MINUTES.toNanos(1);
+  private static final long PAUSE_NANOS_PER_VERSION = TimeUnit.MICROSECONDS.toNanos(100);
+
+  /**
+   * @param barriers for each GC scope, the newest timestamp that no barrier protects
+   * @param resolved a recent timestamp at or below which this store will write no raw version
+   * @param maxPause between two passes
+   */
+  public record Limits(
+      SafePoints.Source barriers,
+      Supplier<CompletionStage<Long>> resolved,
+      Supplier<Duration> maxPause) {}
+
+  private final GcRuntime gc;
+  private final Limits limits;
+  private final RawCollector collector;
+  private final GarbageSweep expired = new ExpiredVersionSweep();
+  private long lastPassNanos;
+  private long scanned;
+
+  public RawExpiry(GcRuntime gc, RaftKv raftKv, RawCollector.LedRegions regions, Limits limits) {
+    this.gc = gc;
+    this.limits = limits;
+    this.collector = new RawCollector(gc, raftKv, regions, this::sweep);
+    this.lastPassNanos = gc.clock().monotonicNanos();
+  }
+
+  @Override
+  public void round(SafePoints safePoints, Runnable done) {
+    // Asked in every round, because a write in flight holds it at the answer before.
+    Async.whenComplete(
+        limits.resolved().get(),
+        (resolved, failure) ->
+            gc.remover().after(0, resolved == null ? done : () -> passIfDue(resolved, done)));
+  }
+
+  /** The barriers are read last, so one that is missed was set after every version that may go. */
+  private void passIfDue(long resolved, Runnable done) {
+    long pauseNanos =
+        Math.min(
+            limits.maxPause().get().toNanos(),
+            Math.max(MIN_PAUSE_NANOS, scanned * PAUSE_NANOS_PER_VERSION));
+    if (gc.stopped().getAsBoolean() || gc.clock().monotonicNanos() - lastPassNanos < pauseNanos) {
+      done.run();
+      return;
+    }
+    Async.whenComplete(
+        limits.barriers().newest(),
+        (free, failure) -> {
+          if (free == null) {
+            LOG.debug("failed to get the GC barriers from PD", failure);
+          }
+          gc.remover().after(0, free == null ? done : () -> pass(atMost(free, resolved), done));
+        });
+  }
+
+  private void pass(SafePoints horizons, Runnable done) {
+    scanned = 0;
+    collector.round(
+        horizons,
+        () -> {
+          lastPassNanos = gc.clock().monotonicNanos();
+          done.run();
+        });
+  }
+
+  private GarbageSweep.Batch sweep(RegionSnapshot snapshot, byte[] from, GarbageSweep.Aim aim) {
+    GarbageSweep.Batch batch = expired.next(snapshot, from, aim);
+    scanned += batch.scanned();
+    return batch;
+  }
+
+  private static SafePoints atMost(SafePoints points, long ts) {
+    Map<Integer, Long> keyspaces = new HashMap<>(points.keyspaces());
+    keyspaces.replaceAll((_, own) -> earlier(own, ts));
+    return new SafePoints(earlier(points.cluster(), ts), keyspaces);
+  }
+
+  private static long earlier(long one, long other) {
+    return Long.compareUnsigned(one, other) < 0 ? one : other;
+  }
+}
