@@ -110,7 +110,7 @@ public record RocksConfig(
         boolean rowCache,
     @Setting(
             key = "enable-dead-range-index",
-            about = "Whether forward scans remember and skip ranges in which every row is deleted.",
+            about = "Whether scans remember and skip ranges in which every row is deleted.",
             byDefault = "true")
         boolean deadRangeIndex,
     @Setting(
