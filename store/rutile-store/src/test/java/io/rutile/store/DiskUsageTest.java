@@ -83,6 +83,28 @@ class DiskUsageTest {
     }
   }
 
+  @Test
+  void aStoreThatWasShortOfSpaceKeepsItsPlaceInTheLogWhileItIsDown() {
+    SimClient[] client = new SimClient[1];
+    try (SimCluster cluster = replicated(64, client)) {
+      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+      RaftLog log = cluster.log(leader(cluster));
+      int follower = (leader(cluster) + 1) % 3;
+      cluster.disk(follower).fill(Usage.ALMOST_FULL);
+      client[0].put("a", "first");
+      cluster.runNanos(2 * SECOND);
+      long needed = cluster.log(follower).lastIndex(region) + 1;
+
+      cluster.crash(follower);
+      for (int i = 0; i < 100; i++) {
+        client[0].put("a", "v" + i);
+        cluster.runNanos(SECOND / 3);
+      }
+
+      assertThat(log.firstIndex(region)).isLessThanOrEqualTo(needed);
+    }
+  }
+
   private static DiskFull refusal(SimCluster cluster, SimClient client) {
     CompletableFuture<Applied> write = client.tryPut("refused", "x");
     cluster.runUntil(write::isDone, 10 * SECOND);

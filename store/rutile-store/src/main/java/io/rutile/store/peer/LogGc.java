@@ -97,7 +97,7 @@ final class LogGc {
       long appendedBytes,
       boolean force) {
     long replicated = appliedIndex;
-    Set<Long> abandoned = disks.isAnyFilled() ? downPeers() : Set.of();
+    Set<Long> abandoned = abandonedPeers();
     for (PeerProgress progress : status.progress()) {
       if (!abandoned.contains(progress.id())) {
         replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
@@ -125,8 +125,16 @@ final class LogGc {
     return kept < firstIndex ? 0 : kept;
   }
 
-  private Set<Long> downPeers() {
+  /** The peers that are down, if one that is still appending to its log is short of space. */
+  private Set<Long> abandonedPeers() {
+    var filled = disks.shortOfSpace();
+    if (filled.isEmpty()) {
+      return Set.of();
+    }
     Set<Long> downStores = replica.store().liveness().view().downStores();
+    if (filled.stream().allMatch(member -> downStores.contains(member.getStoreId()))) {
+      return Set.of();
+    }
     return replica.image().region().getPeersList().stream()
         .filter(member -> downStores.contains(member.getStoreId()))
         .map(member -> member.getId())

@@ -90,11 +90,13 @@ final class PeerDisks {
     return (self ? replica.store().disk().usage() : usageOf(member)) == Usage.NORMAL;
   }
 
-  /** Whether any other peer has said that it is short of space. */
-  boolean isAnyFilled() {
-    return !filled.isEmpty()
-        && replica.image().region().getPeersList().stream()
-            .anyMatch(member -> usageOf(member) != Usage.NORMAL);
+  /** The other peers whose last message said that they are short of space. */
+  List<Peer> shortOfSpace() {
+    return filled.isEmpty()
+        ? List.of()
+        : replica.image().region().getPeersList().stream()
+            .filter(member -> usageOf(member) != Usage.NORMAL)
+            .toList();
   }
 
   /** Whether the peer could take writes if it led. */
