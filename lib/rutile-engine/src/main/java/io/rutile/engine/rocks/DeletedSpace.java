@@ -5,6 +5,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.SparseRange;
 import io.rutile.engine.rocks.catalog.SstCatalog;
+import io.rutile.engine.rocks.catalog.SstSummary;
 import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
 import java.util.ArrayList;
 import java.util.Comparator;
@@ -46,7 +47,7 @@ final class DeletedSpace {
     }
   }
 
-  private record Candidate(Sst file, long tombstones) {}
+  private record Candidate(Sst file, long puts, long tombstones) {}
 
   private record Garbage(Sst file, SparseRange range, double bytes) {}
 
@@ -96,15 +97,35 @@ final class DeletedSpace {
     List<Garbage> found = new ArrayList<>();
     for (Cf cf : Cf.data()) {
       // RocksDB drops the tombstones of the last level by itself.
-      catalog.upperLevels(families[cf.ordinal()]).stream()
-          .map(file -> new Candidate(file, catalog.summary(file.name()).tombstones()))
+      List<Candidate> upper =
+          catalog.upperLevels(families[cf.ordinal()]).stream().map(this::candidate).toList();
+      upper.stream()
           .filter(candidate -> candidate.tombstones() > 0)
           .sorted(Comparator.comparingLong(Candidate::tombstones).reversed())
           .limit(CANDIDATES)
+          .filter(candidate -> candidate.tombstones() >= DELETED_SHARE * puts(candidate, upper))
           .forEach(candidate -> weigh(cf, candidate).ifPresent(found::add));
     }
     found.sort(Comparator.comparingDouble(Garbage::bytes).reversed());
     return found.iterator();
+  }
+
+  private Candidate candidate(Sst file) {
+    SstSummary summary = catalog.summary(file.name());
+    return new Candidate(file, summary.puts(), summary.tombstones());
+  }
+
+  /**
+   * A lower bound on the entries in a file's key range, from files that are already listed.
+   * Weighing lists the whole range under RocksDB's mutex, which for level 0 is nearly every file.
+   */
+  private static long puts(Candidate wide, List<Candidate> listed) {
+    byte[] start = wide.file().smallest();
+    byte[] end = Bytes.next(wide.file().largest());
+    return listed.stream()
+        .filter(other -> other.file().isWithin(start, end))
+        .mapToLong(Candidate::puts)
+        .sum();
   }
 
   private Optional<Garbage> weigh(Cf cf, Candidate candidate) {

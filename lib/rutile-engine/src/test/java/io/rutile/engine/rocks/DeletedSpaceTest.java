@@ -7,6 +7,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.SparseRange;
 import io.rutile.engine.api.WriteBatch;
 import java.nio.file.Path;
@@ -95,6 +96,24 @@ class DeletedSpaceTest {
     engine.flush();
 
     assertThat(reclaimSpace()).isFalse();
+  }
+
+  @Test
+  void aWideFileWithFewTombstonesIsDismissedWithoutALookAtTheFilesBelow() {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      for (int key = 0; key < KEYS; key += 10) {
+        batch.put(Cf.DEFAULT, Numbers.longBytes(key), Bytes.EMPTY);
+      }
+      batch.delete(Cf.DEFAULT, Numbers.longBytes(1));
+      engine.write(batch, false);
+    }
+    engine.flush();
+    ReadCounters before = engine.readCounters();
+
+    assertThat(engine.findDeletedSpace()).isEmpty();
+
+    // Opening one file reads a few blocks, and eight lie below.
+    assertThat(engine.readCounters().since(before).blockReads()).isBetween(1L, 8L);
   }
 
   @Test
