@@ -11,6 +11,9 @@ public final class GcMetrics {
 
   private static final String MODE = "txn";
 
+  /** The tasks that a safe point causes. An alert fires when there have been none for a day. */
+  public static final String GC_TASK = "gc";
+
   final Gauge safePoint;
   final Gauge.Child working;
   public final Gauge.Child processed;
@@ -29,6 +32,14 @@ public final class GcMetrics {
   public final CompatCounter.Child orphansFound;
   public final CompatCounter.Child orphansCleaned;
 
+  private final CompatCounter tasksByKind;
+  private final CompatCounter failuresByKind;
+  private final Histogram secondsByKind;
+
+  /** The counts and durations of one kind of per-region task. */
+  public record Tasks(
+      CompatCounter.Child started, CompatCounter.Child failures, Histogram.Child seconds) {}
+
   GcMetrics(MetricRegistry registry) {
     safePoint = registry.gauge("tikv_gcworker_autogc_safe_point", "Safe point used for auto GC");
     working =
@@ -42,14 +53,12 @@ public final class GcMetrics {
             "type");
     processed = regions.labels("scan");
     skipped = regions.labels("skip");
-    tasks =
-        registry
-            .counter("tikv_gcworker_gc_tasks_vec", "GC tasks started, one per region", "task")
-            .labels("gc");
-    failures =
-        registry
-            .counter("tikv_gcworker_gc_task_fail_vec", "GC tasks that failed", "task")
-            .labels("gc");
+    tasksByKind =
+        registry.counter("tikv_gcworker_gc_tasks_vec", "GC tasks started, one per region", "task");
+    tasks = tasksByKind.labels(GC_TASK);
+    failuresByKind =
+        registry.counter("tikv_gcworker_gc_task_fail_vec", "GC tasks that failed", "task");
+    failures = failuresByKind.labels(GC_TASK);
     CompatCounter records =
         registry.counter(
             "tikv_gcworker_gc_keys",
@@ -59,14 +68,10 @@ public final class GcMetrics {
             "tag");
     scannedRecords = records.labels(MODE, "write", "total");
     removedRecords = records.labels(MODE, "write", "deleted");
-    regionSeconds =
-        registry
-            .histogram(
-                "tikv_gcworker_gc_task_duration_vec",
-                "Duration of GC for one region",
-                SECONDS,
-                "task")
-            .labels("gc");
+    secondsByKind =
+        registry.histogram(
+            "tikv_gcworker_gc_task_duration_vec", "Duration of GC for one region", SECONDS, "task");
+    regionSeconds = secondsByKind.labels(GC_TASK);
     filterRuns =
         ofMode(
             registry,
@@ -105,6 +110,11 @@ public final class GcMetrics {
             "tag");
     orphansFound = orphans.labels(MODE, "generated");
     orphansCleaned = orphans.labels(MODE, "cleaned");
+  }
+
+  public Tasks tasksOf(String kind) {
+    return new Tasks(
+        tasksByKind.labels(kind), failuresByKind.labels(kind), secondsByKind.labels(kind));
   }
 
   private static CompatCounter.Child ofMode(MetricRegistry registry, String name, String help) {

@@ -82,6 +82,7 @@ public final class RawCollector implements GcJob {
 
   private final GcRuntime gc;
   private final GcMetrics metrics;
+  private final GcMetrics.Tasks tasks;
   private final RaftKv raftKv;
   private final LedRegions leaders;
   private final GarbageSweep sweep;
@@ -89,8 +90,16 @@ public final class RawCollector implements GcJob {
   private Runnable onDone = () -> {};
 
   public RawCollector(GcRuntime gc, RaftKv raftKv, LedRegions leaders, GarbageSweep sweep) {
+    this(gc, raftKv, leaders, sweep, GcMetrics.GC_TASK);
+  }
+
+  /**
+   * @param task the label under which the metrics count its work
+   */
+  RawCollector(GcRuntime gc, RaftKv raftKv, LedRegions leaders, GarbageSweep sweep, String task) {
     this.gc = gc;
     this.metrics = gc.metrics();
+    this.tasks = metrics.tasksOf(task);
     this.raftKv = raftKv;
     this.leaders = leaders;
     this.sweep = sweep;
@@ -132,7 +141,7 @@ public final class RawCollector implements GcJob {
       onDone.run();
       return;
     }
-    metrics.tasks.increment();
+    tasks.started().increment();
     run.begin(due);
   }
 
@@ -249,13 +258,13 @@ public final class RawCollector implements GcJob {
 
     private void finish() {
       metrics.processed.add(1);
-      metrics.regionSeconds.observeNanos(gc.clock().monotonicNanos() - startedNanos);
+      tasks.seconds().observeNanos(gc.clock().monotonicNanos() - startedNanos);
       marks.put(region.id(), new Mark(safePoint, wrote ? -1 : firstVersion, dueAt));
       nextRegion(rest);
     }
 
     private void fail(Throwable failure) {
-      metrics.failures.increment();
+      tasks.failures().increment();
       Throwable cause = Async.unwrap(failure);
       if (cause instanceof RegionErrorException) {
         LOG.atDebug()

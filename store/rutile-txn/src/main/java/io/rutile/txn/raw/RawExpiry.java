@@ -52,7 +52,7 @@ public final class RawExpiry implements GcJob {
   public RawExpiry(GcRuntime gc, RaftKv raftKv, RawCollector.LedRegions regions, Limits limits) {
     this.gc = gc;
     this.limits = limits;
-    this.collector = new RawCollector(gc, raftKv, regions, this::sweep);
+    this.collector = new RawCollector(gc, raftKv, regions, this::sweep, "raw_expiry");
     this.lastPassNanos = gc.clock().monotonicNanos();
   }
 

@@ -96,6 +96,15 @@ class RawExpiryTest {
     assertThat(versionsAfterMinutes(2)).isZero();
   }
 
+  /** The alert on a safe point that does not advance watches that count. */
+  @Test
+  void aPassDoesNotCountAsGarbageCollection() {
+    put("k", 5);
+
+    assertThat(versionsAfterMinutes(5)).isZero();
+    assertThat(worker.runtime().metrics().tasks.get()).isZero();
+  }
+
   private long put(String key, int ttlSeconds) {
     long expiry = ttlSeconds == FOREVER ? 0 : gc.timers.wallMillis() / 1000 + ttlSeconds;
     byte[] userKey = ("r\0\0\0" + key).getBytes(StandardCharsets.UTF_8);
