@@ -94,21 +94,25 @@ public final class MvccReader implements AutoCloseable {
     return new VersionedWrite(commitTs, versions.write().toWrite());
   }
 
-  /** The hint for a record above all of the key's records. Never unknown. */
-  public LastChange lastChange(byte[] encodedKey) {
+  /**
+   * The hint for a record that commits above {@code seenTs}. It is unknown if the key may have
+   * changed since then, because the record could land below that change.
+   */
+  public LastChange lastChange(byte[] encodedKey, long seenTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
     for (long distance = 1;
         writes.valid() && KeyCodec.isVersionOf(writes.key(), encodedKey);
         distance++) {
+      long commitTs = KeyCodec.timestamp(writes.key());
       if (write.parse(writes.value()).type().changesValue()) {
-        return new LastChange.Exist(KeyCodec.timestamp(writes.key()), distance);
+        return ifSeen(new LastChange.Exist(commitTs, distance), commitTs, seenTs);
       }
       switch (write.lastChange()) {
-        case LastChange.Exist(long commitTs, long further) -> {
-          return new LastChange.Exist(commitTs, distance + further);
+        case LastChange.Exist(long changeTs, long further) -> {
+          return ifSeen(new LastChange.Exist(changeTs, distance + further), changeTs, seenTs);
         }
         case LastChange.NotExist none -> {
-          return none;
+          return ifSeen(none, commitTs, seenTs); // TiKV also writes this above a Delete.
         }
         case LastChange.Unknown _ -> {
           writes.next();
@@ -117,6 +121,10 @@ public final class MvccReader implements AutoCloseable {
       }
     }
     return LastChange.NOT_EXIST;
+  }
+
+  private static LastChange ifSeen(LastChange hint, long trueFromTs, long seenTs) {
+    return Long.compareUnsigned(trueFromTs, seenTs) <= 0 ? hint : LastChange.UNKNOWN;
   }
 
   /** The value of a Put, from its record or the default family. */

@@ -4,19 +4,26 @@ import static io.rutile.txn.testing.TestStorage.await;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest.PessimisticAction;
+import io.rutile.region.Modify;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
+import io.rutile.region.WriteBatchData;
 import io.rutile.txn.mvcc.KvRow;
 import io.rutile.txn.mvcc.PointGetter;
 import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
+import io.rutile.txn.record.LastChange;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
@@ -61,6 +68,24 @@ class RepeatedLocksTest extends PessimisticLockFixture {
     commit(10);
 
     assertThat(get(20).value()).asString().isEqualTo("old");
+  }
+
+  /** TiKV writes the hint "no earlier change" above a Delete. */
+  @Test
+  void anUncheckedLockDoesNotInheritAbsenceFromANewerRecord() {
+    write(1, 2, "k", "old");
+    putRecord(new Write(WriteType.DELETE, 100, null));
+    putRecord(new Write(WriteType.LOCK, 102, null, false, null, LastChange.NOT_EXIST, 0));
+    prewriteLock(Locking.UNCHECKED, 10);
+    commit(10);
+
+    assertThat(get(20).value()).asString().isEqualTo("old");
+  }
+
+  private void putRecord(Write record) {
+    byte[] key = KeyCodec.encode(bytes("k").toByteArray(), record.startTs() + 1);
+    WriteBatchData put = WriteBatchData.of(List.of(new Modify.Put(Cf.WRITE, key, record.encode())));
+    await(store.raftKv().propose(RegionContext.of(CONTEXT), put));
   }
 
   private void prewriteLock(Locking locking, long startTs) {

@@ -2,7 +2,6 @@ package io.rutile.txn.command.action;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.region.ValueBefore;
-import io.rutile.txn.mvcc.MvccReader;
 import io.rutile.txn.mvcc.VersionedWrite;
 import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.WriteType;
@@ -23,18 +22,6 @@ final class LastChanges {
     return newest.write().lastChange() instanceof LastChange.Exist exist
         ? new LastChange.Exist(exist.timestamp(), exist.versions() + 1)
         : newest.write().lastChange();
-  }
-
-  /**
-   * Looks up the hint for a Lock record when the records below gave none: a Rollback has no hint,
-   * and every later Lock record would inherit that.
-   *
-   * @param seenTs the transaction commits above this. If it skipped the conflict check, a newer
-   *     change may exist, to which its record must not send readers
-   */
-  static LastChange find(MvccReader reader, byte[] encodedKey, long seenTs) {
-    LastChange found = reader.lastChange(encodedKey);
-    return Long.compareUnsigned(found.timestampPart(), seenTs) <= 0 ? found : LastChange.UNKNOWN;
   }
 
   /**

@@ -74,8 +74,9 @@ public final class PrewriteAction {
     }
     LastChange lastChange = loaded ? LastChanges.above(newest) : status.lastChange();
     if (lockType == LockType.LOCK && lastChange instanceof LastChange.Unknown) {
+      // A Rollback has no hint, and every later Lock record would inherit that.
       long seenTs = txn.isPessimistic() ? txn.forUpdateTs() : txn.startTs();
-      lastChange = LastChanges.find(reader, mutation.encodedKey(), seenTs);
+      lastChange = reader.lastChange(mutation.encodedKey(), seenTs);
     }
     if (lockType != LockType.LOCK && writer.notesBefore()) {
       LastChange known = txn.unwritten() ? LastChange.NOT_EXIST : lastChange;
