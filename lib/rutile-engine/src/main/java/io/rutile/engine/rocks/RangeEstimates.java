@@ -22,6 +22,9 @@ final class RangeEstimates {
   /** Above every key: stands for "no bound" where RocksDB wants one. */
   private static final byte[] PAST_ALL_KEYS = pastAllKeys();
 
+  /** A file with less of the range is not sampled: those in level 0 overlap every region. */
+  private static final double MIN_SAMPLED_SHARE = 0.01;
+
   private final RocksDB database;
   private final RocksMetrics metrics;
   private final SstCatalog catalog;
@@ -117,10 +120,12 @@ final class RangeEstimates {
     for (int i = 0; i < weights.length && restBytes > 0; i++) {
       if (weights[i] > 0) {
         Sst file = partial.get(i);
-        SstSummary typical = catalog.typical(file, start, end);
+        SstSummary whole = catalog.summary(file.name());
+        double bytes = restBytes * weights[i] / allWeights;
+        SstSummary typical =
+            bytes < MIN_SAMPLED_SHARE * fileBytes ? whole : catalog.typical(file, start, end);
         double rate = property.applyAsLong(typical) / (double) Math.max(1, typical.fileBytes());
-        double share = rate * restBytes * weights[i] / allWeights;
-        total += Math.min(share, property.applyAsLong(catalog.summary(file.name())));
+        total += Math.min(rate * bytes, property.applyAsLong(whole));
       }
     }
     return Math.round(total);

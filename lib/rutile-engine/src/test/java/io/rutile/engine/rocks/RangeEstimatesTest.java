@@ -6,11 +6,13 @@ import static org.assertj.core.api.Assertions.withinPercentage;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.WriteBatch;
 import java.nio.file.Path;
 import java.util.Arrays;
 import java.util.Map;
 import java.util.SplittableRandom;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
@@ -29,6 +31,10 @@ class RangeEstimatesTest {
     RocksConfig config =
         RocksConfig.small().with(Map.of("rocksdb.defaultcf.target-file-size-base", fileSize));
     try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
+      try (WriteBatch blob = engine.newWriteBatch()) {
+        blob.put(Cf.DEFAULT, key(1, 0xFFFF), new byte[40_000]);
+        engine.write(blob, false);
+      }
       write(engine, 1, RANDOM_ROWS, VALUE_BYTES);
       write(engine, 2, PADDED_ROWS, VALUE_BYTES / 50);
       write(engine, 3, RANDOM_ROWS, VALUE_BYTES);
@@ -39,6 +45,25 @@ class RangeEstimatesTest {
       assertRows(engine, key(2, 1000), key(2, 2000), 1000);
       assertRows(engine, key(3, 0), Bytes.EMPTY, RANDOM_ROWS);
       assertRows(engine, key(1, 10), key(3, 190), PADDED_ROWS + 380);
+    }
+  }
+
+  @Test
+  void aFileThatHoldsLittleOfTheRangeIsNotSampled() {
+    RocksConfig config =
+        RocksConfig.small().with(Map.of("rocksdb.defaultcf.target-file-size-base", "64MB"));
+    try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {
+      write(engine, 2, 2500, VALUE_BYTES);
+      engine.compactRange(Cf.DEFAULT, Bytes.EMPTY, Bytes.EMPTY, true);
+      write(engine, 1, 10, VALUE_BYTES);
+      write(engine, 3, 450, 1);
+      engine.flush();
+      assertRows(engine, key(2, 500), key(2, 1500), 1000);
+      ReadCounters before = engine.readCounters();
+
+      assertRows(engine, key(2, 500), key(2, 1500), 1000);
+
+      assertThat(engine.readCounters().since(before).blockReads()).isZero();
     }
   }
 
