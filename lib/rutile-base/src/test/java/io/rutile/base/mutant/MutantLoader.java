@@ -44,7 +44,7 @@ public final class MutantLoader extends ClassLoader {
     return mutate(mutant, read(mutant.className()));
   }
 
-  private static byte[] read(String name) throws ClassNotFoundException {
+  static byte[] read(String name) throws ClassNotFoundException {
     String resource = name.replace('.', '/') + ".class";
     try (InputStream in = MutantLoader.class.getClassLoader().getResourceAsStream(resource)) {
       if (in == null) {

@@ -1,6 +1,7 @@
 package io.rutile.engine.api;
 
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 
 /**
  * Entries that follow the one on which a cursor stands, found many at once. They lie in arrays, so
@@ -10,7 +11,7 @@ import io.rutile.base.memory.OffHeapBuffer;
  */
 public final class EntriesAhead implements AutoCloseable {
   /** The most that there are at once. */
-  public static final int MAX = 512;
+  public static final int MAX = Threshold.of(8, 512);
 
   private final OffHeapBuffer keyBytes = new OffHeapBuffer();
   private final long[] keys = new long[MAX];

@@ -1,5 +1,6 @@
 package io.rutile.engine.api;
 
+import io.rutile.base.threshold.Threshold;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
@@ -9,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * reader.
  */
 public final class NeighborLookup implements AutoCloseable {
-  private static final int FIRST_HITS = 8;
+  private static final int FIRST_HITS = Threshold.of(8);
 
   private final EngineReader reader;
   private final Cf cf;

@@ -1,5 +1,6 @@
 package io.rutile.engine.batch;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.WriteBatch;
@@ -49,7 +50,7 @@ public final class EncodedBatch implements WriteBatch {
   public static final int HEADER_BYTES = 12;
 
   /** A cleared batch keeps a buffer of at most this size. */
-  private static final int RETAINED_BYTES = 8 << 20;
+  private static final int RETAINED_BYTES = Threshold.of(8 << 20);
 
   private static final int INITIAL_BYTES = 256;
   private static final int COUNT_OFFSET = 8;

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.ReadOptions;
 import java.util.ArrayList;
@@ -24,7 +25,7 @@ final class CursorOptions {
   }
 
   /** Beyond this many deleted entries, it is cheaper to make a cursor that ends with the key. */
-  private static final int NEARBY_SKIPPED_MAX = 64;
+  private static final int NEARBY_SKIPPED_MAX = Threshold.of(64);
 
   private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
   private final List<AutoCloseable> parts = new ArrayList<>(3);

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import org.rocksdb.DirectSlice;
 import org.rocksdb.ReadOptions;
 
@@ -10,7 +11,7 @@ import org.rocksdb.ReadOptions;
  * and allows them to change before a seek. Owned by the iterator, and freed after it.
  */
 final class IteratorBounds implements AutoCloseable {
-  static final int KEY_BYTES_MAX = 256;
+  static final int KEY_BYTES_MAX = Threshold.of(256);
 
   private final OffHeapBuffer keys = new OffHeapBuffer();
   private final long lowerAddress = keys.reserve(2 * KEY_BYTES_MAX);

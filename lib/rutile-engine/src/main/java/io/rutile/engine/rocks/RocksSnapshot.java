@@ -1,6 +1,7 @@
 package io.rutile.engine.rocks;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -26,7 +27,7 @@ import org.rocksdb.Snapshot;
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors that may wait, in each pool. */
-  private static final int IDLE_MAX = 4;
+  private static final int IDLE_MAX = Threshold.of(4);
 
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;

@@ -1,6 +1,7 @@
 package io.rutile.engine.rowcache;
 
 import io.rutile.base.codec.BytesHash;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.CachedRows;
 import io.rutile.engine.api.Cf;
@@ -25,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RowCache implements CachedRows, WriteTracker {
   /** Rows that are longer are not kept: for them copying dominates, not finding. */
-  private static final int ROW_BYTES_MAX = 4 << 10;
+  private static final int ROW_BYTES_MAX = Threshold.of(4 << 10);
 
   /** What a row is expected to take, which decides how many offers are remembered. */
   private static final int ROW_BYTES_EXPECTED = 128;

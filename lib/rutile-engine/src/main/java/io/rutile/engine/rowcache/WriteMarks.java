@@ -1,5 +1,6 @@
 package io.rutile.engine.rowcache;
 
+import io.rutile.base.threshold.Threshold;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
@@ -21,7 +22,7 @@ import java.util.concurrent.atomic.AtomicLongArray;
  * <p>Safe for use by any thread; takes no lock.
  */
 final class WriteMarks {
-  private static final int MARKS_LOG = 14;
+  private static final int MARKS_LOG = Threshold.of(14);
   private static final int MARKS = 1 << MARKS_LOG;
 
   /** Bits of a mark that count writes under way; the others hold the time. */

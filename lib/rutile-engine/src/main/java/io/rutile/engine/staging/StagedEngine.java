@@ -2,6 +2,7 @@ package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
@@ -48,16 +49,16 @@ public final class StagedEngine extends ForwardingEngine {
   private static final Logger LOG = LoggerFactory.getLogger(StagedEngine.class);
 
   /** The most bytes to stage, as a mean over the most keys. */
-  private static final int BYTES_PER_KEY = 1 << 10;
+  private static final int BYTES_PER_KEY = Threshold.of(1 << 10);
 
   /** A batch above this share of the limits gains nothing from being staged. */
-  private static final int BATCH_SHARE = 4;
+  private static final int BATCH_SHARE = Threshold.of(4);
 
   /**
    * Writes without locks drain at this share of the keys. A writer waits for its drain, and a long
    * one is worth that only where locks cancel out.
    */
-  private static final int LOCKLESS_SHARE = 8;
+  private static final int LOCKLESS_SHARE = Threshold.of(8);
 
   private static final long PATIENCE_MILLIS = 20;
 

@@ -3,6 +3,7 @@ package io.rutile.engine.staging;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.collect.SortedTree;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
 import java.util.ArrayList;
@@ -21,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  */
 final class StoredLocks {
   /** This share of the keys is folded into one range when there are too many. */
-  private static final int FOLDED_SHARE = 32;
+  private static final int FOLDED_SHARE = Threshold.of(32);
 
   /** A key counts once more for each multiple of this length, which bounds the bytes too. */
-  private static final int KEY_BYTES = 256;
+  private static final int KEY_BYTES = Threshold.of(256);
 
   /** A range that may hold any locks. Its identity tells a scan whether it was replaced since. */
   static final class Unknown {
-    private static final int MAX_BACKOFF = 64;
+    private static final int MAX_BACKOFF = Threshold.of(64);
 
     final byte[] start;
 

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.aggregate;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.vector.Column;
@@ -11,8 +12,8 @@ import java.util.Arrays;
  */
 final class Chosen implements Aggregate {
   private static final int NONE = -1;
-  private static final int GARBAGE_MIN = 1024;
-  private static final int GARBAGE_BYTES_MIN = 1 << 20;
+  private static final int GARBAGE_MIN = Threshold.of(1024);
+  private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
 
   /** Whether a value takes the place of the one that was chosen before it. */
   @FunctionalInterface

@@ -4,6 +4,7 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.threshold.Threshold;
 import java.util.Arrays;
 
 /**
@@ -29,7 +30,7 @@ public final class PackedRow {
 
   private static final int BIG = 1;
   private static final int HEADER_BYTES = 6;
-  private static final int SHAPES_MAX = 8;
+  private static final int SHAPES_MAX = Threshold.of(8);
 
   private final long[] ids;
   private final Shape[] shapes = new Shape[SHAPES_MAX];

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.FieldType;
 import java.util.List;
 
@@ -10,7 +11,7 @@ import java.util.List;
  */
 public abstract class Executor {
   /** Rows that a batch has at most, but for those that are gathered before they are given. */
-  public static final int ROWS_MAX = 1024;
+  public static final int ROWS_MAX = Threshold.of(1024);
 
   private final Execution execution;
   private final List<FieldType> schema;

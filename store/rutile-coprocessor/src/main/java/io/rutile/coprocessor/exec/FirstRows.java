@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.exec;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.expr.ValueOrder;
@@ -16,9 +17,9 @@ import java.util.List;
  * <p>Owned by the thread that runs the request.
  */
 final class FirstRows {
-  private static final int GARBAGE_MIN = Executor.ROWS_MAX;
+  private static final int GARBAGE_MIN = Threshold.of(1024);
 
-  private static final int GARBAGE_BYTES_MIN = 1 << 20;
+  private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
 
   private final long limit;
   private final Term[] terms;

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.exec;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.ChunkWriter;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
@@ -15,7 +16,7 @@ import java.util.List;
 /** Writes the columns that an answer is to have: row by row as datums, or column by column. */
 final class Output {
   /** A chunk takes the buffer instead of a copy from this size on, or if it fills the buffer. */
-  private static final int HAND_OVER_BYTES = 2 << 20;
+  private static final int HAND_OVER_BYTES = Threshold.of(2 << 20);
 
   private final QueryMemory memory = QueryMemory.current();
   private final EvalContext context;

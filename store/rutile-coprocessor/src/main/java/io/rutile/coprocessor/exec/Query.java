@@ -3,6 +3,7 @@ package io.rutile.coprocessor.exec;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.PlanException;
@@ -29,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the thread that runs the request.
  */
 public final class Query {
-  private static final int FIRST_ROWS = 32;
+  private static final int FIRST_ROWS = Threshold.of(32);
   private static final int WARNINGS_MAX = 64;
   private static final int DIV_PRECISION_INCREMENT = 4;
   private static final long MAX_ALLOWED_PACKET = 64L << 20;

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.expr;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
@@ -84,7 +85,7 @@ public abstract sealed class Expression {
 
   /** A function of other expressions. */
   public static final class Call extends Expression {
-    private static final int LARGE_BYTES = 256 << 10;
+    private static final int LARGE_BYTES = Threshold.of(256 << 10);
     private static final int COPIES = 2;
     private static final int JSON_COPIES = 8;
 

@@ -1,5 +1,7 @@
 package io.rutile.coprocessor.function;
 
+import io.rutile.base.threshold.Threshold;
+
 /**
  * Finds bytes in bytes, forwards or backwards, in time that is linear in both. It compares at each
  * place as long as that costs little, which is nearly always, and else goes on by Knuth, Morris and
@@ -9,9 +11,9 @@ final class Search {
   static final int NONE = -1;
 
   /** Comparisons that are allowed for each place, on average. */
-  private static final int COST = 4;
+  private static final int COST = Threshold.of(4);
 
-  private static final int FREE_COST = 64;
+  private static final int FREE_COST = Threshold.of(64);
 
   private Search() {}
 

@@ -1,5 +1,6 @@
 package io.rutile.coprocessor.request;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.tipb.ByItem;
 import io.rutile.proto.tipb.DAGRequest;
 import io.rutile.proto.tipb.Executor;
@@ -22,9 +23,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 final class Plan {
-  private static final int SHORT_ROWS = 512;
-  private static final int SHORT_BYTES = 64 << 10;
-  private static final int FUNCTIONS_MAX = 16;
+  private static final int SHORT_ROWS = Threshold.of(512);
+  private static final int SHORT_BYTES = Threshold.of(64 << 10);
+  private static final int FUNCTIONS_MAX = Threshold.of(16);
 
   /** Comparisons, logic and arithmetic: none takes more than linear time in its arguments. */
   private static final Pattern CHEAP_NAMES =

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.request;
 import com.google.common.cache.Cache;
 import com.google.common.cache.CacheBuilder;
 import com.google.protobuf.ByteString;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.tipb.DAGRequest;
 import java.util.function.Function;
 
@@ -14,7 +15,7 @@ final class PlanCache {
   /** Both limits count encoded bytes; a decoded plan is about ten times larger. */
   static final int CAPACITY_BYTES = 256 << 10;
 
-  static final int PLAN_BYTES_MAX = 4 << 10;
+  static final int PLAN_BYTES_MAX = Threshold.of(4 << 10);
 
   private static final int ENTRY_BYTES = 32;
 

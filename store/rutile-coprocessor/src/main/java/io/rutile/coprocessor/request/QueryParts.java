@@ -2,6 +2,7 @@ package io.rutile.coprocessor.request;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class QueryParts {
   /** Rows of a part, roughly. */
-  private static final int ROWS = 128;
+  private static final int ROWS = Threshold.of(128);
 
   private static final int DAG = 103;
 

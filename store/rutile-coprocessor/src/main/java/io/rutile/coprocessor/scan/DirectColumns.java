@@ -4,6 +4,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.PackedRow;
 import io.rutile.coprocessor.codec.PackedRun;
@@ -28,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the thread that runs the request.
  */
 public final class DirectColumns implements RowSink {
-  private static final int FULL_BYTES = 1 << 20;
+  private static final int FULL_BYTES = Threshold.of(1 << 20);
   private static final int[] FIRST = {0};
 
   /** How the values of a column are stored. */

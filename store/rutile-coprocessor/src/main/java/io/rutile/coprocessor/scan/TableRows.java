@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.scan;
 
 import io.rutile.base.codec.ByteReader;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.ClusteredKeys;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.PackedRow;
@@ -28,10 +29,10 @@ public final class TableRows implements RowReader {
   private static final int VAR_INT = 8;
 
   /** Columns up to which reading them all costs less than keeping the rows. */
-  private static final int DIRECT_MAX = 8;
+  private static final int DIRECT_MAX = Threshold.of(8);
 
   /** How many of those may be decimals, which cost an object each. */
-  private static final int DIRECT_DECIMALS_MAX = 2;
+  private static final int DIRECT_DECIMALS_MAX = Threshold.of(2);
 
   private final TableScan scan;
   private final int keyPrefix;

@@ -1,6 +1,7 @@
 package io.rutile.coprocessor.statistics;
 
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.exec.Query.Checkpoint;
 import io.rutile.coprocessor.memory.QueryMemory;
@@ -19,7 +20,7 @@ import java.util.List;
  * combined by XOR. A rule can make them what they would be with another beginning of the keys.
  */
 public final class Checksum {
-  private static final int BATCH_ROWS = 1024;
+  private static final int BATCH_ROWS = Threshold.of(1024);
 
   private Checksum() {}
 

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.statistics;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.memory.MemoryAccount;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.coprocessor.eval.PlanException;
@@ -27,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  * and sketches of them and of their beginnings. Owned by the thread that runs the request.
  */
 final class IndexStatistics {
-  private static final int BATCH_ROWS = 1024;
+  private static final int BATCH_ROWS = Threshold.of(1024);
 
   /** From this version on the most frequent values are listed apart. */
   private static final int LISTING_VERSION = 2;

@@ -3,6 +3,7 @@ package io.rutile.coprocessor.statistics;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.collation.Collation;
 import io.rutile.coprocessor.eval.EvalContext;
@@ -29,7 +30,7 @@ import java.util.List;
  * orders it. Owned by the thread that runs the request.
  */
 final class TableColumns {
-  private static final int BATCH_ROWS = 1024;
+  private static final int BATCH_ROWS = Threshold.of(1024);
 
   private final EvalContext context = new EvalContext(0, 0, Zone.UTC, 4, 64L << 20, 64);
   private final Scan scan;

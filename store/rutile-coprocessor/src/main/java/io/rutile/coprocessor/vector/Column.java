@@ -2,6 +2,7 @@ package io.rutile.coprocessor.vector;
 
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.type.Decimal;
@@ -18,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by the thread that runs the request.
  */
 public final class Column {
-  private static final int FIRST_CAPACITY = 32;
-  private static final int FIRST_BYTES = 256;
+  private static final int FIRST_CAPACITY = Threshold.of(32);
+  private static final int FIRST_BYTES = Threshold.of(256);
 
   /** A decimal of usual length, and the reference to it. */
   private static final int DECIMAL_BYTES = 64;

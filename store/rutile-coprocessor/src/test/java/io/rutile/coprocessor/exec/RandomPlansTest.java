@@ -8,6 +8,8 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
+import io.rutile.base.mutant.DrawsThresholds;
+import io.rutile.base.mutant.Thresholds;
 import io.rutile.base.testing.Seeds;
 import io.rutile.coprocessor.codec.Datums;
 import io.rutile.coprocessor.codec.TableKeys;
@@ -61,7 +63,9 @@ class RandomPlansTest {
       new FieldType(MysqlType.LONG_LONG, 0, 20, 0, 63, "binary", List.of());
 
   @Seeds(6)
+  @DrawsThresholds
   void plansGiveWhatTheirStepsGiveRowByRow(long seed) {
+    Thresholds.draw(seed);
     Random random = new Random(seed);
     MemoryRows store = new MemoryRows();
     List<@Nullable Long[]> rows = new ArrayList<>();

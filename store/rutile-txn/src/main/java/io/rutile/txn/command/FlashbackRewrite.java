@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
@@ -23,11 +24,11 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   /** The versions are committed without a prewrite, so CDC must treat them as a 1PC commit. */
   private static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(true, true, false);
 
-  private static final int BATCH_KEYS = 256;
-  private static final int BATCH_READ_KEYS = 4096;
+  private static final int BATCH_KEYS = Threshold.of(256);
+  private static final int BATCH_READ_KEYS = Threshold.of(4096);
 
   /** A batch is one Raft entry, which must have room for one more large value. */
-  private static final int BATCH_BYTES = 256 << 10;
+  private static final int BATCH_BYTES = Threshold.of(256 << 10);
 
   private final FlashbackToVersionRequest request;
   private final byte[] start;

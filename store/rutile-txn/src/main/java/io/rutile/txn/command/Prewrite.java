@@ -3,6 +3,7 @@ package io.rutile.txn.command;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.collect.Lists;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.Mutation;
@@ -39,7 +40,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Prewrite extends Command<PrewriteResponse> {
   /** Above this many mutations it pays to find out that the range is unwritten. */
-  private static final int SKIP_CHECK_MUTATIONS = 12;
+  private static final int SKIP_CHECK_MUTATIONS = Threshold.of(12);
 
   private final PrewriteRequest request;
 

@@ -2,6 +2,7 @@ package io.rutile.txn.command;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.ResolveLockRequest;
 import io.rutile.proto.kvrpcpb.ResolveLockResponse;
@@ -23,7 +24,7 @@ import java.util.Map;
  */
 public final class ResolveLock extends Command<ResolveLockResponse> {
   /** Bytes after which a write is cut off. */
-  static final long MAX_WRITE_BYTES = 32 * 1024;
+  static final int MAX_WRITE_BYTES = Threshold.of(32 * 1024);
 
   private final ResolveLockRequest request;
   private final Map<Long, Long> commitTsByStartTs;
@@ -33,13 +34,6 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
     super("resolve_lock", request.getContext(), encodedKeys);
     this.request = request;
     this.commitTsByStartTs = commitTsByStartTs;
-  }
-
-  /** The command for a request: with keys it is about these only. */
-  public static Command<ResolveLockResponse> of(ResolveLockRequest request) {
-    return request.getKeysCount() > 0 && request.getStartVersion() != 0
-        ? new ResolveLockLite(request)
-        : new ResolveLockScan(request);
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.rutile.txn.gc;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
@@ -22,7 +23,7 @@ final class LiveRecords implements AutoCloseable {
   private static final ReadOptions ONCE = ReadOptions.DEFAULT.withFillCache(false);
 
   /** Steps to try before a seek, which has to search every level. */
-  private static final int SEEK_BOUND = 8;
+  private static final int SEEK_BOUND = Threshold.of(8);
 
   private final EngineReader engine;
   private @Nullable EngineIterator cursor;

@@ -4,6 +4,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.KvEngine;
@@ -45,7 +46,7 @@ import org.slf4j.LoggerFactory;
  */
 final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
-  private static final long MAX_BATCH_SCANNED = 100_000;
+  private static final int MAX_BATCH_SCANNED = Threshold.of(100_000);
 
   /** The first compaction of a pass drains L0, so passes are rare and take many ranges. */
   private static final long RECLAIM_INTERVAL_NANOS = TimeUnit.MINUTES.toNanos(1);

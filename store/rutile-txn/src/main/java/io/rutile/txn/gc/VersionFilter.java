@@ -3,6 +3,7 @@ package io.rutile.txn.gc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.txn.record.WriteRef;
@@ -38,10 +39,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class VersionFilter implements CompactionFilter {
   /** Records after which a compaction releases its view of the engine, which pins memtables. */
-  private static final int VIEW_RECORDS = 1 << 18;
+  private static final int VIEW_RECORDS = Threshold.of(1 << 18);
 
   /** What is reported at a time. */
-  private static final int REPORT_MAX = 512;
+  private static final int REPORT_MAX = Threshold.of(512);
 
   /** Encoded keys consist of groups of eight bytes and a marker, behind the prefix on disk. */
   private static final int GROUP = 9;

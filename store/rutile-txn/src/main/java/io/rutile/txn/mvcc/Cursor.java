@@ -2,6 +2,7 @@ package io.rutile.txn.mvcc;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EngineIterator;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -12,10 +13,10 @@ import org.jspecify.annotations.Nullable;
  */
 final class Cursor implements AutoCloseable {
   /** Steps to try before a seek. */
-  static final int SEEK_BOUND = 8;
+  static final int SEEK_BOUND = Threshold.of(8);
 
   /** Keys in a row that are sought without a try, at most. */
-  private static final int UNTRIED_MAX = 16;
+  private static final int UNTRIED_MAX = Threshold.of(16);
 
   private final EngineIterator iterator;
   private final CfStatistics statistics;

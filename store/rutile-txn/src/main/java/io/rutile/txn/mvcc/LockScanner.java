@@ -2,6 +2,7 @@ package io.rutile.txn.mvcc;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.collect.SortedTree;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
@@ -14,10 +15,10 @@ import java.util.function.Predicate;
 
 /** Lists the locks of a range in key order. */
 public final class LockScanner {
-  private static final int BATCH_LOCKS = 256;
+  private static final int BATCH_LOCKS = Threshold.of(256);
 
   /** A lock may carry a large primary key, or the secondaries of an async commit. */
-  private static final int BATCH_BYTES = 1 << 20;
+  private static final int BATCH_BYTES = Threshold.of(1 << 20);
 
   /** Receives the locks of a scan. */
   @FunctionalInterface

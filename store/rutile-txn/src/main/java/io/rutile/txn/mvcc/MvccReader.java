@@ -3,6 +3,7 @@ package io.rutile.txn.mvcc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
@@ -25,10 +26,10 @@ import org.jspecify.annotations.Nullable;
  */
 public final class MvccReader implements AutoCloseable {
   /** Keys that are sought before the reader tries to step from one to the next. */
-  private static final int FILTERED_KEYS = 32;
+  private static final int FILTERED_KEYS = Threshold.of(32);
 
   /** Keys in a row that may be out of reach before it goes back to seeks, for twice as long. */
-  private static final int TRIES = 2;
+  private static final int TRIES = Threshold.of(2);
 
   private final RegionSnapshot snapshot;
   private final ReadStatistics statistics;

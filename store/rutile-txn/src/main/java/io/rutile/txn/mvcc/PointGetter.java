@@ -3,6 +3,7 @@ package io.rutile.txn.mvcc;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
@@ -21,7 +22,7 @@ public final class PointGetter implements AutoCloseable {
    * Keys that are sought through the Bloom filters before a batch counts as large. The keys of a
    * large batch are often neighbors, which a cursor over all rows reaches by steps.
    */
-  private static final int FILTERED_KEYS = 16;
+  private static final int FILTERED_KEYS = Threshold.of(16);
 
   private final EngineReader reader;
   private final ReadSpec spec;

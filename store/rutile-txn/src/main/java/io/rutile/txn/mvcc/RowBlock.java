@@ -4,6 +4,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.memory.MemoryAccount;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.threshold.Threshold;
 import java.util.Arrays;
 
 /**
@@ -14,13 +15,13 @@ import java.util.Arrays;
  */
 public final class RowBlock implements RowSink {
   /** Where a block counts as full, however few rows it has. */
-  private static final int FULL_BYTES = 1 << 20;
+  private static final int FULL_BYTES = Threshold.of(1 << 20);
 
   /** Arrays that one huge row made are not kept longer than the block's rows. */
   private static final int KEPT_BYTES = 4 * FULL_BYTES;
 
-  private static final int FIRST_ROWS = 32;
-  private static final int FIRST_BYTES_MAX = 4 << 10;
+  private static final int FIRST_ROWS = Threshold.of(32);
+  private static final int FIRST_BYTES_MAX = Threshold.of(4 << 10);
 
   /** Of a row in the arrays of ends and timestamps. */
   private static final int ROW_BYTES = 2 * Integer.BYTES + Long.BYTES;

@@ -1,6 +1,7 @@
 package io.rutile.txn.raw;
 
 import io.rutile.base.error.Async;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.Context;
@@ -23,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class RawPuts {
   /** Bytes of one write; a larger put goes alone. */
-  private static final int WRITE_BYTES_MAX = 256 << 10;
+  private static final int WRITE_BYTES_MAX = Threshold.of(256 << 10);
 
   private record Route(Context context, String family) {}
 

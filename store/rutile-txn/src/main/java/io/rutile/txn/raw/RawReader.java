@@ -2,6 +2,7 @@ package io.rutile.txn.raw;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 /** Reads raw entries of one family in one snapshot at one moment. Owned by one thread. */
 final class RawReader {
   /** Entries of a scan between two pauses. */
-  private static final int ENTRIES_HELD = 512;
+  private static final int ENTRIES_HELD = Threshold.of(512);
 
   private final RawFormat format;
   private final RegionSnapshot snapshot;

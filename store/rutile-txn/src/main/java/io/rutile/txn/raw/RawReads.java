@@ -4,6 +4,7 @@ import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ReadOptions;
@@ -50,7 +51,7 @@ public final class RawReads {
       RawGetResponse.newBuilder().setNotFound(true).build();
 
   /** Keys of a batch that are looked up together at most. */
-  private static final int KEYS_AT_ONCE = 64;
+  private static final int KEYS_AT_ONCE = Threshold.of(64);
 
   private final RawSettings settings;
   private final RawFormat format;

@@ -10,6 +10,7 @@ import com.google.protobuf.WireFormat;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.kvrpcpb.KvPair;
 import io.rutile.txn.request.RequestMemory;
 import java.util.ArrayList;
@@ -23,10 +24,10 @@ import java.util.List;
  * thread.
  */
 public final class PairEncoder implements PairSink {
-  private static final int FIRST_CHUNK_BYTES = 2 << 10;
+  private static final int FIRST_CHUNK_BYTES = Threshold.of(2 << 10);
 
   /** Below what the collector treats as a huge object. */
-  private static final int CHUNK_BYTES_MAX = 256 << 10;
+  private static final int CHUNK_BYTES_MAX = Threshold.of(2 << 10, 256 << 10);
 
   private final int field;
   private final RequestMemory memory;

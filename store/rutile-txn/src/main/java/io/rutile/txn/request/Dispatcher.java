@@ -3,6 +3,7 @@ package io.rutile.txn.request;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionContext;
@@ -31,9 +32,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Dispatcher {
   /** The most keys or ranges that a short request asks for. */
-  public static final int SHORT_KEYS_MAX = 128;
+  public static final int SHORT_KEYS_MAX = Threshold.of(128);
 
-  private static final int SHORT_SCAN_ROWS_MAX = 64;
+  private static final int SHORT_SCAN_ROWS_MAX = Threshold.of(64);
 
   /** A step of a request, which is told where it runs. */
   @FunctionalInterface

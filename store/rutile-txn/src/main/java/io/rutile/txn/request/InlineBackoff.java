@@ -1,5 +1,7 @@
 package io.rutile.txn.request;
 
+import io.rutile.base.threshold.Threshold;
+
 /**
  * Keeps requests off the event loops while too many miss the cache there. An abandoned attempt
  * costs more than a completed one saves, so once more than a fifth are abandoned, each sends the
@@ -9,9 +11,9 @@ package io.rutile.txn.request;
  */
 final class InlineBackoff {
   /** An abandoned attempt adds this to the debt, and a completed one takes one off. */
-  private static final int ABANDON_COST = 4;
+  private static final int ABANDON_COST = Threshold.of(4);
 
-  private static final int DEBT_MAX = 128;
+  private static final int DEBT_MAX = Threshold.of(128);
 
   private volatile int debt;
   private volatile int toSkip;

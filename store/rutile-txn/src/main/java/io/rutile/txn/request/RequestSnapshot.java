@@ -3,6 +3,7 @@ package io.rutile.txn.request;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.collect.SortedTree;
 import io.rutile.base.memory.MemoryAccount;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
@@ -26,9 +27,9 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RequestSnapshot extends ForwardingReader implements RegionSnapshot {
   /** Lookups and cursor moves between two checks: some tenths of a millisecond. */
-  private static final int STEPS_PER_CHECK = 256;
+  private static final int STEPS_PER_CHECK = Threshold.of(256);
 
-  private static final int BUDGET_STEPS = 4096;
+  private static final int BUDGET_STEPS = Threshold.of(4096);
 
   /** What it costs to open a cursor over a range. */
   private static final int OPEN_STEPS = 8;

@@ -2,6 +2,7 @@ package io.rutile.txn.scan;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.DeadRanges;
 import org.jspecify.annotations.Nullable;
 
@@ -11,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class DeadRun {
   /** Rows between two lookups. */
-  private static final int LOOKUP_ROWS = 8;
+  private static final int LOOKUP_ROWS = Threshold.of(8);
 
   private final DeadRanges ranges;
   private final int minRows;

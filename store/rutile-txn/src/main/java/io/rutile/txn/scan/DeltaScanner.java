@@ -5,6 +5,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
@@ -36,13 +37,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class DeltaScanner implements AutoCloseable {
   private static final ReadOptions NO_CACHE = ReadOptions.DEFAULT.withFillCache(false);
-  private static final int READ_AHEAD_KEYS = 256;
-  private static final int READ_AHEAD_BYTES = 64 << 10;
+  private static final int READ_AHEAD_KEYS = Threshold.of(256);
+  private static final int READ_AHEAD_BYTES = Threshold.of(64 << 10);
 
   /** A key with more new records than this is read backwards, this many at a time. */
-  private static final int READ_AHEAD_VERSIONS = 128;
+  private static final int READ_AHEAD_VERSIONS = Threshold.of(128);
 
-  private static final int STEPS_BEFORE_SEEK = 8;
+  private static final int STEPS_BEFORE_SEEK = Threshold.of(8);
 
   private final EngineReader snapshot;
   private final byte[] lower;

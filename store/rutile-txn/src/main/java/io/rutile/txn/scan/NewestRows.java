@@ -5,6 +5,7 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.engine.api.InPlaceCursor;
@@ -45,10 +46,10 @@ import io.rutile.txn.record.WriteType;
 public abstract sealed class NewestRows implements AutoCloseable
     permits AscendingRows, DescendingRows {
   /** Steps to try before a seek. */
-  static final int SEEK_BOUND = 8;
+  static final int SEEK_BOUND = Threshold.of(8);
 
   /** Entries after which the engine may close, at the latest. */
-  private static final int ENTRIES_HELD = 512;
+  private static final int ENTRIES_HELD = Threshold.of(512);
 
   final ReadSpec spec;
   final EngineReader reader;

@@ -2,6 +2,7 @@ package io.rutile.txn.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.txn.mvcc.RowSink;
 import io.rutile.txn.mvcc.RowsInPlace;
 
@@ -11,8 +12,8 @@ import io.rutile.txn.mvcc.RowsInPlace;
  * thread.
  */
 final class RowBuffer implements AutoCloseable {
-  private static final int ROWS = 32;
-  private static final int ROW_BYTES_MAX = 320;
+  private static final int ROWS = Threshold.of(32);
+  private static final int ROW_BYTES_MAX = Threshold.of(320);
 
   private final OffHeapBuffer copies = new OffHeapBuffer();
   private final RowsInPlace rows = new RowsInPlace();

@@ -1,5 +1,6 @@
 package io.rutile.txn.scheduler;
 
+import io.rutile.base.threshold.Threshold;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
 import java.util.List;
@@ -14,7 +15,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  */
 final class BatchLanes {
   /** Half of the size at which TiKV's clients cut a batch. */
-  static final long LARGE_BYTES = 8 << 10;
+  static final int LARGE_BYTES = Threshold.of(8 << 10);
 
   /** Enough to keep a scheduler thread busy while earlier batches are replicated. */
   static final int LANES_PER_THREAD = 8;

@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.RegionEpoch;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class CachedGets<Q, R> {
   /** Responses are not reserved here, so the read pool serves the rest of a huge frame. */
-  private static final int RESPONSES_MAX = 1024;
+  private static final int RESPONSES_MAX = Threshold.of(1024);
 
   private final RaftKv raftKv;
   private final Function<Q, Context> contexts;

@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.txn.groups.TaskPriority;
 import io.rutile.txn.read.Read;
@@ -18,7 +19,7 @@ import java.util.function.Function;
  * one) runs alone, so that it holds up no other.
  */
 final class GetGroups {
-  private static final int INITIAL_READS = 32;
+  private static final int INITIAL_READS = Threshold.of(32);
 
   private record Route(
       long regionId,

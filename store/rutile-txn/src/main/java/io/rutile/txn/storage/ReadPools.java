@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.txn.read.ReadExecutor;
 
 /**
@@ -8,7 +9,7 @@ import io.rutile.txn.read.ReadExecutor;
  */
 record ReadPools(ReadExecutor shortReads, ReadExecutor longReads) {
   /** Above the page size of TiDB's and client-go's iterators, which is 256 rows. */
-  private static final long SHORT_SCAN_ROWS = 1024;
+  private static final int SHORT_SCAN_ROWS = Threshold.of(1024);
 
   /** The executor for a scan that may return this many rows. */
   ReadExecutor forScan(long maxRows) {

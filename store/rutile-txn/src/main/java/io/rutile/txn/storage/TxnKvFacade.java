@@ -3,6 +3,7 @@ package io.rutile.txn.storage;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
@@ -124,7 +125,7 @@ final class TxnKvFacade implements TxnKv {
       SchedulerMetrics metrics) {}
 
   /** Size of one Raft entry of a hand-over of in-memory locks. */
-  private static final long REPLICATED_LOCK_BYTES = 256 << 10;
+  private static final int REPLICATED_LOCK_BYTES = Threshold.of(256 << 10);
 
   private final Parts parts;
   private final TxnRead.Services services;

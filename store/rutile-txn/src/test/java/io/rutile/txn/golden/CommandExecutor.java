@@ -60,7 +60,8 @@ import io.rutile.txn.command.PessimisticRollback;
 import io.rutile.txn.command.Prewrite;
 import io.rutile.txn.command.ReadCommand;
 import io.rutile.txn.command.ReadEnv;
-import io.rutile.txn.command.ResolveLock;
+import io.rutile.txn.command.ResolveLockLite;
+import io.rutile.txn.command.ResolveLockScan;
 import io.rutile.txn.command.ScanLock;
 import io.rutile.txn.command.TxnHeartBeat;
 import io.rutile.txn.command.WriteResult;
@@ -122,7 +123,8 @@ public final class CommandExecutor implements ScriptExecutor {
       case TxnHeartBeatRequest r -> write(new TxnHeartBeat(r));
       case CheckTxnStatusRequest r -> write(new CheckTxnStatus(r));
       case CheckSecondaryLocksRequest r -> write(new CheckSecondaryLocks(r));
-      case ResolveLockRequest r -> write(ResolveLock.of(r));
+      case ResolveLockRequest r ->
+          write(r.getKeysCount() == 0 ? new ResolveLockScan(r) : new ResolveLockLite(r));
       case PessimisticLockRequest r -> write(new AcquirePessimisticLock(r));
       case PessimisticRollbackRequest r -> write(PessimisticRollback.of(r));
       case FlushRequest r -> write(new Flush(r));

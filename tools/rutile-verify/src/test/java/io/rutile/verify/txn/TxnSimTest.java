@@ -2,6 +2,8 @@ package io.rutile.verify.txn;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.mutant.DrawsThresholds;
+import io.rutile.base.mutant.Thresholds;
 import io.rutile.base.testing.SeedRange;
 import java.time.Duration;
 import java.util.Arrays;
@@ -12,6 +14,7 @@ import org.junit.jupiter.api.Test;
  * Runs seeds of {@link TxnSim}. {@code -Drutile.seed=N} repeats one seed and tells what happens,
  * {@code -Drutile.from=N} begins at another one.
  */
+@DrawsThresholds
 class TxnSimTest {
   private static final int TRANSACTIONS = 12;
   private static final int FEW = 100;
@@ -31,6 +34,7 @@ class TxnSimTest {
   @Test
   void aSeedRepeatsExactly() {
     for (long seed = 1; seed <= 5; seed++) {
+      Thresholds.draw(seed);
       assertThat(TxnSim.run(seed, TRANSACTIONS))
           .as("seed %d", seed)
           .isEqualTo(TxnSim.run(seed, TRANSACTIONS));
@@ -40,6 +44,7 @@ class TxnSimTest {
   private static void run(String name, SeedRange seeds) {
     Long only = Long.getLong("rutile.seed");
     if (only != null) {
+      Thresholds.draw(only);
       TxnSim.Result result = TxnSim.run(only, TRANSACTIONS, System.out::println);
       System.out.println(result);
       assertThat(result.violations()).as("seed %d", only).isEmpty();
@@ -48,6 +53,7 @@ class TxnSimTest {
     Totals totals = new Totals();
     seeds.forEach(
         seed -> {
+          Thresholds.draw(seed);
           TxnSim.Result result = TxnSim.run(seed, TRANSACTIONS);
           assertThat(result.violations()).isEmpty();
           totals.add(result);

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks.catalog;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.rocks.ffi.LevelFiles;
 import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
 import java.io.IOException;
@@ -41,9 +42,9 @@ public final class SstCatalog {
   private static final Logger LOG = LoggerFactory.getLogger(SstCatalog.class);
 
   /** Enough for 4 TB in files of the default size; about 12 MB of heap. */
-  private static final int MAX_FILES = 1 << 16;
+  private static final int MAX_FILES = Threshold.of(1 << 16);
 
-  private static final int MAX_LISTS = 4096;
+  private static final int MAX_LISTS = Threshold.of(4096);
   private static final int LAST_LEVEL = 6;
   private static final int PAGE_FILES = 256;
 

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.InPlaceCursor;
@@ -42,7 +43,7 @@ import org.rocksdb.Snapshot;
  */
 public final class BlockReader implements AutoCloseable {
   private static final int FORMAT_VERSION = 5;
-  private static final int RUNS_MAX = 8;
+  private static final int RUNS_MAX = Threshold.of(8);
   private static final CompletableFuture<Boolean> DISABLED =
       CompletableFuture.completedFuture(false);
 

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.rocks.ffi.NativeObjects;
 import java.util.Arrays;
@@ -21,7 +22,7 @@ final class MergingIterator implements AutoCloseable {
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
   /** Entries to look at together, where the next fence is not known to be near. */
-  private static final int FIRST_AHEAD = 8;
+  private static final int FIRST_AHEAD = Threshold.of(8);
 
   private final List<? extends SortedRun> runs;
   private final List<? extends AutoCloseable> with;

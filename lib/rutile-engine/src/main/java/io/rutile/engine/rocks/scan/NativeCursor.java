@@ -2,6 +2,7 @@ package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
@@ -27,15 +28,15 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   /** To begin past the iterator costs as much as so many steps with it. */
-  static final int BLOCK_SCAN_MIN_ENTRIES = 32;
+  static final int BLOCK_SCAN_MIN_ENTRIES = Threshold.of(32);
 
   private static final int NOBODY = -1;
 
   /** Steps in a row after which the rest is probably long enough to be worth another beginning. */
-  private static final int STEPS_BEFORE = 512;
+  private static final int STEPS_BEFORE = Threshold.of(512);
 
   /** The most steps between two tries that were refused, each after twice as many as the last. */
-  private static final int STEPS_BEFORE_MAX = 1 << 20;
+  private static final int STEPS_BEFORE_MAX = Threshold.of(1 << 20);
 
   private final GuardedIterator cursor;
   private final BlockScans blocks;

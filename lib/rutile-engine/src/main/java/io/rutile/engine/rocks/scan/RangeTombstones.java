@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.rocks.catalog.SstCatalog;
@@ -28,7 +29,7 @@ import org.rocksdb.RocksDBException;
  */
 final class RangeTombstones {
   /** Beyond this many, every range counts as covered instead of being compared with each. */
-  private static final int COMPARED_MAX = 1024;
+  private static final int COMPARED_MAX = Threshold.of(1024);
 
   /** One tombstone, known from before it is written. */
   static final class Tombstone {

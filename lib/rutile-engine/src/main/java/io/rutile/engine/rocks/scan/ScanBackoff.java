@@ -1,5 +1,7 @@
 package io.rutile.engine.rocks.scan;
 
+import io.rutile.base.threshold.Threshold;
+
 /**
  * Whether a short scan should begin past RocksDB's iterator. Where that was refused, or most
  * entries came from memtables, which only RocksDB can read, it will be so again for a while. So
@@ -7,7 +9,7 @@ package io.rutile.engine.rocks.scan;
  * change how many.
  */
 final class ScanBackoff {
-  private static final int REST_MAX = 1 << 12;
+  private static final int REST_MAX = Threshold.of(1 << 12);
 
   private volatile int rest;
   private volatile int untilTry;

@@ -2,6 +2,7 @@ package io.rutile.engine.rocks.scan;
 
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.rocks.ffi.IteratorCalls;
 import io.rutile.engine.rocks.ffi.RocksErrors;
@@ -36,10 +37,10 @@ final class SstBlockIterator extends SortedRun {
   private static final int TRAILER = Long.BYTES;
 
   /** Longer keys are left to RocksDB. */
-  private static final int KEY_MAX = 12 << 10;
+  private static final int KEY_MAX = Threshold.of(12 << 10);
 
   /** Keys that are shown many at once have at most so many bytes together. */
-  private static final int AHEAD_BYTES = 32 << 10;
+  private static final int AHEAD_BYTES = Threshold.of(32 << 10);
 
   /** Bytes behind a key that a copy by eights may write. */
   private static final int SLACK = 2 * Long.BYTES;

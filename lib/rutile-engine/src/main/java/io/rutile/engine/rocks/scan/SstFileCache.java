@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks.scan;
 
+import io.rutile.base.threshold.Threshold;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.concurrent.ConcurrentHashMap;
@@ -14,7 +15,7 @@ import org.rocksdb.RocksDBException;
  */
 final class SstFileCache implements AutoCloseable {
   /** These descriptors come on top of the database's own. */
-  private static final int OPEN_MAX = 512;
+  private static final int OPEN_MAX = Threshold.of(512);
 
   private final BlockReader.Source source;
   private final Options options;

@@ -3,6 +3,7 @@ package io.rutile.txn.command.action;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.ReadOptions;
@@ -21,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FlashbackAction {
   /** Keeps a batch far below the size limit of a Raft entry. A larger value is written alone. */
-  private static final int BATCH_BYTES = 256 << 10;
+  private static final int BATCH_BYTES = Threshold.of(256 << 10);
 
   private FlashbackAction() {}
 

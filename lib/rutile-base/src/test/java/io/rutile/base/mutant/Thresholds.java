@@ -1,0 +1,91 @@
+package io.rutile.base.mutant;
+
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The values of the {@link io.rutile.base.threshold.Threshold}s in a {@link DrawsThresholds} test.
+ * Each depends only on the seed and the field's name, so a seed replays whichever classes were
+ * loaded before it. {@code -Drutile.thresholds=REGEX} draws only those with a matching name.
+ *
+ * <p>One test at a time draws; any thread may read.
+ */
+public final class Thresholds {
+  private static final Pattern SELECTED =
+      Pattern.compile(System.getProperty("rutile.thresholds", ""));
+
+  private record Declared(String name, int min, int standard) {}
+
+  private static final List<Declared> DECLARED = new ArrayList<>();
+  private static volatile int[] values = {};
+  private static boolean inTest;
+  private static @Nullable Long seed;
+
+  private Thresholds() {}
+
+  /** Gives every threshold its value for a seed. No object that has read one may be used later. */
+  public static synchronized void draw(long newSeed) {
+    if (!inTest) {
+      throw new IllegalStateException("the test must be annotated with @DrawsThresholds");
+    }
+    seed = newSeed;
+    publish();
+  }
+
+  /** What rewritten code calls instead of reading the field. */
+  public static int value(int index) {
+    return values[index];
+  }
+
+  static synchronized void begin() {
+    inTest = true;
+  }
+
+  static synchronized void end() {
+    inTest = false;
+    seed = null;
+    publish();
+  }
+
+  /** Returns the index for {@link #value}. */
+  static synchronized int declare(String name, int min, int standard) {
+    DECLARED.add(new Declared(name, min, standard));
+    publish();
+    return DECLARED.size() - 1;
+  }
+
+  /** The thresholds that are not at their default. */
+  static synchronized Map<String, Integer> drawn() {
+    Map<String, Integer> drawn = new TreeMap<>();
+    for (Declared threshold : DECLARED) {
+      if (valueOf(threshold) != threshold.standard()) {
+        drawn.put(threshold.name(), valueOf(threshold));
+      }
+    }
+    return drawn;
+  }
+
+  private static void publish() {
+    values = DECLARED.stream().mapToInt(Thresholds::valueOf).toArray();
+  }
+
+  /** Both ends are likely, and so is every order of magnitude between them. */
+  private static int valueOf(Declared threshold) {
+    if (seed == null || !SELECTED.matcher(threshold.name()).find()) {
+      return threshold.standard();
+    }
+    SplittableRandom random =
+        new SplittableRandom(new SplittableRandom(seed).nextLong() + threshold.name().hashCode());
+    double choices = threshold.standard() - threshold.min() + 1;
+    return switch (random.nextInt(8)) {
+      case 0, 1, 2 -> threshold.standard();
+      case 3 -> threshold.min();
+      default -> threshold.min() + (int) StrictMath.pow(choices + 1, random.nextDouble()) - 1;
+    };
+  }
+}
