@@ -1,35 +1,66 @@
 package io.rutile.verify.engine;
 
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.txn.testing.SingleEngineKv;
-import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** The keys of a history: few enough that its operations meet. */
+/** The keys of a history: few enough that its operations meet. A string holds a byte per char. */
 final class KeySpace {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
-  static final KeySpace TXN = new KeySpace("k", 80);
-  static final KeySpace RAW = new KeySpace("r", 40);
 
   /** Adjacent keys, and the key after them. */
   record Run(List<String> keys, String end) {
     String start() {
       return keys.getFirst();
     }
+
+    boolean contains(String key) {
+      return key.compareTo(start()) >= 0 && key.compareTo(end) < 0;
+    }
+
+    io.rutile.proto.kvrpcpb.KeyRange toProto() {
+      return io.rutile.proto.kvrpcpb.KeyRange.newBuilder()
+          .setStartKey(wire(start()))
+          .setEndKey(wire(end))
+          .build();
+    }
+
+    /** The range of a transactional run, as regions are bounded. */
+    KeyRange encoded() {
+      return new KeyRange(KeyCodec.encode(bytes(start())), KeyCodec.encode(bytes(end)));
+    }
+
+    @Override
+    public String toString() {
+      return "[" + start() + ", " + end + ")";
+    }
   }
 
   private final List<String> keys;
 
-  /** The keys differ in length, so that they encode to one group or two. */
-  private KeySpace(String prefix, int size) {
+  /** In half of the histories the keys differ in length, and so in their number of groups. */
+  private KeySpace(String prefix, int size, SplittableRandom random) {
+    int lengths = random.nextBoolean() ? 1 : 7;
     keys =
         IntStream.rangeClosed(0, size)
-            .mapToObj(i -> prefix + (100 + i) + "-".repeat(i % 7))
+            .mapToObj(i -> prefix + (100 + i) + "-".repeat(i % lengths))
             .toList();
+  }
+
+  /** Record keys of a TiDB table, whose ID and handles happen to be text. */
+  static KeySpace ofTable(SplittableRandom random) {
+    return new KeySpace("t" + "table-01" + "_r" + "row-0", 80, random);
+  }
+
+  static KeySpace ofRawKeys(SplittableRandom random) {
+    return new KeySpace("raw-", 40, random);
   }
 
   Run all() {
@@ -46,15 +77,27 @@ final class KeySpace {
   }
 
   static ByteString wire(String text) {
-    return ByteString.copyFromUtf8(text);
+    return ByteString.copyFrom(text, ISO_8859_1);
+  }
+
+  static List<ByteString> wire(List<String> texts) {
+    return texts.stream().map(KeySpace::wire).toList();
   }
 
   static byte[] bytes(String text) {
-    return text.getBytes(StandardCharsets.UTF_8);
+    return text.getBytes(ISO_8859_1);
+  }
+
+  static String text(byte[] bytes) {
+    return new String(bytes, ISO_8859_1);
+  }
+
+  static String text(ByteString bytes) {
+    return bytes.toString(ISO_8859_1);
   }
 
   /** The engine's key for a version of a transactional key. */
   static byte[] version(String key, long timestamp) {
-    return KeyCodec.dataKey(KeyCodec.appendTimestamp(KeyCodec.encode(bytes(key)), timestamp));
+    return KeyCodec.dataKey(KeyCodec.encode(bytes(key), timestamp));
   }
 }

@@ -1,41 +1,76 @@
 package io.rutile.verify.engine;
 
-import io.rutile.base.testing.Seeds;
+import io.rutile.base.file.Directories;
+import io.rutile.base.mutant.DrawsThresholds;
+import io.rutile.base.mutant.Thresholds;
+import io.rutile.base.testing.SeedRange;
+import io.rutile.engine.rocks.RocksConfig;
+import io.rutile.engine.rocks.RocksKvEngine;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import java.nio.file.Path;
+import java.time.Duration;
+import java.util.SplittableRandom;
 import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
  * No optimization may change the result of a read. A seeded history of transactions, raw writes,
- * range deletions, restores, GC, flushes, compactions and restarts runs on RocksDB, with other
- * options after each restart, and every read must equal the model's.
+ * range deletions, restores, snapshots, GC, flushes, compactions and restarts ages the data on
+ * RocksDB, with other options after each restart, and every way to read it must agree with the
+ * model.
  *
- * <p>A seed fixes the operations and options, but not the timing of background compactions.
+ * <p>A seed fixes the operations, options and thresholds, but not the timing of background
+ * compactions.
  */
+@DrawsThresholds
 class MetamorphicTest {
-  @TempDir private Path directory;
+  private static final Duration NIGHT = Duration.ofMinutes(5);
 
-  @Seeds(3)
-  void readsEqualTheModel(long seed) {
-    run(seed, 150);
+  @Test
+  void transactionsEqualTheModel(@TempDir Path directory) {
+    run(SeedRange.of(4), directory, true, 200);
   }
 
+  @Test
+  void rawKeysEqualTheModel(@TempDir Path directory) {
+    run(SeedRange.of(4), directory, false, 200);
+  }
+
+  @Test
   @Tag("night")
-  @Seeds(8)
-  void readsEqualTheModelInLongHistories(long seed) {
-    run(seed, 500);
+  void transactionsEqualTheModelInLongHistories(@TempDir Path directory) {
+    run(SeedRange.nightly(8, NIGHT), directory, true, 500);
   }
 
-  private void run(long seed, int steps) {
-    try (RandomHistory history = new RandomHistory(directory, seed)) {
-      try {
-        for (int step = 0; step < steps; step++) {
-          history.step();
-        }
-        history.reads().everything();
-      } catch (AssertionError | RuntimeException e) {
-        throw new AssertionError("seed " + seed + ", " + history + ": " + e.getMessage(), e);
+  @Test
+  @Tag("night")
+  void rawKeysEqualTheModelInLongHistories(@TempDir Path directory) {
+    run(SeedRange.nightly(6, NIGHT), directory, false, 500);
+  }
+
+  private static void run(SeedRange seeds, Path root, boolean transactional, int steps) {
+    // The block reader checks itself when it is first opened, and needs its defaults for that.
+    RocksKvEngine.open(root.resolve("first"), RocksConfig.small()).close();
+    seeds.forEach(seed -> {
+      Thresholds.draw(seed);
+      SplittableRandom random = new SplittableRandom(new SplittableRandom(seed).nextLong() + steps);
+      APIVersion usual = transactional ? APIVersion.V1 : APIVersion.V1TTL;
+      Path directory = root.resolve("seed-" + seed);
+      Fixture fixture = new Fixture(directory, seed % 3 == 0 ? APIVersion.V2 : usual, random);
+      run(new RandomHistory(fixture, transactional), steps);
+      Directories.delete(directory);
+    });
+  }
+
+  private static void run(RandomHistory history, int steps) {
+    try (history) {
+      for (int step = 0; step < steps; step++) {
+        history.step();
       }
+      history.checkEverything();
+    } catch (AssertionError | RuntimeException e) {
+      throw new AssertionError(e.getMessage() + "; " + history, e);
     }
   }
 }

@@ -1,139 +1,214 @@
 package io.rutile.verify.engine;
 
 import static io.rutile.verify.engine.KeySpace.CONTEXT;
+import static io.rutile.verify.engine.KeySpace.bytes;
+import static io.rutile.verify.engine.KeySpace.text;
+import static io.rutile.verify.engine.KeySpace.version;
 import static io.rutile.verify.engine.KeySpace.wire;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.memory.MemoryAccount;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
-import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KvPair;
-import io.rutile.proto.kvrpcpb.RawGetRequest;
-import io.rutile.proto.kvrpcpb.RawGetResponse;
-import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
+import io.rutile.proto.kvrpcpb.MvccInfo;
+import io.rutile.proto.kvrpcpb.MvccWrite;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.kvrpcpb.ScanResponse;
+import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.verify.engine.KeySpace.Run;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Collections;
 import java.util.List;
-import java.util.SplittableRandom;
-import java.util.function.Function;
-import org.jspecify.annotations.Nullable;
+import java.util.Set;
+import java.util.function.Supplier;
+import java.util.stream.IntStream;
 
-/** Compares reads of every kind with the model. */
-record ReadChecks(StackUnderTest stack, StoreModel model, SplittableRandom random) {
-  /** Mostly current reads, which fill the indexes, and older ones, which must not be misled. */
+/** Compares the transactional read RPCs with the model. */
+record ReadChecks(Fixture f) {
   void some() {
-    for (int i = 0; i < 3; i++) {
-      scan(random.nextBoolean() ? KeySpace.TXN.all() : KeySpace.TXN.run(random, 60), readTs());
+    for (int i = 0; i < 2; i++) {
+      scan(f.oneIn(2) ? f.txnKeys.all() : f.txnKeys.run(f.random, 60), View.draw(f));
     }
-    KeySpace.TXN.run(random, 8).keys().forEach(key -> get(key, readTs()));
-    batchGet(KeySpace.TXN.run(random, 30), readTs());
-    KeySpace.RAW.run(random, 8).keys().forEach(this::rawGet);
-    rawScan(KeySpace.RAW.run(random, 40));
+    gets(f.txnKeys.run(f.random, 8).keys(), View.draw(f).withCommitTs(f.oneIn(4)));
+    Run run = f.oneIn(4) ? f.txnKeys.all() : f.txnKeys.run(f.random, 60);
+    batchGet(f.inAnyOrder(f.someOf(run.keys())), View.draw(f).withCommitTs(f.oneIn(4)));
+    if (f.oneIn(4)) {
+      scanLocks(f.txnKeys.run(f.random, 80));
+      listVersions(f.txnKeys.run(f.random, 1).start());
+    }
   }
 
   void everything() {
-    for (long readTs : List.of(model.safePoint(), model.now())) {
-      batchGet(KeySpace.TXN.all(), readTs);
-      scan(KeySpace.TXN.all(), readTs);
+    for (long readTs : List.of(f.model.safePoint(), f.model.now())) {
+      batchGet(f.txnKeys.all().keys(), View.at(f.model, readTs));
+      scan(f.txnKeys.all(), View.at(f.model, readTs));
     }
-    rawScan(KeySpace.RAW.all());
   }
 
-  private long readTs() {
-    return switch (random.nextInt(4)) {
-      case 0 -> random.nextLong(model.safePoint(), model.now() + 1);
-      case 1 -> Math.max(model.safePoint(), model.now() - random.nextInt(12));
-      default -> model.now();
-    };
+  /** One by one, or as a frame. */
+  private void gets(List<String> keys, View view) {
+    GetRequest.Builder request =
+        GetRequest.newBuilder()
+            .setContext(view.context())
+            .setVersion(view.readTs())
+            .setNeedCommitTs(view.needCommitTs());
+    List<GetRequest> requests =
+        keys.stream().map(key -> request.setKey(wire(key)).build()).toList();
+    List<GetResponse> responses =
+        f.oneIn(2)
+            ? f.stack.awaitFrame(requests, f.stack.txn()::getAll)
+            : requests.stream().map(one -> f.stack.await(f.stack.txn().get(one))).toList();
+    List<String> found = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      GetResponse response = responses.get(i);
+      if (response.hasError()) {
+        found.add(Fixture.describe(response.getError()));
+      } else if (!response.getNotFound()) {
+        found.add(View.row(keys.get(i), text(response.getValue()), response.getCommitTs()));
+      }
+    }
+    compareByKey("gets", keys, view, found);
   }
 
-  private Context context() {
-    return CONTEXT.toBuilder().setNotFillCache(random.nextInt(8) == 0).build();
+  private void batchGet(List<String> keys, View view) {
+    BatchGetRequest request =
+        BatchGetRequest.newBuilder()
+            .setContext(view.context())
+            .setVersion(view.readTs())
+            .setNeedCommitTs(view.needCommitTs())
+            .addAllKeys(wire(keys))
+            .build();
+    compareByKey(
+        "batch get", keys, view, rows(f.succeed(f.stack.txn().batchGet(request)).getPairsList()));
   }
 
-  private void get(String key, long readTs) {
-    GetRequest.Builder request = GetRequest.newBuilder().setContext(context()).setKey(wire(key));
-    GetResponse response = stack.await(stack.txn().get(request.setVersion(readTs).build()));
-    String found = response.getNotFound() ? null : response.getValue().toStringUtf8();
-    assertThat(response.getError().hasLocked() ? StoreModel.LOCKED : found)
-        .as("get of %s at %s", key, readTs)
-        .isEqualTo(model.read(key, readTs));
+  private static void compareByKey(String what, List<String> keys, View view, List<String> found) {
+    List<String> expected = new ArrayList<>();
+    for (String key : keys) {
+      boolean refused = view.mayConflict(key) && found.contains(key + " conflict");
+      expected.addAll(refused ? List.of(key + " conflict") : view.rows(List.of(key), false));
+    }
+    same(found, expected, () -> what + " of " + keys.size() + " keys " + view);
   }
 
-  private void batchGet(Run run, long readTs) {
-    BatchGetRequest.Builder request = BatchGetRequest.newBuilder().setContext(context());
-    run.keys().forEach(key -> request.addKeys(wire(key)));
-    assertThat(
-            text(
-                stack
-                    .await(stack.txn().batchGet(request.setVersion(readTs).build()))
-                    .getPairsList()))
-        .as("batch get at %s", readTs)
-        .containsExactlyInAnyOrderElementsOf(
-            expected(run.keys(), key -> model.read(key, readTs), 999));
-  }
-
-  private void scan(Run run, long readTs) {
-    boolean reverse = random.nextInt(4) == 0;
-    int limit = random.nextInt(4) == 0 ? 1 + random.nextInt(10) : 999;
+  private void scan(Run run, View view) {
+    boolean reverse = f.oneIn(3);
+    boolean keyOnly = f.oneIn(6);
+    boolean unbounded = run.equals(f.txnKeys.all()) && f.api == APIVersion.V1 && f.oneIn(2);
+    int sampleStep = f.oneIn(12) ? 1 + f.random.nextInt(3) : 0;
+    int limit = f.oneIn(3) ? 1 + f.random.nextInt(40) : 999;
     ScanRequest request =
         ScanRequest.newBuilder()
-            .setContext(context())
-            .setStartKey(wire(reverse ? run.end() : run.start()))
-            .setEndKey(wire(reverse ? run.start() : run.end()))
+            .setContext(view.context())
+            .setStartKey(wire(unbounded ? "" : reverse ? run.end() : run.start()))
+            .setEndKey(wire(unbounded ? "" : reverse ? run.start() : run.end()))
             .setReverse(reverse)
+            .setKeyOnly(keyOnly)
+            .setSampleStep(sampleStep)
             .setLimit(limit)
-            .setVersion(readTs)
+            .setVersion(view.readTs())
             .build();
-    List<String> keys = reverse ? run.keys().reversed() : run.keys();
-    assertThat(text(stack.await(stack.txn().scan(request)).getPairsList()))
-        .as("scan of [%s, %s) at %s, reverse %s", run.start(), run.end(), readTs, reverse)
-        .containsExactlyElementsOf(expected(keys, key -> model.read(key, readTs), limit));
+    ScanResponse response = f.stack.await(f.stack.txn().scan(request));
+    if (response.getError().hasConflict()
+        && view.mayConflict(text(response.getError().getConflict().getKey()))) {
+      return;
+    }
+    List<String> all =
+        (sampleStep == 0 ? view : view.withoutLocks())
+            .rows(reverse ? run.keys().reversed() : run.keys(), keyOnly);
+    List<String> expected =
+        IntStream.range(0, all.size())
+            .filter(i -> sampleStep == 0 || i % sampleStep == 0)
+            .limit(limit)
+            .mapToObj(all::get)
+            .toList();
+    same(rows(response.getPairsList()), expected, () -> "scan " + request);
   }
 
-  void rawGet(String key) {
-    RawGetResponse response =
-        stack.await(
-            stack
-                .raw()
-                .get(RawGetRequest.newBuilder().setContext(context()).setKey(wire(key)).build()));
-    assertThat(response.getNotFound() ? null : response.getValue().toStringUtf8())
-        .as("raw get of %s", key)
-        .isEqualTo(model.raw.get(key));
-  }
-
-  private void rawScan(Run run) {
-    boolean reverse = random.nextInt(4) == 0;
-    RawScanRequest request =
-        RawScanRequest.newBuilder()
-            .setContext(context())
-            .setStartKey(wire(reverse ? run.end() : run.start()))
-            .setEndKey(wire(reverse ? run.start() : run.end()))
-            .setReverse(reverse)
-            .setLimit(999)
+  private void scanLocks(Run run) {
+    long maxVersion = f.model.now() - f.random.nextInt(20);
+    int limit = f.oneIn(3) ? 1 + f.random.nextInt(10) : 0;
+    ScanLockRequest request =
+        ScanLockRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartKey(wire(run.start()))
+            .setEndKey(wire(run.end()))
+            .setMaxVersion(maxVersion)
+            .setLimit(limit)
             .build();
-    assertThat(text(stack.await(stack.raw().scan(request)).getKvsList()))
-        .as("raw scan of [%s, %s), reverse %s", run.start(), run.end(), reverse)
-        .containsExactlyElementsOf(
-            expected(reverse ? run.keys().reversed() : run.keys(), model.raw::get, 999));
+    List<String> found = new ArrayList<>();
+    for (LockInfo lock : f.succeed(f.stack.txn().scanLock(request)).getLocksList()) {
+      int holders = Math.max(1, lock.getSharedLockInfosCount());
+      found.addAll(Collections.nCopies(holders, text(lock.getKey())));
+    }
+    List<String> expected =
+        run.keys().stream()
+            .flatMap(
+                key -> f.model.locks(key).headMap(maxVersion, true).keySet().stream().map(_ -> key))
+            .limit(limit == 0 ? Long.MAX_VALUE : limit)
+            .toList();
+    same(found, expected, () -> "lock scan " + request);
   }
 
-  private static List<String> expected(
-      List<String> keys, Function<String, @Nullable String> read, int limit) {
-    return keys.stream()
-        .filter(key -> read.apply(key) != null)
-        .limit(limit)
-        .map(key -> key + "=" + read.apply(key))
-        .toList();
+  /** The debugging calls show at least the versions above the safe point. */
+  private void listVersions(String key) {
+    MvccGetByKeyRequest request =
+        MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(wire(key)).build();
+    List<MvccInfo> listings = new ArrayList<>();
+    listings.add(f.succeed(f.stack.txn().mvccGetByKey(request)).getInfo());
+    byte[] dataKey = KeyCodec.dataKey(KeyCodec.encode(bytes(key)));
+    try (EngineSnapshot snapshot = f.stack.engine.snapshot()) {
+      MvccInfos.scan(
+          snapshot,
+          dataKey,
+          version(f.txnKeys.all().end(), 0),
+          MemoryAccount.UNLIMITED,
+          (listed, info) -> Arrays.equals(listed, dataKey) && listings.add(info));
+    }
+    Set<Long> expected = f.model.versions(key).tailMap(f.model.safePoint(), false).keySet();
+    assertThat(listings.size() == 2 || expected.isEmpty()).as("%s is listed", key).isTrue();
+    for (MvccInfo listing : listings) {
+      List<Long> found =
+          listing.getWritesList().reversed().stream()
+              .filter(write -> write.getType() == Op.Put || write.getType() == Op.Del)
+              .map(MvccWrite::getCommitTs)
+              .filter(commitTs -> commitTs > f.model.safePoint())
+              .toList();
+      same(found, List.copyOf(expected), () -> "versions of " + key);
+    }
   }
 
-  private static List<String> text(List<KvPair> pairs) {
+  static List<String> rows(List<KvPair> pairs) {
     return pairs.stream()
         .map(pair ->
-            pair.getError().hasLocked()
-                ? pair.getError().getLocked().getKey().toStringUtf8() + "=" + StoreModel.LOCKED
-                : pair.getKey().toStringUtf8() + "=" + pair.getValue().toStringUtf8())
+            pair.hasError()
+                ? Fixture.describe(pair.getError())
+                : View.row(text(pair.getKey()), text(pair.getValue()), pair.getCommitTs()))
         .toList();
+  }
+
+  /** Reports only the first difference, since the lists are long. */
+  static <T> void same(List<T> found, List<T> expected, Supplier<String> what) {
+    int at = Arrays.mismatch(found.toArray(), expected.toArray());
+    if (at >= 0) {
+      throw new AssertionError(
+          "%s: result %d is %s, but should be %s"
+              .formatted(
+                  what.get().replaceAll("\\s+", " "),
+                  at,
+                  at < found.size() ? found.get(at) : "missing",
+                  at < expected.size() ? expected.get(at) : "missing")
+              .replaceAll("\\.{9,}", "..."));
+    }
   }
 }

@@ -1,10 +1,19 @@
 package io.rutile.verify.engine;
 
+import static io.rutile.verify.engine.KeySpace.CONTEXT;
+import static io.rutile.verify.engine.KeySpace.text;
+import static org.assertj.core.api.Assertions.assertThat;
+
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
+import io.rutile.base.clock.Randoms;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.coprocessor.request.Coprocessor;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
@@ -20,6 +29,7 @@ import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.RowCacheReader;
+import io.rutile.region.ValueBefore;
 import io.rutile.region.WriteBatchData;
 import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
@@ -28,23 +38,32 @@ import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.SafeTs;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.GcWorker;
+import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.Priority;
+import io.rutile.txn.raw.RawCollector;
+import io.rutile.txn.raw.TtlFilter;
 import io.rutile.txn.request.RequestScope;
+import io.rutile.txn.storage.BatchSink;
 import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnKv;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.txn.testing.SingleEngineKv;
+import io.rutile.verify.engine.StoreModel.Version;
 import java.nio.file.Path;
-import java.util.HashMap;
+import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.SplittableRandom;
+import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -53,65 +72,100 @@ import org.jspecify.annotations.Nullable;
  */
 final class StackUnderTest implements AutoCloseable {
   final KvEngine engine;
-  private final ManualTimers timers = new ManualTimers(StoreModel.START_MILLIS);
+  final Coprocessor coprocessor;
+  private final StoreModel model;
+  private final ManualTimers timers;
   private final DeferredPool pool = new DeferredPool();
-
+  private final Gate gate = new Gate();
   private final SingleEngineKv writes;
   private final TxnStorage storage;
   private final String options;
   private final boolean inline;
+  private final boolean notesOldValues;
 
-  StackUnderTest(Path directory, StoreModel model, SplittableRandom random) {
+  StackUnderTest(Path directory, APIVersion api, StoreModel model, SplittableRandom random) {
+    this.model = model;
+    timers = new ManualTimers(model.wallMillis);
     Map<String, String> rocks = rocksSettings(random);
     IndexOptions indexes =
         new IndexOptions(
-                32 << 10, 1 + random.nextInt(8), 2 << random.nextInt(6), 8 << random.nextInt(8))
+                32 << 10, 1 + random.nextInt(8), 2 << random.nextInt(8), 8 << random.nextInt(8))
             .only(mostly(random), mostly(random), mostly(random), mostly(random));
     Map<String, String> gc =
-        Map.of(
-            "gc.enable-compaction-filter", "" + mostly(random),
-            "gc.batch-keys", random.nextBoolean() ? "3" : "512",
-            "gc.auto-compaction.redundant-rows-threshold", random.nextBoolean() ? "5" : "50000");
+        new TreeMap<>(
+            Map.of(
+                "gc.enable-compaction-filter", "" + mostly(random),
+                "gc.batch-keys", random.nextBoolean() ? "3" : "512",
+                "gc.auto-compaction.redundant-rows-threshold",
+                    random.nextBoolean() ? "5" : "50000"));
     inline = mostly(random);
+    notesOldValues = random.nextBoolean();
     options = indexes + " " + rocks + " " + gc + " inline=" + inline;
 
+    MetricRegistry metrics = new MetricRegistry();
     VersionFilter filter = new VersionFilter();
+    Map<Cf, CompactionFilter> filters =
+        api == APIVersion.V1TTL
+            ? Map.of(Cf.WRITE, filter, Cf.DEFAULT, new TtlFilter(timers, metrics))
+            : Map.of(Cf.WRITE, filter);
     engine =
         IndexedEngine.over(
-            RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filter), indexes);
-
+            RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filters, null), indexes);
     writes = new SingleEngineKv(engine);
     storage =
         TxnStorage.start(
             new StorageOptions(
-                StorageOptions.Settings.defaults(APIVersion.V1, 1),
-                new Gate(),
+                StorageOptions.Settings.defaults(api, 1),
+                gate,
                 engine,
-                count -> CompletableFuture.completedFuture(model.now()),
+                count -> CompletableFuture.completedFuture(model.allocate(count)),
                 DeadlockTransport.NONE,
                 timers,
                 timers,
                 (name, threads, maxTasks) -> pool,
-                new MetricRegistry(),
+                metrics,
                 MemoryQuota.unlimited()));
-    storage.startGc(
-        List::of,
-        () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changes())),
-        () -> CompletableFuture.completedFuture(SafePoints.ofCluster(model.safePoint())),
-        filter,
-        ConfigRecords.with(GcSettings.defaults(), gc),
-        () -> false);
+    coprocessor =
+        new Coprocessor(
+            storage, timers, Randoms.seeded(0), ConfigRecords.defaults(Coprocessor.Settings.class));
+    startGc(filter, ConfigRecords.with(GcSettings.defaults(), gc));
   }
 
+  private void startGc(VersionFilter filter, GcSettings settings) {
+    LocalRegions local =
+        () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changes()));
+    GcWorker worker =
+        storage.startGc(
+            () ->
+                List.of(
+                    new RawCollector.LedRegion(
+                        CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changes())),
+            local,
+            () -> CompletableFuture.completedFuture(SafePoints.ofCluster(model.safePoint())),
+            filter,
+            settings,
+            () -> false);
+    storage.startTtlChecker(local, worker.runtime().compactions(), Duration.ofMinutes(1));
+  }
+
+  /** With tiny levels, a history's data spreads over all of them. */
   private static Map<String, String> rocksSettings(SplittableRandom random) {
-    Map<String, String> settings = new HashMap<>();
+    Map<String, String> settings = new TreeMap<>();
     settings.put("rocksdb.enable-block-reader", "" + mostly(random));
     settings.put("rocksdb.point-deletes-max", random.nextInt(4) == 0 ? "4096" : "4");
+    settings.put("rocksdb.titan.enabled", "" + !mostly(random));
+    settings.put("rocksdb.defaultcf.titan.min-blob-size", "300B");
+    boolean tinyLevels = random.nextBoolean();
     for (String cf : List.of("rocksdb.defaultcf.", "rocksdb.writecf.", "rocksdb.lockcf.")) {
       settings.put(cf + "block-size", "1KB");
       settings.put(cf + "write-buffer-size", random.nextBoolean() ? "64KB" : "1MB");
       settings.put(cf + "bloom-filter-bits-per-key", mostly(random) ? "10" : "0");
       settings.put(cf + "level0-file-num-compaction-trigger", random.nextBoolean() ? "2" : "8");
+      if (tinyLevels) {
+        settings.put(cf + "max-bytes-for-level-base", "2KB");
+        settings.put(cf + "max-bytes-for-level-multiplier", "2");
+        settings.put(cf + "target-file-size-base", "4KB");
+      }
     }
     return settings;
   }
@@ -148,10 +202,35 @@ final class StackUnderTest implements AutoCloseable {
     return response.join();
   }
 
+  /** Submits requests as one frame, and returns the responses in their order. */
+  <Q, R> List<R> awaitFrame(List<Q> requests, BiConsumer<List<Q>, BatchSink<R>> call) {
+    TreeMap<Integer, R> responses = new TreeMap<>();
+    call.accept(
+        requests,
+        (indexes, some) -> {
+          for (int i = 0; i < indexes.length; i++) {
+            assertThat(responses.put(indexes[i], some.get(i))).as("an earlier response").isNull();
+          }
+        });
+    pool.drain();
+    assertThat(responses.size()).as("responses to a frame").isEqualTo(requests.size());
+    return List.copyOf(responses.values());
+  }
+
+  /** The region as backups and CDC read it. */
+  RegionSnapshot regionSnapshot() {
+    return await(gate.snapshot(RegionContext.of(CONTEXT), ReadGuard.LEADER));
+  }
+
   /** Lets GC fetch the safe point and run a round. */
   void collect() {
+    advance(GcSettings.defaults().pollInterval());
+  }
+
+  void advance(Duration time) {
     pool.drain();
-    timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());
+    timers.advanceNanos(time.toNanos());
+    model.wallMillis = timers.wallMillis();
     pool.drain();
   }
 
@@ -176,6 +255,7 @@ final class StackUnderTest implements AutoCloseable {
   /** Reads through a store's own snapshots, and applies writes at once. */
   private final class Gate implements RaftKv {
     private final RegionHandle handle = new RegionHandle(SingleEngineKv.REGION_ID, 1, 0);
+    private long flashbackStartTs;
 
     @Override
     public CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard) {
@@ -191,7 +271,7 @@ final class StackUnderTest implements AutoCloseable {
               1,
               term,
               true,
-              0,
+              flashbackStartTs,
               new LeaderLease(0, 0),
               new SafeTs(handle::appliedIndex));
       return CompletableFuture.completedFuture(
@@ -206,7 +286,34 @@ final class StackUnderTest implements AutoCloseable {
     @Override
     public CompletionStage<Applied> propose(
         RegionContext context, WriteBatchData data, Runnable onProposed) {
+      data.before().forEach(this::checkOldValue);
       return writes.propose(context, data, onProposed);
+    }
+
+    @Override
+    public boolean wantsBefore(long regionId) {
+      return notesOldValues;
+    }
+
+    /** What a prewrite tells CDC about a key's old value. */
+    private void checkOldValue(ValueBefore hint) {
+      String key = text(KeyCodec.decode(hint.key()));
+      Map.Entry<Long, Version> last = model.versions(key).lastEntry();
+      boolean right =
+          switch (hint) {
+            case ValueBefore.Known known ->
+                text(known.value()).equals(Objects.requireNonNullElse(model.value(key), ""));
+            case ValueBefore.Long stored -> stored.startTs() == last.getValue().startTs();
+            case ValueBefore.Version version -> version.commitTs() == last.getKey();
+            case ValueBefore.Unknown _ -> true;
+          };
+      assertThat(right).as("old value %s of %s, which has %s", hint, key, last).isTrue();
+    }
+
+    @Override
+    public CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
+      flashbackStartTs = startTs;
+      return CompletableFuture.completedFuture(null);
     }
   }
 }

@@ -2,26 +2,72 @@ package io.rutile.verify.engine;
 
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.verify.engine.KeySpace.Run;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /** What a store holds, in plain maps. Nothing is ever collected. */
 final class StoreModel {
-  static final long START_MILLIS = 1_700_000_000_000L;
-  static final String LOCKED = "locked";
+  private static final long START_MILLIS = 1_700_000_000_000L;
 
   /** A committed Put, or a Delete if the value is null. */
   record Version(long startTs, @Nullable String value) {}
 
-  /** A prewritten mutation. */
-  record Intent(long startTs, Op op, String value) {}
+  /** A transaction's lock on a key. */
+  record Intent(
+      long startTs, Op op, @Nullable String value, String primary, long minCommitTs, Mode mode) {
+    enum Mode {
+      PLAIN,
+      ASYNC_COMMIT,
+      PIPELINED
+    }
+
+    boolean isPessimistic() {
+      return op == Op.PessimisticLock || op == Op.SharedPessimisticLock;
+    }
+
+    boolean isShared() {
+      return op == Op.SharedLock || op == Op.SharedPessimisticLock;
+    }
+
+    boolean changesValue() {
+      return op == Op.Put || op == Op.Del;
+    }
+
+    Intent withMinCommitTs(long timestamp) {
+      return new Intent(startTs, op, value, primary, timestamp, mode);
+    }
+  }
+
+  /** A transaction that has left records on these keys: rollbacks if {@code commitTs} is 0. */
+  record Outcome(long startTs, long commitTs, List<String> keys) {}
+
+  /** A raw value, which never expires if {@code expireSeconds} is 0. */
+  record RawEntry(String value, long expireSeconds) {}
 
   /** By key and commit_ts. */
   final TreeMap<String, TreeMap<Long, Version>> rows = new TreeMap<>();
 
-  final TreeMap<String, Intent> locks = new TreeMap<>();
-  final TreeMap<String, String> raw = new TreeMap<>();
+  /** Keys whose shared lock admits no further transaction. */
+  final Set<String> closedToSharers = new HashSet<>();
+
+  final List<Outcome> outcomes = new ArrayList<>();
+  final TreeMap<String, RawEntry> raw = new TreeMap<>();
+
+  /** By key and start_ts. Only shared locks have company. */
+  private final TreeMap<String, TreeMap<Long, Intent>> locks = new TreeMap<>();
+
+  /** The timestamp of each key's newest record, Lock and Rollback records included. */
+  private final TreeMap<String, Long> newestRecords = new TreeMap<>();
+
+  long wallMillis = START_MILLIS;
   private long now = TimeStamp.compose(START_MILLIS, 0);
   private long safePoint = now;
 
@@ -30,7 +76,12 @@ final class StoreModel {
   }
 
   long nextTs() {
-    return ++now;
+    return allocate(1);
+  }
+
+  long allocate(int count) {
+    now += count;
+    return now;
   }
 
   long safePoint() {
@@ -39,34 +90,113 @@ final class StoreModel {
 
   /** Advances the safe point towards {@code wanted}, but not past a lock. */
   void advanceSafePoint(long wanted) {
-    long oldestLock = locks.values().stream().mapToLong(Intent::startTs).min().orElse(wanted + 1);
-    safePoint = Math.max(safePoint, Math.min(wanted, oldestLock - 1));
+    List<Long> open = openTransactions();
+    long limit = open.isEmpty() ? wanted : open.getFirst() - 1;
+    safePoint = Math.max(safePoint, Math.min(wanted, limit));
+    outcomes.removeIf(outcome -> outcome.startTs() <= safePoint);
   }
 
   TreeMap<Long, Version> versions(String key) {
     return rows.computeIfAbsent(key, absent -> new TreeMap<>());
   }
 
-  void commit(String key, long commitTs) {
-    Intent intent = locks.remove(key);
-    if (intent.op() != Op.Lock) {
-      String value = intent.op() == Op.Put ? intent.value() : null;
-      versions(key).put(commitTs, new Version(intent.startTs(), value));
-    }
+  void addVersion(String key, long commitTs, Version version) {
+    versions(key).put(commitTs, version);
+    addRecord(key, commitTs);
   }
 
-  /** The value, {@link #LOCKED}, or null if there is none. */
-  @Nullable String read(String key, long readTs) {
-    Intent intent = locks.get(key);
-    if (intent != null && intent.op() != Op.Lock && intent.startTs() <= readTs) {
-      return LOCKED;
-    }
+  void addRecord(String key, long timestamp) {
+    newestRecords.merge(key, timestamp, Math::max);
+  }
+
+  /** 0 if the key has no record. */
+  long newestRecordTs(String key) {
+    return newestRecords.getOrDefault(key, 0L);
+  }
+
+  /** The committed value, whatever locks there are. */
+  @Nullable String valueAt(String key, long readTs) {
     Map.Entry<Long, Version> newest = versions(key).floorEntry(readTs);
     return newest == null ? null : newest.getValue().value();
   }
 
-  void deleteRange(String start, String end) {
-    rows.subMap(start, end).clear();
-    locks.subMap(start, end).clear();
+  @Nullable String value(String key) {
+    return valueAt(key, now);
+  }
+
+  TreeMap<Long, Intent> locks(String key) {
+    return locks.computeIfAbsent(key, absent -> new TreeMap<>());
+  }
+
+  /** The lock that will change the key's value, if there is one. */
+  @Nullable Intent pendingChange(String key) {
+    Map.Entry<Long, Intent> lock = locks(key).firstEntry();
+    return lock != null && lock.getValue().changesValue() ? lock.getValue() : null;
+  }
+
+  void lock(String key, Intent intent) {
+    locks(key).put(intent.startTs(), intent);
+  }
+
+  Intent unlock(String key, long startTs) {
+    Intent intent = locks(key).remove(startTs);
+    if (locks(key).isEmpty()) {
+      closedToSharers.remove(key);
+    }
+    return intent;
+  }
+
+  /** The start_ts of those that hold locks, oldest first. */
+  List<Long> openTransactions() {
+    TreeSet<Long> open = new TreeSet<>();
+    locks.values().forEach(holders -> open.addAll(holders.keySet()));
+    return List.copyOf(open);
+  }
+
+  List<String> keysOf(long startTs) {
+    return locks.keySet().stream().filter(key -> locks.get(key).containsKey(startTs)).toList();
+  }
+
+  /** Commits a transaction's locks on these keys, or rolls them back if {@code commitTs} is 0. */
+  void finish(long startTs, long commitTs, List<String> keys) {
+    List<String> recorded = new ArrayList<>();
+    for (String key : keys) {
+      Intent intent = unlock(key, startTs);
+      if (commitTs != 0 && intent.isPessimistic()) {
+        continue;
+      }
+      recorded.add(key);
+      addRecord(key, commitTs == 0 ? startTs : commitTs);
+      if (commitTs != 0 && intent.changesValue()) {
+        versions(key).put(commitTs, new Version(startTs, intent.value()));
+      }
+    }
+    if (!recorded.isEmpty()) {
+      outcomes.add(new Outcome(startTs, commitTs, recorded));
+    }
+  }
+
+  void deleteRange(Run run) {
+    rows.subMap(run.start(), run.end()).clear();
+    locks.subMap(run.start(), run.end()).clear();
+    newestRecords.subMap(run.start(), run.end()).clear();
+    closedToSharers.removeIf(run::contains);
+    outcomes.removeIf(outcome -> outcome.keys().stream().anyMatch(run::contains));
+  }
+
+  long wallSeconds() {
+    return TimeUnit.MILLISECONDS.toSeconds(wallMillis);
+  }
+
+  /** Null if the key is absent or has expired. */
+  @Nullable String rawValue(String key) {
+    RawEntry entry = raw.get(key);
+    return entry == null || (entry.expireSeconds() != 0 && entry.expireSeconds() <= wallSeconds())
+        ? null
+        : entry.value();
+  }
+
+  void putRaw(String key, String value, long ttlSeconds) {
+    raw.put(key, new RawEntry(value, ttlSeconds == 0 ? 0 : wallSeconds() + ttlSeconds));
   }
 }

@@ -1,0 +1,247 @@
+package io.rutile.verify.engine;
+
+import static io.rutile.verify.engine.KeySpace.bytes;
+import static io.rutile.verify.engine.KeySpace.version;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.SstWriter;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.metapb.Region;
+import io.rutile.region.Modify;
+import io.rutile.store.snapshot.SnapshotFiles;
+import io.rutile.store.snapshot.SnapshotInstaller;
+import io.rutile.txn.raw.RawEntries;
+import io.rutile.txn.record.LastChange;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteType;
+import io.rutile.txn.testing.SingleEngineKv;
+import io.rutile.verify.engine.KeySpace.Run;
+import io.rutile.verify.engine.StoreModel.Version;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** Data that reaches the engine without a command: restores, Raft snapshots and TiKV's records. */
+final class BulkLoads {
+  private final Fixture f;
+  private TreeMap<String, TreeMap<Long, Version>> backup = new TreeMap<>();
+
+  /** What the next load brings, by column family and engine key. */
+  private final Map<Cf, TreeMap<byte[], byte[]>> entries = new HashMap<>();
+
+  BulkLoads(Fixture f) {
+    this.f = f;
+  }
+
+  private TreeMap<byte[], byte[]> entries(Cf cf) {
+    return entries.computeIfAbsent(cf, absent -> new TreeMap<>(Bytes.ORDER));
+  }
+
+  /** Records with the hints and optional fields that a replica gets from a TiKV leader. */
+  void writeAsTikv() {
+    StoreModel model = f.model;
+    boolean deletes = f.oneIn(2);
+    long deleteStartTs = model.nextTs();
+    long deleteTs = model.nextTs();
+    long rollbackTs = model.nextTs();
+    long startTs = model.nextTs();
+    long commitTs = model.nextTs();
+    for (String key : unlocked(f.txnKeys.run(f.random, 40))) {
+      if (deletes) {
+        addVersion(key, deleteTs, new Version(deleteStartTs, null));
+      }
+      addRecord(key, rollbackTs, Write.rollback(rollbackTs, f.oneIn(2)));
+      boolean absent = model.value(key) == null;
+      String value = f.newValue();
+      if (!absent && value.length() <= Lock.SHORT_VALUE_MAX && f.oneIn(4)) {
+        addRecord(
+            key,
+            commitTs,
+            new Write(WriteType.PUT, startTs, bytes(value), true, 0L, LastChange.UNKNOWN, 1));
+        model.addVersion(key, commitTs, new Version(startTs, value));
+      } else {
+        // TiKV says "does not exist" above a Delete too, and the distance is only an estimate.
+        LastChange hint =
+            absent
+                ? LastChange.NOT_EXIST
+                : new LastChange.Exist(model.versions(key).lastKey(), 1 + f.random.nextInt(16));
+        addRecord(key, commitTs, new Write(WriteType.LOCK, startTs, null).withLastChange(hint));
+      }
+    }
+    load(false);
+  }
+
+  void backUp() {
+    backup = new TreeMap<>();
+    f.model.rows.forEach((key, versions) -> backup.put(key, new TreeMap<>(versions)));
+  }
+
+  /** Puts back old versions with their timestamps: the newest as BR does, or all as a log does. */
+  void restore(Run emptied) {
+    boolean newestOnly = f.oneIn(2);
+    backup
+        .subMap(emptied.start(), emptied.end())
+        .forEach((key, versions) ->
+            versions.forEach((commitTs, old) -> {
+              if (!newestOnly || commitTs.equals(versions.lastKey())) {
+                addVersion(key, commitTs, old);
+              }
+            }));
+    load(f.oneIn(2));
+  }
+
+  /** Raw entries without versions, as an import brings them. */
+  void importRaw(RawWrites writes) {
+    f.rawKeys.run(f.random, 20).keys().forEach(key -> addRaw(key, writes.drawTtlSeconds()));
+    load(true);
+  }
+
+  /** A snapshot of a region of transactional keys, with a transaction that this store missed. */
+  void installTxnSnapshot() {
+    Run run = f.txnKeys.run(f.random, f.pick(List.of(3, 60)));
+    copy(run.encoded());
+    long startTs = f.model.nextTs();
+    long commitTs = f.model.nextTs();
+    for (String key : f.someOf(unlocked(run))) {
+      addVersion(key, commitTs, new Version(startTs, f.oneIn(4) ? null : f.newValue()));
+    }
+    install(run.encoded());
+  }
+
+  /** The same for a region of raw keys. */
+  void installRawSnapshot(RawWrites writes) {
+    Run run = f.rawKeys.run(f.random, f.pick(List.of(3, 20)));
+    RawEntries format = new RawEntries(f.api);
+    KeyRange range =
+        new KeyRange(format.encodedKey(bytes(run.start())), format.encodedKey(bytes(run.end())));
+    copy(range);
+    for (String key : f.someOf(run.keys())) {
+      byte[] first = KeyCodec.dataKey(format.encodedKey(bytes(key)));
+      entries(Cf.DEFAULT).subMap(first, Bytes.prefixEnd(first)).clear();
+      f.model.raw.remove(key);
+      if (!f.oneIn(4)) {
+        addRaw(key, writes.drawTtlSeconds());
+      }
+    }
+    install(range);
+  }
+
+  private List<String> unlocked(Run run) {
+    return run.keys().stream().filter(key -> f.model.locks(key).isEmpty()).toList();
+  }
+
+  private void addVersion(String key, long commitTs, Version added) {
+    byte[] value = added.value() == null ? null : bytes(added.value());
+    boolean isLong = value != null && value.length > Lock.SHORT_VALUE_MAX;
+    if (isLong) {
+      entries(Cf.DEFAULT).put(version(key, added.startTs()), value);
+    }
+    WriteType type = value == null ? WriteType.DELETE : WriteType.PUT;
+    addRecord(key, commitTs, new Write(type, added.startTs(), isLong ? null : value));
+    f.model.addVersion(key, commitTs, added);
+  }
+
+  private void addRecord(String key, long timestamp, Write write) {
+    entries(Cf.WRITE).put(version(key, timestamp), write.encode());
+    f.model.addRecord(key, timestamp);
+  }
+
+  /** In API V2 the entry is older than any that a client writes. */
+  private void addRaw(String key, long ttlSeconds) {
+    String value = f.newValue();
+    Modify.Put put =
+        new RawEntries(f.api).put(bytes(key), bytes(value), ttlSeconds, f.model.wallSeconds(), 1);
+    entries(Cf.DEFAULT).put(KeyCodec.dataKey(put.key()), put.value());
+    f.model.putRaw(key, value, ttlSeconds);
+  }
+
+  private void copy(KeyRange range) {
+    byte[] start = KeyCodec.dataKey(range.start());
+    byte[] end = KeyCodec.dataKey(range.end());
+    try (EngineSnapshot snapshot = f.stack.engine.snapshot()) {
+      for (Cf cf : Cf.data()) {
+        try (EngineIterator stored = snapshot.iterator(cf, start, end, ReadOptions.DEFAULT)) {
+          for (stored.seekToFirst(); stored.valid(); stored.next()) {
+            entries(cf).put(stored.key(), stored.value());
+          }
+        }
+      }
+    }
+  }
+
+  /** Sometimes the store has dropped its old replica first. */
+  private void install(KeyRange range) {
+    if (f.oneIn(4)) {
+      try (WriteBatch batch = f.stack.engine.newWriteBatch()) {
+        for (Cf cf : Cf.data()) {
+          batch.deleteRange(cf, KeyCodec.dataKey(range.start()), KeyCodec.dataKey(range.end()));
+        }
+        f.stack.engine.write(batch, false);
+      }
+    }
+    Region region =
+        Region.newBuilder()
+            .setId(SingleEngineKv.REGION_ID)
+            .setStartKey(ByteString.copyFrom(range.start()))
+            .setEndKey(ByteString.copyFrom(range.end()))
+            .build();
+    int index = f.nextSerial();
+    String name = SnapshotFiles.key(region.getId(), 1, index);
+    for (Cf cf : Cf.data()) {
+      Path file = SnapshotFiles.file(f.directory, SnapshotFiles.Kind.INCOMING, name, cf);
+      if (entries(cf).isEmpty()) {
+        createEmpty(file);
+      } else {
+        writeSst(cf, file);
+      }
+    }
+    entries.clear();
+    SnapshotInstaller.resume(f.stack.engine, f.directory, region, index, 1);
+  }
+
+  private static void createEmpty(Path file) {
+    try {
+      Files.createFile(file);
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+  }
+
+  private void load(boolean ingests) {
+    KvEngine engine = f.stack.engine;
+    for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
+      if (ingests && !entries(cf).isEmpty()) {
+        Path file = f.directory.resolve(f.nextSerial() + ".sst");
+        writeSst(cf, file);
+        engine.ingest(cf, List.of(file), true);
+      } else {
+        try (WriteBatch batch = engine.newWriteBatch()) {
+          entries(cf).forEach((key, value) -> batch.put(cf, key, value));
+          engine.write(batch, false);
+        }
+      }
+    }
+    entries.clear();
+  }
+
+  private void writeSst(Cf cf, Path file) {
+    try (SstWriter writer = f.stack.engine.newSstWriter(cf, file)) {
+      entries(cf).forEach(writer::put);
+      writer.finish();
+    }
+  }
+}

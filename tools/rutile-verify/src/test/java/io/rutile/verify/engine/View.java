@@ -1,0 +1,122 @@
+package io.rutile.verify.engine;
+
+import static io.rutile.verify.engine.KeySpace.CONTEXT;
+
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.IsolationLevel;
+import io.rutile.verify.engine.StoreModel.Intent;
+import java.util.List;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/** How one request reads transactional keys, and what the model says that it finds. */
+record View(StoreModel model, long readTs, Context context, boolean needCommitTs) {
+  /** Mostly current reads, which fill the indexes, and older ones, which must not be misled. */
+  static View draw(Fixture f) {
+    StoreModel model = f.model;
+    long readTs =
+        switch (f.random.nextInt(9)) {
+          case 0, 1 -> f.random.nextLong(model.safePoint(), model.now() + 1);
+          case 2, 3 -> Math.max(model.safePoint(), model.now() - f.random.nextInt(12));
+          case 4 -> TimeStamp.MAX;
+          default -> model.now();
+        };
+    Context.Builder context = CONTEXT.toBuilder().setNotFillCache(f.oneIn(8));
+    switch (f.random.nextInt(16)) {
+      case 0 -> context.setIsolationLevel(IsolationLevel.RC);
+      case 1, 2 -> context.setIsolationLevel(IsolationLevel.RCCheckTS);
+      default -> {}
+    }
+    switch (f.random.nextInt(12)) {
+      case 0 -> context.setReplicaRead(true);
+      case 1 -> context.setStaleRead(true);
+      default -> {}
+    }
+    for (long startTs : model.openTransactions()) {
+      switch (f.random.nextInt(4)) {
+        case 0 -> context.addResolvedLocks(startTs);
+        case 1 -> context.addCommittedLocks(startTs);
+        default -> {}
+      }
+    }
+    return new View(model, readTs, context.build(), false);
+  }
+
+  static View at(StoreModel model, long readTs) {
+    return new View(model, readTs, CONTEXT, false);
+  }
+
+  View withCommitTs(boolean wanted) {
+    return new View(model, readTs, context, wanted);
+  }
+
+  View withoutLocks() {
+    Context unchecked = context.toBuilder().setIsolationLevel(IsolationLevel.RC).build();
+    return new View(model, readTs, unchecked, needCommitTs);
+  }
+
+  /** A row as {@link #rows} lists it. */
+  static String row(String key, String value, long commitTs) {
+    return key + "=" + value + (commitTs == 0 ? "" : "@" + commitTs);
+  }
+
+  /** For each key its row, its error as {@link Fixture#describe} has it, or nothing. */
+  List<String> rows(List<String> keys, boolean keyOnly) {
+    return keys.stream().map(key -> read(key, keyOnly)).filter(Objects::nonNull).toList();
+  }
+
+  /**
+   * Whether a read may refuse the key although its value is settled: a newer Lock or Rollback
+   * record counts as a conflict, unless a scan skips it with a dead range.
+   */
+  boolean mayConflict(String key) {
+    return context.getIsolationLevel() == IsolationLevel.RCCheckTS
+        && (model.newestRecordTs(key) > timestamp() || unresolved(key) != null);
+  }
+
+  private @Nullable String read(String key, boolean keyOnly) {
+    Intent lock = unresolved(key);
+    IsolationLevel isolation = context.getIsolationLevel();
+    if (isolation == IsolationLevel.RCCheckTS
+        && (lock != null || model.versions(key).higherKey(timestamp()) != null)) {
+      return key + " conflict";
+    }
+    if (isolation == IsolationLevel.SI && lock != null && blocks(key, lock)) {
+      if (needCommitTs || !context.getCommittedLocksList().contains(lock.startTs())) {
+        return key + " locked";
+      }
+      return lock.value() == null ? null : row(key, keyOnly ? "" : lock.value(), 0);
+    }
+    String value = model.valueAt(key, timestamp());
+    if (value == null) {
+      return null;
+    }
+    return row(
+        key, keyOnly ? "" : value, needCommitTs ? model.versions(key).floorKey(timestamp()) : 0);
+  }
+
+  private @Nullable Intent unresolved(String key) {
+    Intent lock = model.pendingChange(key);
+    return lock == null || context.getResolvedLocksList().contains(lock.startTs()) ? null : lock;
+  }
+
+  private boolean blocks(String key, Intent lock) {
+    boolean passesPrimary =
+        readTs == TimeStamp.MAX
+            && !context.getReplicaRead()
+            && lock.mode() != Intent.Mode.ASYNC_COMMIT
+            && lock.primary().equals(key);
+    return lock.startTs() <= timestamp() && lock.minCommitTs() <= timestamp() && !passesPrimary;
+  }
+
+  /** The read timestamp, for signed comparisons. */
+  private long timestamp() {
+    return readTs == TimeStamp.MAX ? Long.MAX_VALUE : readTs;
+  }
+
+  @Override
+  public String toString() {
+    return "at " + readTs + " with " + context.toString().replace('\n', ' ');
+  }
+}
