@@ -33,7 +33,7 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   @Override
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
-    byte[] first = FlashbackAction.nextKey(env.snapshot(), start, end);
+    byte[] first = FlashbackAction.firstKey(env.snapshot(), start, end, request.getStartTs());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       if (first != null
           && reader.loadLock(first) == null

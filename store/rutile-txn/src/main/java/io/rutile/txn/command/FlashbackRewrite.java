@@ -57,7 +57,7 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     Requests.checkStartTs(request.getStartTs());
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
     FlashbackToVersionResponse done = FlashbackToVersionResponse.getDefaultInstance();
-    byte[] first = FlashbackAction.nextKey(env.snapshot(), start, end);
+    byte[] first = FlashbackAction.firstKey(env.snapshot(), start, end, request.getStartTs());
     if (first == null) {
       return WriteResult.of(done);
     }

@@ -11,6 +11,7 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.MvccReader;
 import io.rutile.txn.mvcc.VersionedWrite;
 import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
@@ -31,6 +32,22 @@ public final class FlashbackAction {
     try (EngineIterator writes = snapshot.iterator(Cf.WRITE, from, end, ReadOptions.DEFAULT)) {
       return writes.seek(from) ? KeyCodec.truncateTimestamp(writes.key()) : null;
     }
+  }
+
+  /**
+   * The key that a flashback has locked, or else the one that it is to lock; null for an empty
+   * range. The lock decides, because GC may since have removed that key's last record.
+   */
+  public static byte @Nullable [] firstKey(
+      RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
+    try (EngineIterator locks = snapshot.iterator(Cf.LOCK, start, end, ReadOptions.DEFAULT)) {
+      for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
+        if (Locks.own(LockCodec.decode(locks.value()), startTs) != null) {
+          return locks.key();
+        }
+      }
+    }
+    return nextKey(snapshot, start, end);
   }
 
   /** Where the keys behind {@code encodedKey} begin. */
@@ -67,15 +84,16 @@ public final class FlashbackAction {
       long startTs,
       long commitTs,
       long version) {
+    // Null does not mean that the key never had a value: TiKV's hints hide a Delete.
     VersionedWrite current = reader.newestChange(encodedKey, TimeStamp.MAX, TimeStamp.MAX);
-    if (current == null
-        || Long.compareUnsigned(current.commitTs(), version) <= 0
-        || current.write().startTs() == startTs) {
+    if (current != null
+        && (Long.compareUnsigned(current.commitTs(), version) <= 0
+            || current.write().startTs() == startTs)) {
       return true;
     }
     VersionedWrite old = valueAt(reader, encodedKey, version);
     if (old == null) {
-      if (current.write().type() != WriteType.DELETE) {
+      if (current != null && current.write().type() != WriteType.DELETE) {
         changes.putWrite(encodedKey, commitTs, new Write(WriteType.DELETE, startTs, null));
       }
       return true;
