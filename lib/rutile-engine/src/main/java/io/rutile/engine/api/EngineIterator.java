@@ -11,15 +11,6 @@ public interface EngineIterator extends AutoCloseable {
   /** Moves to the first key at or after {@code key}. */
   boolean seek(byte[] key);
 
-  /**
-   * Moves to the first key at or after {@code key} for a caller who looks at keys that begin with
-   * its first {@code prefix} bytes only. Past those keys the cursor may end early, here or in a
-   * later {@link #next()}, so that it need not walk over tombstones. Until it ends it skips no key.
-   */
-  default boolean seek(byte[] key, int prefix) {
-    return seek(key);
-  }
-
   /** Moves to the last key at or before {@code key}. */
   boolean seekForPrev(byte[] key);
 

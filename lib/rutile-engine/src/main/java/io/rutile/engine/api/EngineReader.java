@@ -56,21 +56,20 @@ public interface EngineReader {
   }
 
   /**
-   * A cursor without bounds for looks at few entries, each at those of one key: {@link
-   * EngineIterator#seek(byte[], int)}. Cheaper than {@link #iterator} where the engine keeps such
-   * cursors for the next user. Where it stands is undefined until it is moved, and it may show keys
-   * that the reader otherwise hides: the caller compares. The caller closes it, soon.
+   * A cursor for lookups of a few entries at a time. Cheaper than {@link #iterator} where the
+   * engine pools such cursors. It does not check that the reader shows a key. The caller closes it,
+   * soon.
    */
-  default EngineIterator nearby(Cf cf) {
-    return iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
+  default PrefixCursor nearby(Cf cf) {
+    return PrefixCursor.over(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
   }
 
   /**
-   * A {@link #nearby} cursor over the write CF for the versions of single rows. It is moved only by
-   * {@link EngineIterator#seek(byte[], int)}, to a row's key with a timestamp, and by {@code next},
-   * and may end with that row. In return it skips the files whose Bloom filter lacks the row.
+   * A {@link #nearby} cursor over the write CF, whose targets must be versions and whose prefixes
+   * their rows. It skips the files whose Bloom filter lacks the row, and so may be unable to step
+   * to another row.
    */
-  default EngineIterator versions() {
+  default PrefixCursor versions() {
     return nearby(Cf.WRITE);
   }
 

@@ -35,12 +35,12 @@ public abstract class ForwardingReader implements EngineReader {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
+  public PrefixCursor nearby(Cf cf) {
     return reader.nearby(cf);
   }
 
   @Override
-  public EngineIterator versions() {
+  public PrefixCursor versions() {
     return reader.versions();
   }
 

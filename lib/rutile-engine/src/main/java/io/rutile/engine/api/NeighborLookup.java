@@ -1,7 +1,6 @@
 package io.rutile.engine.api;
 
 import io.rutile.base.threshold.Threshold;
-import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -14,7 +13,7 @@ public final class NeighborLookup implements AutoCloseable {
 
   private final EngineReader reader;
   private final Cf cf;
-  private @Nullable EngineIterator cursor;
+  private @Nullable PrefixCursor cursor;
   private int hits;
   private int steps;
 
@@ -29,7 +28,9 @@ public final class NeighborLookup implements AutoCloseable {
   /** The same as {@link EngineReader#get}, for a key that the reader shows. */
   public byte @Nullable [] get(byte[] key) {
     if (cursor != null) {
-      if (cursor.next() && Arrays.equals(cursor.key(), key)) {
+      if (cursor.trySteps(key, key.length, 1) >= 0
+          && cursor.valid()
+          && cursor.key().length == key.length) {
         steps++;
         return cursor.value();
       }
@@ -42,9 +43,7 @@ public final class NeighborLookup implements AutoCloseable {
       hits = 0;
       steps = 0;
       cursor = reader.nearby(cf);
-      if (!cursor.seek(key, key.length)) {
-        close();
-      }
+      cursor.seek(key, key.length);
     }
     return value;
   }

@@ -122,13 +122,12 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /** Requests for a hot row seek it again and again, and a pooled cursor is often there already. */
-  @Override
-  public boolean seek(byte[] key, int prefix) {
-    if (prefix > 0 && standsAt(key, prefix)) {
+  boolean seekUnlessThere(byte[] key, int prefix) {
+    if (standsAt(key, prefix)) {
       return true;
     }
     seek(key);
-    sought = prefix > 0 ? key.clone() : null;
+    sought = key.clone();
     return valid;
   }
 

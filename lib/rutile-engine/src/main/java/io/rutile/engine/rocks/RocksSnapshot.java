@@ -7,6 +7,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.handle.UseGate;
 import io.rutile.engine.rocks.ffi.RowPrefix;
@@ -127,18 +128,18 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
+  public PrefixCursor nearby(Cf cf) {
     return lend(cf, cf.ordinal(), CursorOptions.Use.NEARBY);
   }
 
   @Override
-  public EngineIterator versions() {
+  public PrefixCursor versions() {
     return RowPrefix.isAvailable()
         ? lend(Cf.WRITE, ROW_POOL, CursorOptions.Use.ROW)
         : nearby(Cf.WRITE);
   }
 
-  private EngineIterator lend(Cf cf, int kind, CursorOptions.Use use) {
+  private PrefixCursor lend(Cf cf, int kind, CursorOptions.Use use) {
     int pool = poolOf(kind);
     int slot = gate().enter();
     try {
@@ -146,7 +147,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       if (cursor == null) {
         cursor = engine().open(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, use);
       }
-      return new PooledSeekIterator(this, cf, pool, cursor);
+      return new PooledPrefixCursor(this, cf, pool, cursor);
     } finally {
       gate().exit(slot);
     }

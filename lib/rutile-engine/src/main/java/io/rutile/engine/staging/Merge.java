@@ -4,7 +4,6 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.staging.StagedChanges.Change;
-import java.util.Arrays;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
@@ -32,11 +31,6 @@ final class Merge {
   private final byte[] lower;
   private final byte[] upper;
 
-  /** The last seek's target, and how much of it the engine's cursor is certain to cover. */
-  private byte[] target = Bytes.EMPTY;
-
-  private int prefix;
-
   private boolean forward;
   private boolean storedValid;
   private boolean valid;
@@ -56,19 +50,11 @@ final class Merge {
 
   /** Follows the engine's cursor, which has just sought the first entry at or after the key. */
   boolean ascendFrom(byte[] key, boolean found) {
-    return ascendFrom(key, 0, found);
-  }
-
-  /** The same after a prefix seek, which lets the engine's cursor end anywhere past the prefix. */
-  boolean ascendFrom(byte[] key, int prefixLength, boolean found) {
-    target = key;
-    prefix = prefixLength;
     return start(true, found, changes.atOrAfter(Bytes.compare(key, lower) < 0 ? lower : key));
   }
 
   /** Follows the engine's cursor, which has just sought the last entry before {@code end}. */
   boolean descendFrom(byte[] end, boolean found) {
-    prefix = 0;
     byte[] bound = Bytes.smallerEnd(end, upper);
     return start(false, found, bound.length == 0 ? changes.last() : changes.before(bound));
   }
@@ -106,10 +92,6 @@ final class Merge {
     stagedValue = null;
     valid = false;
     while (change != null && stagedValue == null) {
-      if (!storedValid && !hasPrefix(change.key)) {
-        change = null; // Going on could skip entries that the engine's cursor did not reach.
-        break;
-      }
       int order = storedValid ? stored.compareTo(change.key) : 0;
       if (forward ? order < 0 : order > 0) {
         break;
@@ -124,10 +106,6 @@ final class Merge {
     }
     valid = stagedValue != null || storedValid;
     return valid;
-  }
-
-  private boolean hasPrefix(byte[] key) {
-    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
   }
 
   private void stepChange() {

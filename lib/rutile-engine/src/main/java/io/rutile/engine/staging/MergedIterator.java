@@ -31,11 +31,6 @@ final class MergedIterator implements EngineIterator {
   }
 
   @Override
-  public boolean seek(byte[] key, int prefix) {
-    return merge.ascendFrom(key, prefix, moved(stored.seek(key, prefix)));
-  }
-
-  @Override
   public boolean seekForPrev(byte[] key) {
     return merge.descendFrom(Bytes.next(key), moved(stored.seekForPrev(key)));
   }

@@ -10,6 +10,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
@@ -140,12 +141,12 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
-    return iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT);
+  public PrefixCursor nearby(Cf cf) {
+    return PrefixCursor.over(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
   }
 
   @Override
-  public EngineIterator versions() {
+  public PrefixCursor versions() {
     return nearby(Cf.WRITE);
   }
 

@@ -7,6 +7,7 @@ import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.staging.StagedChanges.Change;
 import java.util.List;
@@ -83,16 +84,16 @@ final class StagedSnapshot implements EngineSnapshot {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
+  public PrefixCursor nearby(Cf cf) {
     return knowsLocks(cf, Bytes.EMPTY, Bytes.EMPTY)
-        ? knownLocks(Bytes.EMPTY, Bytes.EMPTY)
-        : merged(cf, stored.nearby(cf), Bytes.EMPTY, Bytes.EMPTY);
+        ? PrefixCursor.over(knownLocks(Bytes.EMPTY, Bytes.EMPTY))
+        : merged(cf, stored.nearby(cf));
   }
 
   @Override
-  public EngineIterator versions() {
+  public PrefixCursor versions() {
     requireOpen();
-    return merged(Cf.WRITE, stored.versions(), Bytes.EMPTY, Bytes.EMPTY);
+    return merged(Cf.WRITE, stored.versions());
   }
 
   private boolean knowsLocks(Cf cf, byte[] lower, byte[] upper) {
@@ -109,6 +110,12 @@ final class StagedSnapshot implements EngineSnapshot {
   private EngineIterator merged(Cf cf, EngineIterator beneath, byte[] lower, byte[] upper) {
     return staged.of(cf).hasKeyIn(lower, upper)
         ? new MergedIterator(staged.of(cf), beneath, lower, upper)
+        : beneath;
+  }
+
+  private PrefixCursor merged(Cf cf, PrefixCursor beneath) {
+    return staged.of(cf).hasKeyIn(Bytes.EMPTY, Bytes.EMPTY)
+        ? new MergedPrefixCursor(staged.of(cf), beneath)
         : beneath;
   }
 

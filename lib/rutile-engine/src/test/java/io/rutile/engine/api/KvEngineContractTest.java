@@ -118,29 +118,31 @@ class KvEngineContractTest {
   void cursorForOneLookMayBeUsedAgain() {
     put(Cf.WRITE, "a", "1");
     put(Cf.WRITE, "c", "3");
-    EngineIterator kept;
+    PrefixCursor kept;
     try (EngineSnapshot snapshot = engine().snapshot()) {
       put(Cf.WRITE, "b", "later");
       for (int look = 0; look < 10; look++) {
-        try (EngineIterator cursor = snapshot.nearby(Cf.WRITE);
-            EngineIterator other = snapshot.nearby(Cf.WRITE)) {
-          assertThat(cursor.seek(bytes("b"))).isTrue();
-          assertThat(other.seek(bytes("a"))).isTrue();
+        try (PrefixCursor cursor = snapshot.nearby(Cf.WRITE);
+            PrefixCursor other = snapshot.nearby(Cf.WRITE)) {
+          assertThat(cursor.seek(bytes("b"), 1)).isFalse();
+          assertThat(cursor.seek(bytes("b"), 0)).isTrue();
+          assertThat(other.seek(bytes("a"), 1)).isTrue();
           assertThat(cursor.key()).isEqualTo(bytes("c"));
           assertThat(cursor.value()).isEqualTo(bytes("3"));
           assertThat(cursor.next()).isFalse();
           assertThat(other.key()).isEqualTo(bytes("a"));
+          assertThat(other.next()).isFalse();
         }
       }
-      try (EngineIterator cursor = snapshot.nearby(Cf.DEFAULT)) {
-        assertThat(cursor.seek(bytes("a"))).isFalse();
+      try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
+        assertThat(cursor.seek(bytes("a"), 0)).isFalse();
       }
       kept = snapshot.nearby(Cf.WRITE);
-      assertThat(kept.seek(bytes("c"))).isTrue();
+      assertThat(kept.seek(bytes("a"), 0)).isTrue();
     }
     // A cursor pins what it reads: it may outlive its snapshot.
-    assertThat(kept.prev()).isTrue();
-    assertThat(kept.key()).isEqualTo(bytes("a"));
+    assertThat(kept.next()).isTrue();
+    assertThat(kept.key()).isEqualTo(bytes("c"));
     kept.close();
     kept.close();
   }

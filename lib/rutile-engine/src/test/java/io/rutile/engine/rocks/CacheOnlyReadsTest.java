@@ -9,10 +9,10 @@ import io.rutile.base.codec.Numbers;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.IncompleteReadException;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import java.nio.file.Path;
@@ -162,12 +162,15 @@ class CacheOnlyReadsTest {
       case 3 -> () -> lookUp(snapshot.nearby(Cf.WRITE), key(row));
       case 4 ->
           () ->
-              lookUp(snapshot.iterator(Cf.WRITE, key(0), key(ROWS), ReadOptions.DEFAULT), key(row));
+              lookUp(
+                  PrefixCursor.over(
+                      snapshot.iterator(Cf.WRITE, key(0), key(ROWS), ReadOptions.DEFAULT)),
+                  key(row));
       default -> () -> scan(snapshot, row, kind == FORWARD_SCAN);
     };
   }
 
-  private static List<String> lookUp(EngineIterator cursor, byte[] key) {
+  private static List<String> lookUp(PrefixCursor cursor, byte[] key) {
     try (cursor) {
       boolean found =
           cursor.seek(key, key.length - KeyCodec.TIMESTAMP_LENGTH)

@@ -13,6 +13,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstReader;
@@ -197,7 +198,7 @@ class RocksKvEngineTest {
       counting.setPerfLevel(PerfLevel.ENABLE_COUNT); // as it is by default: scans count on it
       PerfContext counts = counting.getPerfContext();
       counts.reset();
-      try (EngineIterator cursor = snapshot.nearby(Cf.DEFAULT)) {
+      try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
         cursor.seek(key, key.length);
         cursor.seek(key(1), key.length);
       }
@@ -223,19 +224,15 @@ class RocksKvEngineTest {
       }
       int prefix = "key000".length();
       try (EngineSnapshot snapshot = engine.snapshot();
-          EngineIterator cursor = snapshot.nearby(Cf.DEFAULT)) {
+          PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
         assertThat(cursor.seek(key(1), prefix)).isTrue();
         assertThat(cursor.key()).isEqualTo(key(300));
         assertThat(cursor.next()).isTrue();
         assertThat(cursor.key()).isEqualTo(key(600));
-        assertThat(cursor.prev()).isTrue();
-        assertThat(cursor.key()).isEqualTo(key(300));
         assertThat(cursor.seek(key(901), key(901).length)).isFalse();
-        assertThat(cursor.seek(key(601))).isTrue();
+        assertThat(cursor.seek(key(601), 0)).isTrue();
         assertThat(cursor.key()).isEqualTo(key(900));
         assertThat(cursor.next()).isFalse();
-        assertThat(cursor.seekForPrev(key(899))).isTrue();
-        assertThat(cursor.key()).isEqualTo(key(600));
       }
     }
   }

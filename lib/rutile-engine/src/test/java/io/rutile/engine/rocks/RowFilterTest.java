@@ -9,6 +9,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineMetric;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
@@ -74,7 +75,7 @@ class RowFilterTest {
       ReadCounters before = engine.readCounters();
       for (int row = 0; row < rows; row += rows / lookups) {
         try (EngineSnapshot snapshot = engine.snapshot();
-            EngineIterator cursor = snapshot.versions()) {
+            PrefixCursor cursor = snapshot.versions()) {
           assertThat(seek(cursor, version(2L * row + 1, 99))).isFalse();
         }
       }
@@ -129,7 +130,7 @@ class RowFilterTest {
 
   private static void compare(RocksKvEngine engine, TreeSet<byte[]> model) {
     try (EngineSnapshot snapshot = engine.snapshot();
-        EngineIterator versions = snapshot.versions();
+        PrefixCursor versions = snapshot.versions();
         EngineIterator scan =
             snapshot.iterator(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT)) {
       for (byte[] key : model) {
@@ -151,7 +152,7 @@ class RowFilterTest {
     double before = dataBlockReads(engine);
     for (int row = 0; row < ROWS; row++) {
       try (EngineSnapshot snapshot = engine.snapshot();
-          EngineIterator cursor = snapshot.versions()) {
+          PrefixCursor cursor = snapshot.versions()) {
         assertThat(seek(cursor, version(2L * row + offset, 99))).isEqualTo(offset == 0);
       }
     }
@@ -167,7 +168,7 @@ class RowFilterTest {
         .sum();
   }
 
-  private static boolean seek(EngineIterator cursor, byte[] version) {
+  private static boolean seek(PrefixCursor cursor, byte[] version) {
     return cursor.seek(version, version.length - KeyCodec.TIMESTAMP_LENGTH);
   }
 

@@ -13,6 +13,7 @@ import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
@@ -193,8 +194,8 @@ class StagedEngineTest {
   private void changeOneLock(SplittableRandom random) {
     EncodedBatch batch = new EncodedBatch();
     byte[] key = key(random);
-    try (EngineIterator locks = model.nearby(Cf.LOCK)) {
-      if (random.nextInt(4) > 0 && locks.seek(key)) {
+    try (PrefixCursor locks = model.nearby(Cf.LOCK)) {
+      if (random.nextInt(4) > 0 && locks.seek(key, 0)) {
         batch.delete(Cf.LOCK, locks.key());
       } else {
         batch.put(Cf.LOCK, key, key);
@@ -439,8 +440,8 @@ class StagedEngineTest {
     write(batch -> batch.delete(Cf.WRITE, delete));
 
     try (EngineSnapshot snapshot = engine.snapshot();
-        EngineIterator versions = snapshot.versions()) {
-      assertThat(versions.seek(delete)).isFalse();
+        PrefixCursor versions = snapshot.versions()) {
+      assertThat(versions.seek(delete, 0)).isFalse();
     }
   }
 

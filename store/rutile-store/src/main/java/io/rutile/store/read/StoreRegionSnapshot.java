@@ -8,9 +8,11 @@ import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.region.Buckets;
+import io.rutile.region.DataPrefixCursor;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.store.region.DataKeys;
@@ -150,22 +152,18 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
-    return clamped(data.nearby(cf));
+  public PrefixCursor nearby(Cf cf) {
+    return new CountedPrefixCursor(data.nearby(cf));
   }
 
   @Override
-  public EngineIterator versions() {
-    return clamped(data.versions());
+  public PrefixCursor versions() {
+    return new CountedPrefixCursor(data.versions());
   }
 
   @Override
   public DeadRanges deadRanges() {
     return data.deadRanges().from(image.start());
-  }
-
-  private Cursor clamped(EngineIterator unbounded) {
-    return new Cursor(unbounded, DataKeys.of(image.start()), DataKeys.endOf(image.end()), null);
   }
 
   @Override
@@ -256,6 +254,26 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     }
   }
 
+  private final class CountedPrefixCursor extends DataPrefixCursor {
+    CountedPrefixCursor(PrefixCursor engine) {
+      super(engine);
+    }
+
+    @Override
+    public byte[] key() {
+      byte[] key = super.key();
+      onEntries(1, key.length);
+      return key;
+    }
+
+    @Override
+    public byte[] value() {
+      byte[] value = super.value();
+      readBytes += value.length;
+      return value;
+    }
+  }
+
   /** A cursor that shows keys without the data prefix and stays between two data keys. */
   private final class Cursor implements EngineIterator {
     private final EngineIterator inner;
@@ -279,14 +297,6 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     public boolean seek(byte[] key) {
       byte[] at = DataKeys.of(key);
       return inner.seek(Bytes.compare(at, lower) < 0 ? lower : at);
-    }
-
-    @Override
-    public boolean seek(byte[] key, int prefix) {
-      byte[] at = DataKeys.of(key);
-      return Bytes.compare(at, lower) < 0
-          ? inner.seek(lower)
-          : inner.seek(at, prefix + at.length - key.length);
     }
 
     @Override

@@ -6,6 +6,7 @@ import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.record.LastChange;
@@ -38,9 +39,6 @@ public final class MvccReader implements AutoCloseable {
   private @Nullable Cursor cursor;
   private byte @Nullable [] cursorKey;
 
-  /** No version of the cursor's key lies above its position and at or below this. */
-  private long anchorTs;
-
   private int keysSought;
   private int nextTry;
   private int triesLeft;
@@ -72,10 +70,10 @@ public final class MvccReader implements AutoCloseable {
   /** The newest record of any type at or below a timestamp, or null. */
   public @Nullable VersionedWrite newestWrite(byte[] encodedKey, long timestamp) {
     Cursor writes = seek(encodedKey, timestamp);
-    if (!writes.valid() || !KeyCodec.isVersionOf(writes.key(), encodedKey)) {
+    if (!writes.valid()) {
       return null;
     }
-    long commitTs = KeyCodec.timestamp(writes.key());
+    long commitTs = writes.commitTs();
     statistics.write().processedKeys++;
     return new VersionedWrite(commitTs, write.parse(writes.value()).toWrite());
   }
@@ -87,7 +85,6 @@ public final class MvccReader implements AutoCloseable {
   public @Nullable VersionedWrite newestChange(byte[] encodedKey, long timestamp, long fenceTs) {
     Cursor writes = seek(encodedKey, timestamp);
     long commitTs = versions.walkToChange(writes, encodedKey);
-    anchorAtPosition(writes, encodedKey);
     if (commitTs == 0 || !versions.write().isUsableAt(fenceTs)) {
       return null;
     }
@@ -101,10 +98,8 @@ public final class MvccReader implements AutoCloseable {
    */
   public LastChange lastChange(byte[] encodedKey, long seenTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
-    for (long distance = 1;
-        writes.valid() && KeyCodec.isVersionOf(writes.key(), encodedKey);
-        distance++) {
-      long commitTs = KeyCodec.timestamp(writes.key());
+    for (long distance = 1; writes.valid(); distance++) {
+      long commitTs = writes.commitTs();
       if (write.parse(writes.value()).type().changesValue()) {
         return ifSeen(new LastChange.Exist(commitTs, distance), commitTs, seenTs);
       }
@@ -115,10 +110,7 @@ public final class MvccReader implements AutoCloseable {
         case LastChange.NotExist none -> {
           return ifSeen(none, commitTs, seenTs); // TiKV also writes this above a Delete.
         }
-        case LastChange.Unknown _ -> {
-          writes.next();
-          anchorAtPosition(writes, encodedKey);
-        }
+        case LastChange.Unknown _ -> writes.next();
       }
     }
     return LastChange.NOT_EXIST;
@@ -144,8 +136,8 @@ public final class MvccReader implements AutoCloseable {
   public CommitRecord commitRecord(byte[] encodedKey, long startTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
     long newerChange = 0;
-    while (writes.valid() && KeyCodec.isVersionOf(writes.key(), encodedKey)) {
-      long commitTs = KeyCodec.timestamp(writes.key());
+    while (writes.valid()) {
+      long commitTs = writes.commitTs();
       if (Long.compareUnsigned(commitTs, startTs) < 0) {
         break;
       }
@@ -162,7 +154,6 @@ public final class MvccReader implements AutoCloseable {
         newerChange = commitTs;
       }
       writes.next();
-      anchorAtPosition(writes, encodedKey);
     }
     return CommitRecord.None.WITHOUT_OVERLAP;
   }
@@ -183,13 +174,12 @@ public final class MvccReader implements AutoCloseable {
     int order = cursorKey == null ? -1 : Bytes.compare(encodedKey, cursorKey);
     if (order > 0) {
       writes = advance(writes, target);
-    } else if (order == 0 && Long.compareUnsigned(timestamp, anchorTs) <= 0) {
+    } else if (order == 0) {
       writes.nearSeekVersion(target);
     } else {
       writes.seekVersion(target);
     }
     cursorKey = encodedKey;
-    anchorTs = timestamp;
     return writes;
   }
 
@@ -216,18 +206,11 @@ public final class MvccReader implements AutoCloseable {
     return writes;
   }
 
-  private Cursor use(EngineIterator iterator) {
+  private Cursor use(PrefixCursor entries) {
     close();
-    Cursor opened = new Cursor(iterator, statistics.write());
+    Cursor opened = new Cursor(entries, statistics.write());
     cursor = opened;
     return opened;
-  }
-
-  private void anchorAtPosition(Cursor writes, byte[] encodedKey) {
-    anchorTs =
-        writes.valid() && KeyCodec.isVersionOf(writes.key(), encodedKey)
-            ? KeyCodec.timestamp(writes.key())
-            : 0;
   }
 
   @Override

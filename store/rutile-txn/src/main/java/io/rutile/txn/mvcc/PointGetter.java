@@ -1,12 +1,11 @@
 package io.rutile.txn.mvcc;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockCodec;
@@ -69,7 +68,7 @@ public final class PointGetter implements AutoCloseable {
       if (record != null
           && LockCodec.decode(record) instanceof Lock lock
           && LockCheck.check(encodedKey, lock, spec) == LockCheck.Verdict.READ_THROUGH) {
-        byte[] value = versions.valueOf(encodedKey, lock, false);
+        byte[] value = versions.valueOf(encodedKey, lock);
         return value == null ? null : new KvRow(encodedKey, value, 0);
       }
     }
@@ -86,10 +85,8 @@ public final class PointGetter implements AutoCloseable {
 
   private @Nullable KvRow committed(byte[] encodedKey) {
     Cursor writes = position(encodedKey);
-    if (spec.refusesNewerVersions()
-        && writes.valid()
-        && KeyCodec.isVersionOf(writes.key(), encodedKey)) {
-      long newest = KeyCodec.timestamp(writes.key());
+    if (spec.refusesNewerVersions() && writes.valid()) {
+      long newest = writes.commitTs();
       if (Long.compareUnsigned(newest, spec.readTs()) > 0) {
         throw LockCheck.newerVersion(encodedKey, spec, 0, newest);
       }
@@ -98,7 +95,7 @@ public final class PointGetter implements AutoCloseable {
     if (commitTs == 0) {
       return null;
     }
-    byte[] value = versions.valueAt(encodedKey, spec.readTs(), false);
+    byte[] value = versions.valueAt(encodedKey, spec.readTs());
     return value == null ? null : new KvRow(encodedKey, value, commitTs);
   }
 
@@ -115,9 +112,7 @@ public final class PointGetter implements AutoCloseable {
     byte[] first = Versions.newestKey(encodedKey);
     Cursor writes = forOneKey(encodedKey, first);
     writes.seekVersion(first);
-    newest =
-        writes.valid()
-            && Long.compareUnsigned(KeyCodec.timestamp(writes.key()), spec.readTs()) <= 0;
+    newest = writes.valid() && Long.compareUnsigned(writes.commitTs(), spec.readTs()) <= 0;
     if (writes.valid() && !newest) {
       writes.nearSeekVersion(target);
     }
@@ -152,12 +147,12 @@ public final class PointGetter implements AutoCloseable {
 
   private Cursor open(byte[] lower, byte[] upper) {
     ReadOptions options = ReadOptions.DEFAULT.withFillCache(spec.fillCache());
-    return use(reader.iterator(Cf.WRITE, lower, upper, options));
+    return use(PrefixCursor.over(reader.iterator(Cf.WRITE, lower, upper, options)));
   }
 
-  private Cursor use(EngineIterator iterator) {
+  private Cursor use(PrefixCursor entries) {
     close();
-    Cursor opened = new Cursor(iterator, statistics.write());
+    Cursor opened = new Cursor(entries, statistics.write());
     cursor = opened;
     return opened;
   }

@@ -1,6 +1,5 @@
 package io.rutile.txn.mvcc;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.engine.api.Cf;
@@ -39,11 +38,11 @@ final class Versions {
    *     cursor is left on that record, or behind the key's versions, or where the jump began
    */
   long walkToChange(Cursor cursor, byte[] encodedKey) {
-    while (cursor.valid() && KeyCodec.isVersionOf(cursor.key(), encodedKey)) {
+    while (cursor.valid()) {
       write.parse(cursor.value());
       switch (write.type()) {
         case PUT, DELETE -> {
-          return KeyCodec.timestamp(cursor.key());
+          return cursor.commitTs();
         }
         case LOCK, ROLLBACK -> {
           if (write.lastChangeTs() == 0 && write.lastChangeVersions() > 0) {
@@ -72,11 +71,11 @@ final class Versions {
   }
 
   /** The value of the Put in {@link #write()}, or null when a reader at {@code readTs} may not. */
-  byte @Nullable [] valueAt(byte[] encodedKey, long readTs, boolean keyOnly) {
+  byte @Nullable [] valueAt(byte[] encodedKey, long readTs) {
     if (write.type() != WriteType.PUT || !write.isUsableAt(readTs)) {
       return null;
     }
-    byte[] value = keyOnly ? Bytes.EMPTY : write.shortValue();
+    byte[] value = write.shortValue();
     if (value == null) {
       value = longValue(encodedKey, write.startTs());
     } else {
@@ -88,14 +87,11 @@ final class Versions {
   }
 
   /** The value that a lock will commit, null for a deletion. */
-  byte @Nullable [] valueOf(byte[] encodedKey, Lock lock, boolean keyOnly) {
+  byte @Nullable [] valueOf(byte[] encodedKey, Lock lock) {
     if (lock.type() != LockType.PUT) {
       return null;
     }
     statistics.lock().processedKeys++;
-    if (keyOnly) {
-      return Bytes.EMPTY;
-    }
     byte[] value = lock.shortValue();
     return value != null ? value : longValue(encodedKey, lock.startTs());
   }

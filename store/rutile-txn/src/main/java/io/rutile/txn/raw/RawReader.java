@@ -7,6 +7,7 @@ import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
@@ -87,7 +88,7 @@ final class RawReader {
         return cursor.seekToFirst() ? cursor.value() : null;
       }
     }
-    try (EngineIterator cursor = snapshot.nearby(cf)) {
+    try (PrefixCursor cursor = snapshot.nearby(cf)) {
       return cursor.seek(encodedKey, encodedKey.length)
               && KeyCodec.isVersionOf(cursor.key(), encodedKey)
           ? cursor.value()

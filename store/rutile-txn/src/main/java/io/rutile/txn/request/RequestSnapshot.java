@@ -8,10 +8,12 @@ import io.rutile.engine.api.CacheOnlyReads;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.ForwardingPrefixCursor;
 import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.engine.api.IncompleteReadException;
 import io.rutile.engine.api.NeighborLookup;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.Buckets;
 import io.rutile.region.RegionSnapshot;
@@ -151,13 +153,13 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
-    return new Cursor(snapshot.nearby(cf));
+  public PrefixCursor nearby(Cf cf) {
+    return new MeteredPrefixCursor(snapshot.nearby(cf));
   }
 
   @Override
-  public EngineIterator versions() {
-    return new Cursor(snapshot.versions());
+  public PrefixCursor versions() {
+    return new MeteredPrefixCursor(snapshot.versions());
   }
 
   @Override
@@ -222,6 +224,31 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     }
   }
 
+  private final class MeteredPrefixCursor extends ForwardingPrefixCursor {
+    MeteredPrefixCursor(PrefixCursor cursor) {
+      super(cursor);
+    }
+
+    @Override
+    public boolean seek(byte[] key, int prefix) {
+      step(1);
+      return super.seek(key, prefix);
+    }
+
+    @Override
+    public int trySteps(byte[] key, int prefix, int maxSteps) {
+      int result = super.trySteps(key, prefix, maxSteps);
+      step(result < 0 ? ~result : result);
+      return result;
+    }
+
+    @Override
+    public boolean next() {
+      step(1);
+      return super.next();
+    }
+  }
+
   private final class Cursor implements EngineIterator {
     private final EngineIterator cursor;
 
@@ -238,12 +265,6 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     public boolean seek(byte[] key) {
       step(1);
       return cursor.seek(key);
-    }
-
-    @Override
-    public boolean seek(byte[] key, int prefix) {
-      step(1);
-      return cursor.seek(key, prefix);
     }
 
     @Override

@@ -142,7 +142,7 @@ final class OrphanScan {
     if (candidates.isEmpty()) {
       return;
     }
-    for (boolean valid = writes.seek(row, row.length); valid; valid = writes.next()) {
+    for (boolean valid = writes.seek(row); valid; valid = writes.next()) {
       if (!KeyCodec.isVersionOf(writes.key(), row)) {
         if (Bytes.startsWith(writes.key(), row)) {
           continue; // A raw key in the write CF, between the versions.

@@ -7,7 +7,9 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
+import io.rutile.region.DataPrefixCursor;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;
@@ -55,13 +57,13 @@ public record EngineRegionSnapshot(
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
-    return new Unprefixed(engine.nearby(cf));
+  public PrefixCursor nearby(Cf cf) {
+    return new DataPrefixCursor(engine.nearby(cf));
   }
 
   @Override
-  public EngineIterator versions() {
-    return new Unprefixed(engine.versions());
+  public PrefixCursor versions() {
+    return new DataPrefixCursor(engine.versions());
   }
 
   @Override
@@ -83,11 +85,6 @@ public record EngineRegionSnapshot(
     @Override
     public boolean seek(byte[] key) {
       return cursor.seek(KeyCodec.dataKey(key));
-    }
-
-    @Override
-    public boolean seek(byte[] key, int prefix) {
-      return cursor.seek(KeyCodec.dataKey(key), prefix + 1);
     }
 
     @Override

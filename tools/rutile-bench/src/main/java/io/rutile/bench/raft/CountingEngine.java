@@ -6,6 +6,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import java.nio.ByteBuffer;
@@ -90,13 +91,13 @@ final class CountingEngine extends ForwardingEngine {
   }
 
   @Override
-  public EngineIterator nearby(Cf cf) {
+  public PrefixCursor nearby(Cf cf) {
     settle();
     return super.nearby(cf);
   }
 
   @Override
-  public EngineIterator versions() {
+  public PrefixCursor versions() {
     settle();
     return super.versions();
   }

@@ -8,6 +8,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
+import io.rutile.engine.memory.ErraticEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.verify.trace.Trace;
 import java.nio.charset.StandardCharsets;
@@ -63,7 +64,7 @@ public final class TxnSim {
   private static final long CALM_MAX_NANOS = 60_000 * SimOptions.MILLI;
 
   final ManualTimers timers = new ManualTimers(START_MILLIS);
-  final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);
+  final KvEngine engine;
   final OpenTimestamps open = new OpenTimestamps();
   final SimOracle oracle;
   final TxnHistory history;
@@ -97,6 +98,7 @@ public final class TxnSim {
       long seed, int transactions, @Nullable Consumer<String> listener, @Nullable Trace trace) {
     this.seed = seed;
     this.listener = listener;
+    engine = IndexedEngine.over(new ErraticEngine(new MemoryKvEngine(), seed), IndexOptions.SMALL);
     SplittableRandom source = new SplittableRandom(seed);
     this.options = SimOptions.random(source);
     this.oracle = new SimOracle(timers, options.oracleStepMillis());

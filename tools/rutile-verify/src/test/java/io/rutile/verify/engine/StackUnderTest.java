@@ -17,6 +17,7 @@ import io.rutile.engine.api.CompactionFilter;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
+import io.rutile.engine.memory.ErraticEngine;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -110,7 +111,10 @@ final class StackUnderTest implements AutoCloseable {
             : Map.of(Cf.WRITE, filter);
     engine =
         IndexedEngine.over(
-            RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filters, null), indexes);
+            new ErraticEngine(
+                RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filters, null),
+                random.nextLong()),
+            indexes);
     writes = new SingleEngineKv(engine);
     storage =
         TxnStorage.start(

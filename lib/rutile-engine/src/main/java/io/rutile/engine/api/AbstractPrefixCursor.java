@@ -1,0 +1,123 @@
+package io.rutile.engine.api;
+
+import io.rutile.base.bytes.Bytes;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Confines an engine's cursor to a prefix. The engine's cursor may stand on the entry after the
+ * prefix, from where {@link #trySteps} continues; callers never see that entry.
+ */
+public abstract class AbstractPrefixCursor implements PrefixCursor {
+  private byte[] target = Bytes.EMPTY;
+  private int prefix;
+
+  /** The key that the engine's cursor is on; null if it has ended, at or after the prefix's end. */
+  private byte @Nullable [] position;
+
+  /** No entry lies between this key and the position. Null if the cursor needs a seek. */
+  private byte @Nullable [] passed;
+
+  /** Whether {@link #passed} is an entry that the cursor has left, and not a target. */
+  private boolean passedEntry;
+
+  private boolean valid;
+
+  /**
+   * Seeks, and returns the first key at or after the target. May be null if it lacks the prefix.
+   */
+  protected abstract byte @Nullable [] seekKey(byte[] key, int prefixLength);
+
+  /**
+   * Steps from a key with the prefix, and returns the next. May be null if that lacks the prefix.
+   */
+  protected abstract byte @Nullable [] nextKey(byte[] current, int prefixLength);
+
+  /** Steps towards another prefix, and returns the next key, or null for any reason. */
+  protected abstract byte @Nullable [] tryNextKey();
+
+  protected abstract byte[] currentValue();
+
+  @Override
+  public final boolean seek(byte[] key, int prefixLength) {
+    lose();
+    position = seekKey(key, prefixLength);
+    return arrive(key, prefixLength);
+  }
+
+  @Override
+  public final int trySteps(byte[] key, int prefixLength, int maxSteps) {
+    boolean samePrefix = prefixLength == prefix && hasPrefix(key);
+    boolean isAhead =
+        passed != null
+            && Bytes.compare(key, passed) >= (passedEntry ? 1 : 0)
+            && (samePrefix || !hasPrefix(key));
+    lose();
+    if (!isAhead) {
+      return ~0;
+    }
+    int steps = 0;
+    for (; position != null && Bytes.compare(position, key) < 0; steps++) {
+      if (steps == maxSteps) {
+        return ~steps;
+      }
+      position = samePrefix ? nextKey(position, prefix) : tryNextKey();
+    }
+    if (position == null && !samePrefix) {
+      return ~steps;
+    }
+    arrive(key, prefixLength);
+    return steps;
+  }
+
+  @Override
+  public final boolean next() {
+    byte[] left = key();
+    lose();
+    position = nextKey(left, prefix);
+    passed = left;
+    passedEntry = true;
+    valid = position != null && hasPrefix(position);
+    return valid;
+  }
+
+  /** Before each move, since it may throw, and when the cursor is closed. */
+  protected final void lose() {
+    passed = null;
+    valid = false;
+  }
+
+  private boolean arrive(byte[] key, int prefixLength) {
+    target = key;
+    prefix = prefixLength;
+    passed = key;
+    passedEntry = false;
+    valid = position != null && hasPrefix(position);
+    return valid;
+  }
+
+  private boolean hasPrefix(byte[] key) {
+    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
+  }
+
+  @Override
+  public final boolean valid() {
+    return valid;
+  }
+
+  @Override
+  public final byte[] key() {
+    if (!valid) {
+      throw new EngineException(
+          EngineException.Kind.INVALID_ARGUMENT, "the cursor is not on an entry");
+    }
+    return Objects.requireNonNull(position);
+  }
+
+  @Override
+  public final byte[] value() {
+    key();
+    return currentValue();
+  }
+}

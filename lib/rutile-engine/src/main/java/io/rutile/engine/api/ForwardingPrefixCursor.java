@@ -1,0 +1,45 @@
+package io.rutile.engine.api;
+
+/** Does as another cursor does, which it owns; a subclass says what it does otherwise. */
+public abstract class ForwardingPrefixCursor implements PrefixCursor {
+  private final PrefixCursor cursor;
+
+  protected ForwardingPrefixCursor(PrefixCursor cursor) {
+    this.cursor = cursor;
+  }
+
+  @Override
+  public boolean seek(byte[] key, int prefix) {
+    return cursor.seek(key, prefix);
+  }
+
+  @Override
+  public int trySteps(byte[] key, int prefix, int maxSteps) {
+    return cursor.trySteps(key, prefix, maxSteps);
+  }
+
+  @Override
+  public boolean next() {
+    return cursor.next();
+  }
+
+  @Override
+  public boolean valid() {
+    return cursor.valid();
+  }
+
+  @Override
+  public byte[] key() {
+    return cursor.key();
+  }
+
+  @Override
+  public byte[] value() {
+    return cursor.value();
+  }
+
+  @Override
+  public void close() {
+    cursor.close();
+  }
+}

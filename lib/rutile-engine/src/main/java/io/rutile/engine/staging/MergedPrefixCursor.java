@@ -1,0 +1,108 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.collect.SortedTree;
+import io.rutile.engine.api.PrefixCursor;
+import io.rutile.engine.staging.StagedChanges.Change;
+import java.util.Arrays;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An engine's prefix cursor with staged changes on top. While a staged value is current, the
+ * engine's cursor stands beyond its key. Owned by one thread.
+ */
+final class MergedPrefixCursor implements PrefixCursor {
+  private final SortedTree<Change> changes;
+  private final PrefixCursor stored;
+  private byte[] target = Bytes.EMPTY;
+  private int prefix;
+
+  /** The current change, or the next one with the prefix. */
+  private SortedTree.@Nullable Node<Change> change;
+
+  /** The current entry's value, if it is staged. */
+  private byte @Nullable [] stagedValue;
+
+  MergedPrefixCursor(SortedTree<Change> changes, PrefixCursor stored) {
+    this.changes = changes;
+    this.stored = stored;
+  }
+
+  @Override
+  public boolean seek(byte[] key, int prefixLength) {
+    stagedValue = null;
+    stored.seek(key, prefixLength);
+    return start(key, prefixLength);
+  }
+
+  @Override
+  public int trySteps(byte[] key, int prefixLength, int maxSteps) {
+    stagedValue = null;
+    int steps = stored.trySteps(key, prefixLength, maxSteps);
+    if (steps >= 0) {
+      start(key, prefixLength);
+    }
+    return steps;
+  }
+
+  private boolean start(byte[] key, int prefixLength) {
+    target = key;
+    prefix = prefixLength;
+    return settle(changes.atOrAfter(key));
+  }
+
+  @Override
+  public boolean next() {
+    if (stagedValue != null) {
+      return settle(changes.after(key()));
+    }
+    stored.next();
+    return settle(change);
+  }
+
+  private boolean settle(SortedTree.@Nullable Node<Change> first) {
+    stagedValue = null;
+    for (change = first;
+        change != null && hasPrefix(change.key);
+        change = changes.after(change.key)) {
+      int order = stored.valid() ? Bytes.compare(stored.key(), change.key) : 1;
+      if (order < 0) {
+        break;
+      }
+      if (order == 0) {
+        stored.next();
+      }
+      stagedValue = change.value.value();
+      if (stagedValue != null) {
+        break;
+      }
+    }
+    return valid();
+  }
+
+  private boolean hasPrefix(byte[] key) {
+    return key.length >= prefix && Arrays.equals(key, 0, prefix, target, 0, prefix);
+  }
+
+  @Override
+  public boolean valid() {
+    return stagedValue != null || stored.valid();
+  }
+
+  @Override
+  public byte[] key() {
+    return stagedValue != null ? Objects.requireNonNull(change).key : stored.key();
+  }
+
+  @Override
+  public byte[] value() {
+    return stagedValue != null ? stagedValue.clone() : stored.value();
+  }
+
+  @Override
+  public void close() {
+    stagedValue = null;
+    stored.close();
+  }
+}

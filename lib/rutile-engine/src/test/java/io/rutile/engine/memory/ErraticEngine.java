@@ -1,0 +1,145 @@
+package io.rutile.engine.memory;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.CacheOnlyReads;
+import io.rutile.engine.api.CachedRow;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.CopyingCursor;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ForwardingEngine;
+import io.rutile.engine.api.ForwardingPrefixCursor;
+import io.rutile.engine.api.ForwardingReader;
+import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.PrefixCursor;
+import io.rutile.engine.api.ReadOptions;
+import java.util.List;
+import java.util.Random;
+import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * An engine that uses all the freedom of its interface, as RocksDB does only on large or aged data:
+ * cursors refuse to step or to look ahead, multi-gets stop short, cache-only reads miss, and
+ * estimates are zero or far off. The seed decides when, and how often.
+ */
+public final class ErraticEngine extends ForwardingEngine {
+  private final Random random;
+  private final int percent;
+
+  public ErraticEngine(KvEngine engine, long seed) {
+    super(engine);
+    random = new Random(new SplittableRandom(seed).nextLong());
+    percent = List.of(0, 2, 20).get(random.nextInt(3));
+  }
+
+  private boolean strikes() {
+    return random.nextInt(100) < percent;
+  }
+
+  private void mayMiss() {
+    if (CacheOnlyReads.isActive() && strikes() && random.nextInt(8) == 0) {
+      throw CacheOnlyReads.abandon();
+    }
+  }
+
+  private long distort(long estimate) {
+    return random.nextInt(100) < 2 * percent ? estimate * List.of(0, 1000).get(random.nextInt(2)) : estimate;
+  }
+
+  @Override
+  public long approximateSize(Cf cf, byte[] start, byte[] end) {
+    return distort(super.approximateSize(cf, start, end));
+  }
+
+  @Override
+  public long approximateKeys(Cf cf, byte[] start, byte[] end) {
+    return distort(super.approximateKeys(cf, start, end));
+  }
+
+  @Override
+  public EngineSnapshot snapshot() {
+    return new Snapshot(super.snapshot());
+  }
+
+  private final class Snapshot extends ForwardingReader implements EngineSnapshot {
+    private final EngineSnapshot plain;
+
+    Snapshot(EngineSnapshot plain) {
+      super(plain);
+      this.plain = plain;
+    }
+
+    @Override
+    public byte @Nullable [] get(Cf cf, byte[] key) {
+      mayMiss();
+      return super.get(cf, key);
+    }
+
+    @Override
+    public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
+      mayMiss();
+      boolean stops = keys.size() > 1 && strikes();
+      return super.multiGet(cf, stops ? keys.subList(0, random.nextInt(1, keys.size())) : keys);
+    }
+
+    @Override
+    public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
+      mayMiss();
+      if (strikes()) {
+        return new CopyingCursor(iterator(cf, lower, upper, options));
+      }
+      return (strikes() ? PoisoningCursor.around(plain) : plain).inPlace(cf, lower, upper, options);
+    }
+
+    @Override
+    public PrefixCursor nearby(Cf cf) {
+      return new Cursor(super.nearby(cf));
+    }
+
+    @Override
+    public PrefixCursor versions() {
+      return new Cursor(super.versions());
+    }
+
+    @Override
+    public void stopPooling() {
+      plain.stopPooling();
+    }
+
+    @Override
+    public void keep(Cf cf, byte[] key, CachedRow row) {
+      plain.keep(cf, key, row);
+    }
+
+    @Override
+    public void close() {
+      plain.close();
+    }
+  }
+
+  private final class Cursor extends ForwardingPrefixCursor {
+    Cursor(PrefixCursor plain) {
+      super(plain);
+    }
+
+    @Override
+    public boolean seek(byte[] key, int prefix) {
+      mayMiss();
+      return super.seek(key, prefix);
+    }
+
+    /** No cursor can step to the empty key, which leaves it on no entry. */
+    @Override
+    public int trySteps(byte[] key, int prefix, int maxSteps) {
+      mayMiss();
+      return strikes() ? super.trySteps(Bytes.EMPTY, 0, 0) : super.trySteps(key, prefix, maxSteps);
+    }
+
+    @Override
+    public boolean next() {
+      mayMiss();
+      return super.next();
+    }
+  }
+}

@@ -1,0 +1,27 @@
+package io.rutile.region;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.engine.api.ForwardingPrefixCursor;
+import io.rutile.engine.api.PrefixCursor;
+
+/** An engine's prefix cursor as a region shows it: with keys that lack the data prefix. */
+public class DataPrefixCursor extends ForwardingPrefixCursor {
+  public DataPrefixCursor(PrefixCursor engine) {
+    super(engine);
+  }
+
+  @Override
+  public final boolean seek(byte[] key, int prefix) {
+    return super.seek(KeyCodec.dataKey(key), prefix + 1);
+  }
+
+  @Override
+  public final int trySteps(byte[] key, int prefix, int maxSteps) {
+    return super.trySteps(KeyCodec.dataKey(key), prefix + 1, maxSteps);
+  }
+
+  @Override
+  public byte[] key() {
+    return KeyCodec.originKey(super.key());
+  }
+}
