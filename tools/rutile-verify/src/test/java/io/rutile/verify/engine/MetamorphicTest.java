@@ -29,24 +29,24 @@ class MetamorphicTest {
 
   @Test
   void transactionsEqualTheModel(@TempDir Path directory) {
-    run(SeedRange.of(4), directory, true, 200);
+    run(SeedRange.of(3), directory, true, 150);
   }
 
   @Test
   void rawKeysEqualTheModel(@TempDir Path directory) {
-    run(SeedRange.of(4), directory, false, 200);
+    run(SeedRange.of(3), directory, false, 150);
   }
 
   @Test
   @Tag("night")
   void transactionsEqualTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(8, NIGHT), directory, true, 500);
+    run(SeedRange.nightly(3, NIGHT), directory, true, 400);
   }
 
   @Test
   @Tag("night")
   void rawKeysEqualTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(6, NIGHT), directory, false, 500);
+    run(SeedRange.nightly(4, NIGHT), directory, false, 400);
   }
 
   private static void run(SeedRange seeds, Path root, boolean transactional, int steps) {

@@ -57,7 +57,7 @@ final class RandomHistory implements AutoCloseable {
     add("age", 6, transactions::age);
     add("resume", 12, transactions::resume);
     add("revisit", 8, resolutions::revisit);
-    add("flashback", 2, () -> Flashback.draw(f).run(this::compact));
+    add("flashback", 2, this::flashBack);
     add("TiKV's records", 6, loads::writeAsTikv);
     add("delete range", 1, () -> deleteRange(f.txnKeys.run(f.random, 40)));
     add("backup", 2, loads::backUp);
@@ -131,6 +131,11 @@ final class RandomHistory implements AutoCloseable {
       f.succeed(f.stack.txn().deleteRange(request.setStartKey(start).setEndKey(end).build()));
     }
     f.model.deleteRange(run);
+  }
+
+  private void flashBack() {
+    resolutions.releasePessimisticLocks();
+    Flashback.draw(f).run(this::compact);
   }
 
   private void restore() {

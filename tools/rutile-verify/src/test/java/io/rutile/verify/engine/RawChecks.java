@@ -80,11 +80,12 @@ record RawChecks(Fixture f) {
 
   private void scan(Run run) {
     boolean reverse = f.oneIn(3);
+    boolean unbounded = f.api == APIVersion.V1TTL && run.equals(f.rawKeys.all()) && f.oneIn(2);
     RawScanRequest request =
         RawScanRequest.newBuilder()
             .setContext(context())
-            .setStartKey(wire(reverse ? run.end() : run.start()))
-            .setEndKey(wire(reverse ? run.start() : run.end()))
+            .setStartKey(wire(unbounded ? "" : reverse ? run.end() : run.start()))
+            .setEndKey(wire(unbounded ? "" : reverse ? run.start() : run.end()))
             .setReverse(reverse)
             .setKeyOnly(f.oneIn(6))
             .setLimit(f.oneIn(3) ? f.random.nextInt(20) : 999)

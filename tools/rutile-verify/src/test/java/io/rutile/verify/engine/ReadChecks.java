@@ -24,11 +24,13 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.txn.mvcc.MvccInfos;
+import io.rutile.txn.mvcc.RangeProperties;
 import io.rutile.verify.engine.KeySpace.Run;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
@@ -44,6 +46,7 @@ record ReadChecks(Fixture f) {
     batchGet(f.inAnyOrder(f.someOf(run.keys())), View.draw(f).withCommitTs(f.oneIn(4)));
     if (f.oneIn(4)) {
       scanLocks(f.txnKeys.run(f.random, 80));
+      countVersions(f.txnKeys.run(f.random, 20));
       listVersions(f.txnKeys.run(f.random, 1).start());
     }
   }
@@ -186,6 +189,20 @@ record ReadChecks(Fixture f) {
               .toList();
       same(found, List.copyOf(expected), () -> "versions of " + key);
     }
+  }
+
+  /** A range's properties count at least what GC must keep. */
+  private void countVersions(Run run) {
+    Map<String, String> found =
+        RangeProperties.of(f.stack.engine, version(run.start(), -1), version(run.end(), -1));
+    long safePoint = f.model.safePoint();
+    long newest = run.keys().stream().mapToLong(f.model::newestRecordTs).max().orElseThrow();
+    assertThat(Math.max(safePoint, Long.parseLong(found.get("mvcc.max_ts"))))
+        .isEqualTo(Math.max(safePoint, newest));
+    assertThat(Long.parseLong(found.get("mvcc.num_rows")))
+        .isBetween(
+            run.keys().stream().filter(key -> f.model.value(key) != null).count(),
+            (long) run.keys().size());
   }
 
   static List<String> rows(List<KvPair> pairs) {

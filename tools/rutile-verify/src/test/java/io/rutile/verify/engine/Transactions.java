@@ -157,6 +157,9 @@ final class Transactions {
     } else if (f.oneIn(2)) {
       request.setMinCommitTs(txn.startTs() + 1);
     }
+    if (!pessimistic && refusals(txn, request.getMutationsList(), List.of()).isEmpty()) {
+      request.setSkipConstraintCheck(f.oneIn(10));
+    }
     send(txn, request.build());
   }
 
