@@ -85,6 +85,16 @@ final class BulkLoads {
     load(false);
   }
 
+  /** The rows that the table begins with. */
+  void fillTable() {
+    long startTs = f.model.nextTs();
+    long commitTs = f.model.nextTs();
+    for (String key : f.someOf(f.txnKeys.all().keys())) {
+      addVersion(key, commitTs, new Version(startTs, f.newValue()));
+    }
+    load(f.oneIn(2));
+  }
+
   void backUp() {
     backup = new TreeMap<>();
     f.model.rows.forEach((key, versions) -> backup.put(key, new TreeMap<>(versions)));

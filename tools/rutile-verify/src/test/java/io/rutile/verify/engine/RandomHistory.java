@@ -41,11 +41,12 @@ final class RandomHistory implements AutoCloseable {
     loads = new BulkLoads(f);
     if (transactional) {
       addTransactionalOperations();
+      loads.fillTable();
     }
     addRawOperations(transactional ? 1 : 4);
     add("GC", 5, this::collect);
     add("flush", 4, () -> f.stack.engine.flush());
-    add("compact", 5, this::compactAndCheck);
+    add("compact", transactional ? 5 : 10, this::compactAndCheck);
     add("maintain", 4, () -> f.stack.engine.maintain());
     add("pin a snapshot", 2, this::togglePin);
     add("reopen", 1, this::reopen);
@@ -54,7 +55,7 @@ final class RandomHistory implements AutoCloseable {
   private void addTransactionalOperations() {
     Transactions transactions = new Transactions(f, resolutions);
     add("transaction", 36, transactions::one);
-    add("age", 6, transactions::age);
+    add("age", 6, thenCheck(transactions::age));
     add("resume", 12, transactions::resume);
     add("revisit", 8, resolutions::revisit);
     add("flashback", 2, this::flashBack);
@@ -62,14 +63,14 @@ final class RandomHistory implements AutoCloseable {
     add("delete range", 1, () -> deleteRange(f.txnKeys.run(f.random, 40)));
     add("backup", 2, loads::backUp);
     add("restore", 3, this::restore);
-    add("snapshot", 2, loads::installTxnSnapshot);
+    add("snapshot", 2, thenCheck(loads::installTxnSnapshot));
   }
 
   private void addRawOperations(int share) {
     RawWrites writes = new RawWrites(f);
     add("raw write", 6 * share, writes::write);
     add("raw age", 1, writes::age);
-    add("raw snapshot", share, () -> loads.installRawSnapshot(writes));
+    add("raw snapshot", share, thenCheck(() -> loads.installRawSnapshot(writes)));
     if (f.api != APIVersion.V2) {
       add("raw import", 1, () -> loads.importRaw(writes));
     }
@@ -81,6 +82,14 @@ final class RandomHistory implements AutoCloseable {
   /** Each history has its own mix, so that some have long stretches without an operation. */
   private void add(String name, int weight, Runnable action) {
     operations.add(new Operation(name, weight * (1 + f.random.nextInt(3)), action));
+  }
+
+  /** Reads every key, before a later write or compaction can hide a fault. */
+  private Runnable thenCheck(Runnable action) {
+    return () -> {
+      action.run();
+      checkEverything();
+    };
   }
 
   void step() {

@@ -90,7 +90,10 @@ final class StackUnderTest implements AutoCloseable {
     Map<String, String> rocks = rocksSettings(random);
     IndexOptions indexes =
         new IndexOptions(
-                32 << 10, 1 + random.nextInt(8), 2 << random.nextInt(8), 8 << random.nextInt(8))
+                (32 << 10) << random.nextInt(5),
+                1 + random.nextInt(8),
+                2 << random.nextInt(8),
+                8 << random.nextInt(8))
             .only(mostly(random), mostly(random), mostly(random), mostly(random));
     Map<String, String> gc =
         new TreeMap<>(

@@ -36,7 +36,7 @@ final class Transactions {
   }
 
   /** What the transactions of one application usually do. */
-  private record Habit(Style style, Op op, int rollbackPercent) {}
+  private record Habit(Style style, Op op, int rollbackPercent, boolean primaryElsewhere) {}
 
   private record Txn(long startTs, String primary, Op op, boolean careless) {}
 
@@ -55,7 +55,8 @@ final class Transactions {
     return new Habit(
         f.oneIn(3) ? f.pick(List.of(Style.values())) : Style.values()[f.random.nextInt(2)],
         f.pick(List.of(Op.Put, Op.Put, Op.Del, Op.Lock)),
-        f.pick(List.of(0, 0, 30, 100)));
+        f.pick(List.of(0, 0, 30, 100, 100)),
+        f.oneIn(2));
   }
 
   /** One transaction, which may stay open. */
@@ -67,7 +68,7 @@ final class Transactions {
 
   /** Up to hundreds of similar transactions on a few keys, or dozens on many. */
   void age() {
-    List<String> keys = f.txnKeys.run(f.random, f.pick(List.of(1, 2, 4, 30))).keys();
+    List<String> keys = f.someOf(f.txnKeys.run(f.random, f.pick(List.of(1, 2, 4, 30))).keys());
     Habit habit = drawHabit();
     for (int left = f.random.nextInt(Math.min(300, 600 / keys.size())); left > 0; left--) {
       run(keys, f.oneIn(60) ? drawHabit() : habit, false);
@@ -103,7 +104,8 @@ final class Transactions {
         unusual && !idle.isEmpty() && f.oneIn(careless ? 2 : 8)
             ? idle.remove(f.random.nextInt(idle.size()))
             : f.model.nextTs();
-    Txn txn = new Txn(startTs, keys.getFirst(), habit.op(), careless);
+    String primary = habit.primaryElsewhere() ? f.txnKeys.all().end() : keys.getFirst();
+    Txn txn = new Txn(startTs, primary, habit.op(), careless);
     switch (habit.style()) {
       case OPTIMISTIC -> prewrite(txn, keys, false);
       case PIPELINED -> flush(txn, keys);
