@@ -68,14 +68,14 @@ final class RandomHistory implements AutoCloseable {
 
   private void addRawOperations(int share) {
     RawWrites writes = new RawWrites(f);
-    add("raw write", 6 * share, writes::write);
+    add("raw write", 4 * share, transactional ? writes::write : thenCheck(writes::write));
     add("raw age", 1, writes::age);
     add("raw snapshot", share, thenCheck(() -> loads.installRawSnapshot(writes)));
     if (f.api != APIVersion.V2) {
       add("raw import", 1, () -> loads.importRaw(writes));
     }
     if (f.api != APIVersion.V1) {
-      add("wait", share, () -> f.stack.advance(Duration.ofSeconds(f.random.nextInt(40))));
+      add("wait", 2 * share, () -> f.stack.advance(Duration.ofSeconds(f.random.nextInt(40))));
     }
   }
 

@@ -24,14 +24,16 @@ import java.util.Objects;
 final class RawWrites {
   private final Fixture f;
   private final int ttlPercent;
+  private final int maxTtlSeconds;
 
   RawWrites(Fixture f) {
     this.f = f;
-    ttlPercent = f.api == APIVersion.V1 ? 0 : f.pick(List.of(30, 80, 100));
+    ttlPercent = f.api == APIVersion.V1 ? 0 : f.pick(List.of(50, 100, 100));
+    maxTtlSeconds = f.pick(List.of(2, 8, 40));
   }
 
   long drawTtlSeconds() {
-    return f.random.nextInt(100) < ttlPercent ? 1 + f.random.nextInt(40) : 0;
+    return f.random.nextInt(100) < ttlPercent ? 1 + f.random.nextInt(maxTtlSeconds) : 0;
   }
 
   void write() {
