@@ -44,7 +44,9 @@ public final class ErraticEngine extends ForwardingEngine {
   }
 
   private long distort(long estimate) {
-    return random.nextInt(100) < 2 * percent ? estimate * List.of(0, 1000).get(random.nextInt(2)) : estimate;
+    return random.nextInt(100) < 2 * percent
+        ? estimate * List.of(0, 1000).get(random.nextInt(2))
+        : estimate;
   }
 
   @Override
