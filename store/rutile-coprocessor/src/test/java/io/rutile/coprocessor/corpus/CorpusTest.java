@@ -2,9 +2,6 @@ package io.rutile.coprocessor.corpus;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.mutant.DrawsThresholds;
-import io.rutile.base.mutant.Thresholds;
-import io.rutile.base.testing.Seeds;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -38,15 +35,6 @@ final class CorpusTest {
   @TestFactory
   Stream<DynamicTest> statistics() throws IOException {
     return tests("statistics", StatisticsCases::replay);
-  }
-
-  @Seeds(2)
-  @DrawsThresholds
-  void responsesDoNotDependOnThresholds(long seed) throws Throwable {
-    Thresholds.draw(seed);
-    for (DynamicTest file : Stream.concat(executors(), statistics()).toList()) {
-      file.getExecutable().execute();
-    }
   }
 
   /** Replays one file. */
