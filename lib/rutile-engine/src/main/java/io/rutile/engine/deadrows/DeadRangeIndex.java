@@ -2,6 +2,7 @@ package io.rutile.engine.deadrows;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
 import io.rutile.engine.batch.EncodedBatch;
@@ -31,10 +32,10 @@ public final class DeadRangeIndex implements WriteTracker {
   /** The first byte of a Put record. */
   private static final byte PUT = 'P';
 
-  private static final int MAX_ENTRIES = 256;
+  private static final int MAX_ENTRIES = Threshold.of(256);
 
   /** Longer bounds are not remembered, which limits the index to half a megabyte. */
-  private static final int MAX_KEY_BYTES = 1024;
+  private static final int MAX_KEY_BYTES = Threshold.of(1024);
 
   private static final class Entry {
     final DeadRanges.Range range;

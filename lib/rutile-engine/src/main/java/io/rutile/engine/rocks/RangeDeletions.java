@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.ReadCounters;
@@ -31,10 +32,10 @@ final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
 
   /** As many may lie in the memtable with the deletion that covers them, by RocksDB's estimate. */
-  private static final int COVERED_MAX = 64;
+  private static final int COVERED_MAX = Threshold.of(64);
 
   /** The most that point deletes may add to a batch, which is on the heap. */
-  private static final int POINT_BYTES_MAX = 4 << 20;
+  private static final int POINT_BYTES_MAX = Threshold.of(4 << 20);
 
   /** A range may hold this many times more tombstones than keys, so that flushes stay rare. */
   private static final long TOMBSTONES_PER_KEY = 2;

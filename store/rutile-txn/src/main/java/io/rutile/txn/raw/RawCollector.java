@@ -2,6 +2,7 @@ package io.rutile.txn.raw;
 
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.Async;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.Applied;
 import io.rutile.region.RaftKv;
@@ -42,7 +43,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class RawCollector implements GcJob {
   private static final Logger LOG = LoggerFactory.getLogger(RawCollector.class);
-  private static final long MAX_BATCH_SCANNED = 200_000;
+  private static final int MAX_BATCH_SCANNED = Threshold.of(200_000);
 
   /** The regions that this store leads now, in any order. */
   @FunctionalInterface

@@ -8,6 +8,7 @@ import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
@@ -34,7 +35,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class TtlChecker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TtlChecker.class);
-  private static final int STEP_ENTRIES = 50_000;
+  private static final int STEP_ENTRIES = Threshold.of(50_000);
 
   /** A region is compacted when this many bytes have expired, or this share of them. */
   private static final long EXPIRED_BYTES = 32L << 20;

@@ -3,6 +3,7 @@ package io.rutile.txn.scan;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.memory.OffHeap;
+import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.EngineReader;
 import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
@@ -15,7 +16,7 @@ import io.rutile.txn.mvcc.ReadStatistics;
  */
 final class DescendingRows extends NewestRows {
   /** Versions of one key to walk over before seeking. */
-  private static final int VERSION_BOUND = 16;
+  private static final int VERSION_BOUND = Threshold.of(16);
 
   private final DeadRun deadRun;
   private boolean started;

@@ -8,6 +8,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
@@ -135,24 +136,33 @@ final class StackUnderTest implements AutoCloseable {
     coprocessor =
         new Coprocessor(
             storage, timers, Randoms.seeded(0), ConfigRecords.defaults(Coprocessor.Settings.class));
-    startGc(filter, ConfigRecords.with(GcSettings.defaults(), gc));
+    startGc(api, filter, ConfigRecords.with(GcSettings.defaults(), gc));
   }
 
-  private void startGc(VersionFilter filter, GcSettings settings) {
+  private void startGc(APIVersion api, VersionFilter filter, GcSettings settings) {
     LocalRegions local =
         () -> List.of(new LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, engine.changes()));
+    RawCollector.LedRegions led =
+        () ->
+            List.of(
+                new RawCollector.LedRegion(CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changes()));
     GcWorker worker =
         storage.startGc(
-            () ->
-                List.of(
-                    new RawCollector.LedRegion(
-                        CONTEXT, Bytes.EMPTY, Bytes.EMPTY, engine.changes())),
+            led,
             local,
             () -> CompletableFuture.completedFuture(SafePoints.ofCluster(model.safePoint())),
             filter,
             settings,
             () -> false);
     storage.startTtlChecker(local, worker.runtime().compactions(), Duration.ofMinutes(1));
+    if (api == APIVersion.V2) {
+      SafePoints noBarriers = SafePoints.ofCluster(TimeStamp.MAX).exclusive();
+      storage.startRawExpiry(
+          worker,
+          led,
+          () -> CompletableFuture.completedFuture(noBarriers),
+          () -> Duration.ofMinutes(1));
+    }
   }
 
   /** With tiny levels, a history's data spreads over all of them. */

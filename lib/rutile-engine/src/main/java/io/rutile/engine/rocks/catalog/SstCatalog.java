@@ -46,7 +46,7 @@ public final class SstCatalog {
 
   private static final int MAX_LISTS = Threshold.of(4096);
   private static final int LAST_LEVEL = 6;
-  private static final int PAGE_FILES = 256;
+  private static final int PAGE_FILES = Threshold.of(256);
 
   /** A smaller file cannot distort a region's size by much. */
   private static final long MIN_SAMPLED_BYTES = 4 << 20;
