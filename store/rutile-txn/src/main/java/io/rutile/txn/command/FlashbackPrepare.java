@@ -33,7 +33,8 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   @Override
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
-    byte[] first = FlashbackAction.firstKey(env.snapshot(), start, end, request.getStartTs());
+    byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
+    byte[] first = locked != null ? locked : FlashbackAction.nextKey(env.snapshot(), start, end);
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       if (first != null
           && reader.loadLock(first) == null

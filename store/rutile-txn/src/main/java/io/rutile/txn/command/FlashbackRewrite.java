@@ -7,7 +7,6 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.command.action.FlashbackAction;
-import io.rutile.txn.command.action.Locks;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.TxnException;
@@ -56,19 +55,18 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   public WriteResult<FlashbackToVersionResponse> process(CommandEnv env) {
     Requests.checkStartTs(request.getStartTs());
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
-    FlashbackToVersionResponse done = FlashbackToVersionResponse.getDefaultInstance();
-    byte[] first = FlashbackAction.firstKey(env.snapshot(), start, end, request.getStartTs());
-    if (first == null) {
-      return WriteResult.of(done);
-    }
+    byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
-      if (Locks.own(reader.loadLock(first), request.getStartTs()) == null) {
-        if (reader.commitRecord(first, request.getStartTs()).committedTs() != 0) {
-          return WriteResult.of(done);
-        }
-        throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
+      if (locked != null) {
+        return rewrite(env, reader, locked);
       }
-      return rewrite(env, reader, first);
+      byte[] changed =
+          FlashbackAction.firstChangedKey(env.snapshot(), start, end, request.getVersion());
+      if (changed == null
+          || reader.commitRecord(changed, request.getStartTs()).committedTs() != 0) {
+        return WriteResult.of(FlashbackToVersionResponse.getDefaultInstance());
+      }
+      throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
     }
   }
 

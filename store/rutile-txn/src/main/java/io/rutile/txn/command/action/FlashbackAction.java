@@ -34,11 +34,8 @@ public final class FlashbackAction {
     }
   }
 
-  /**
-   * The key that a flashback has locked, or else the one that it is to lock; null for an empty
-   * range. The lock decides, because GC may since have removed that key's last record.
-   */
-  public static byte @Nullable [] firstKey(
+  /** The key that a flashback has locked, or null. GC may since have removed its last record. */
+  public static byte @Nullable [] lockedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, start, end, ReadOptions.DEFAULT)) {
       for (boolean valid = locks.seekToFirst(); valid; valid = locks.next()) {
@@ -47,7 +44,24 @@ public final class FlashbackAction {
         }
       }
     }
-    return nextKey(snapshot, start, end);
+    return null;
+  }
+
+  /**
+   * The first key with a record above the version, or null. Unlike the first key with any record,
+   * it is the same on every replica, however far GC has come there.
+   */
+  public static byte @Nullable [] firstChangedKey(
+      RegionSnapshot snapshot, byte[] start, byte[] end, long version) {
+    try (EngineIterator writes = snapshot.iterator(Cf.WRITE, start, end, ReadOptions.DEFAULT)) {
+      for (boolean valid = writes.seekToFirst(); valid; valid = writes.next()) {
+        byte[] key = writes.key();
+        if (Long.compareUnsigned(KeyCodec.timestamp(key), version) > 0) {
+          return KeyCodec.truncateTimestamp(key);
+        }
+      }
+    }
+    return null;
   }
 
   /** Where the keys behind {@code encodedKey} begin. */
