@@ -14,6 +14,9 @@ import java.util.List;
  *     everything from the leader
  */
 public record Founding(List<MemberRecord> members, boolean founder) {
+  /** The index of the snapshot that founders start from. */
+  static final long FIRST_INDEX = 1;
+
   public Founding {
     members = List.copyOf(members);
   }
@@ -33,7 +36,7 @@ public record Founding(List<MemberRecord> members, boolean founder) {
     if (founder) {
       ConfState.Builder voters = ConfState.newBuilder();
       members.stream().map(MemberRecord::getId).sorted().forEach(voters::addVoters);
-      base.setAppliedIndex(1).setAppliedTerm(1).setConfState(voters);
+      base.setAppliedIndex(FIRST_INDEX).setAppliedTerm(1).setConfState(voters);
     }
     return base.build();
   }

@@ -122,13 +122,17 @@ final class GroupChanges {
         : refused("etcdserver: re-configuration failed due to not enough started members");
   }
 
-  /** Gives one learner that has caught up its vote. */
+  /**
+   * Gives one learner that has caught up its vote. It must have published its name and URLs: until
+   * then, a process that joins with an empty directory at its peer URL is given its ID.
+   */
   void promote() {
     if (node.confState().getLearnersCount() == 0 || node.hasPendingConf()) {
       return;
     }
     for (PeerProgress member : node.status().progress()) {
       if (member.learner()
+          && machine.hasRun(member.id())
           && member.recentActive()
           && member.state() == ProgressState.REPLICATE
           && member.match() + CAUGHT_UP_ENTRIES >= node.lastIndex()) {

@@ -40,6 +40,9 @@ final class MetaLog implements RaftStorage {
 
   private long truncatedTerm;
 
+  /** The last durable index, for any thread. */
+  private volatile long storedIndex;
+
   /**
    * @param base the snapshot found at start: the log must reach on from it
    * @param snapshots for a member that is too far behind
@@ -73,6 +76,12 @@ final class MetaLog implements RaftStorage {
     if (hardState.getCommit() < base.getAppliedIndex()) {
       hardState = hardState.toBuilder().setCommit(base.getAppliedIndex()).build();
     }
+    storedIndex = lastIndex();
+  }
+
+  /** Whether this is a founder's log that has never held an entry. Any thread. */
+  boolean isBlank() {
+    return storedIndex == Founding.FIRST_INDEX;
   }
 
   /** The first snapshot is saved before anything is logged, so a used log has lost its snapshot. */
@@ -121,6 +130,7 @@ final class MetaLog implements RaftStorage {
     batch.reset(GROUP, index + 1);
     batch.putState(GROUP, state());
     log.write(batch, true);
+    storedIndex = index;
   }
 
   private byte[] state() {
@@ -151,6 +161,7 @@ final class MetaLog implements RaftStorage {
     }
     log.write(batch, ready.mustSync());
     append(ready.entries());
+    storedIndex = lastIndex();
   }
 
   private void append(List<Entry> added) {

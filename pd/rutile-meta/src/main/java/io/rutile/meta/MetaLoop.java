@@ -87,11 +87,8 @@ final class MetaLoop implements AutoCloseable {
   private volatile boolean running = true;
   private long claimedTerm;
 
-  /**
-   * This member has applied its own removal, or was told of it: it ends when the others have been
-   * told.
-   */
-  private boolean leaving;
+  /** Why this member ends, once it has sent this round's messages. */
+  private @Nullable MetaStoreException leaving;
 
   private long bytesSinceSnapshot;
   private int ticks;
@@ -172,6 +169,10 @@ final class MetaLoop implements AutoCloseable {
     return voters;
   }
 
+  boolean isBlankFounder() {
+    return log.isBlank();
+  }
+
   boolean isLeaseValid(long term) {
     LeaderLease held = lease;
     return term != 0 && held.term() == term && held.validAt(clock.monotonicNanos());
@@ -220,8 +221,8 @@ final class MetaLoop implements AutoCloseable {
       process(null);
     }
     barriers.release(machine.appliedIndex());
-    if (leaving) {
-      throw MetaStoreException.removed();
+    if (leaving != null) {
+      throw leaving;
     }
   }
 
@@ -277,7 +278,7 @@ final class MetaLoop implements AutoCloseable {
       case MetaTask.RewriteSnapshot() -> writeSnapshot();
       case MetaTask.Unreachable report -> node.reportUnreachable(report.memberId());
       case MetaTask.SnapshotSent sent -> node.reportSnapshot(sent.memberId(), sent.delivered());
-      case MetaTask.Removed() -> leaving = true;
+      case MetaTask.Leave leave -> leaving = leave.reason();
       case MetaTask.Propose propose -> propose(propose);
       case MetaTask.ChangeMember change -> changeMember(change);
       case MetaTask.Barrier barrier -> {
@@ -473,6 +474,7 @@ final class MetaLoop implements AutoCloseable {
   }
 
   private void apply(Entry entry) {
+    int started = machine.startedMembers();
     try {
       if (entry.getEntryType() == EntryType.EntryNormal) {
         if (!entry.getData().isEmpty()) {
@@ -486,9 +488,10 @@ final class MetaLoop implements AutoCloseable {
           "PD:etcd:ErrLogCorrupt", "entry " + entry.getIndex() + " of PD's Raft log", e);
     }
     machine.applied(entry.getIndex(), entry.getTerm());
-    if (entry.getEntryType() != EntryType.EntryNormal) {
+    // The commit index is not synced, and a power cut must not hide that a member has run.
+    if (entry.getEntryType() != EntryType.EntryNormal || machine.startedMembers() > started) {
       writeSnapshot();
-      leaving |= isRemoved(log.confState());
+      leaving = isRemoved(log.confState()) ? MetaStoreException.removed() : leaving;
     }
   }
 
@@ -568,7 +571,7 @@ final class MetaLoop implements AutoCloseable {
         case MetaTask.RewriteSnapshot() -> {}
         case MetaTask.Step ignored -> {}
         case MetaTask.Unreachable ignored -> {}
-        case MetaTask.Removed() -> {}
+        case MetaTask.Leave ignored -> {}
         case MetaTask.SnapshotSent ignored -> {}
         case MetaTask.AddLeadershipListener ignored -> {}
         case MetaTask.Transfer ignored -> {}

@@ -24,6 +24,7 @@ final class MetaMachine {
   private final TreeSet<Long> removedMembers = new TreeSet<>();
   private volatile List<MemberRecord> publishedMembers = List.of();
   private volatile Set<Long> publishedRemovals = Set.of();
+  private int startedMembers;
   private long appliedIndex;
   private long appliedTerm;
   private long leaderTerm;
@@ -45,6 +46,11 @@ final class MetaMachine {
 
   List<MemberRecord> members() {
     return publishedMembers;
+  }
+
+  /** How many members have published their client URLs. */
+  int startedMembers() {
+    return startedMembers;
   }
 
   /** Whether the member was removed for good; any thread. */
@@ -129,6 +135,13 @@ final class MetaMachine {
   private void publishMembers() {
     publishedMembers = List.copyOf(members.values());
     publishedRemovals = Set.copyOf(removedMembers);
+    startedMembers = (int) members.keySet().stream().filter(this::hasRun).count();
+  }
+
+  /** Whether the member has published its client URLs. */
+  boolean hasRun(long id) {
+    MemberRecord member = members.get(id);
+    return member != null && member.getClientUrlsCount() > 0;
   }
 
   private void putMember(MemberRecord record) {

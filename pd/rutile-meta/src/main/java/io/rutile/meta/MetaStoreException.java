@@ -2,6 +2,7 @@ package io.rutile.meta;
 
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
+import java.nio.file.Path;
 
 /** Why PD's store did not do what was asked. */
 public final class MetaStoreException extends RutileException {
@@ -58,5 +59,15 @@ public final class MetaStoreException extends RutileException {
 
   static MetaStoreException closed() {
     return new MetaStoreException(Kind.CLOSED, "etcdserver: server stopped");
+  }
+
+  /** For a founder that starts without the data of its earlier runs. */
+  public static MetaStoreException dataLost(Path directory) {
+    return new MetaStoreException(
+        Kind.MEMBER,
+        "the PD member in "
+            + directory
+            + " is missing all its files, but has run before: mount or restore them. If they are"
+            + " lost, delete the member and start it with an empty directory and --join");
   }
 }

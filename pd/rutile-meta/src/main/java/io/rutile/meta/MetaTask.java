@@ -21,8 +21,8 @@ sealed interface MetaTask {
 
   record SnapshotSent(long memberId, boolean delivered) implements MetaTask {}
 
-  /** Another member, which has applied it, says that this one was removed. */
-  record Removed() implements MetaTask {}
+  /** Another member has shown that this one must not take part in the group. */
+  record Leave(MetaStoreException reason) implements MetaTask {}
 
   /**
    * A write; {@code done} is completed in every case. With a term other than 0 it is refused unless

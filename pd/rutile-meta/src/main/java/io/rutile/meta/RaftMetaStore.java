@@ -65,7 +65,17 @@ public final class RaftMetaStore implements MetaStore {
    * Else a member that missed its removal would ask for votes forever. Any thread.
    */
   public void reportRemoved() {
-    loop.offer(new MetaTask.Removed());
+    loop.offer(new MetaTask.Leave(MetaStoreException.removed()));
+  }
+
+  /** Whether this is a founder whose log has never held an entry. Any thread. */
+  public boolean isBlankFounder() {
+    return loop.isBlankFounder();
+  }
+
+  /** Stops a blank founder that another member knows to have run before. Any thread. */
+  public void reportDataLost() {
+    loop.offer(new MetaTask.Leave(MetaStoreException.dataLost(loop.directory())));
   }
 
   /** Whether that member was removed, as far as this one has applied the log. Any thread. */

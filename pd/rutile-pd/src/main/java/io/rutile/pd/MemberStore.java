@@ -121,7 +121,10 @@ record MemberStore(
       }
     }
 
-    /** A founder's ID is the same at every start, so one without its data would vote twice. */
+    /**
+     * Refuses a founder that has lost its data before it writes any file. If no other founder
+     * answers yet, {@link io.rutile.meta.peer.PeerAdmission} stops it later.
+     */
     private void requireFirstStart() {
       if (!new Inheritance(directory()).exists()) {
         EtcdLayout.requireNoLog(config.dataDir());
@@ -135,12 +138,7 @@ record MemberStore(
             .flatMap(list -> list.getMembersList().stream())
             .anyMatch(member ->
                 member.getName().equals(config.name()) && member.getClientURLsCount() > 0)) {
-          throw new MetaStoreException(
-              MetaStoreException.Kind.MEMBER,
-              "the PD member in "
-                  + directory()
-                  + " is missing all its files, but has run before: mount or restore them. If they are"
-                  + " lost, delete the member and start it with --join");
+          throw MetaStoreException.dataLost(directory());
         }
       }
     }

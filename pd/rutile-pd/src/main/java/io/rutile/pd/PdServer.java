@@ -66,6 +66,7 @@ import io.rutile.pd.member.MemberDirectory;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.member.MemberSetup;
+import io.rutile.pd.member.ReadinessWatch;
 import io.rutile.pd.monitor.Monitor;
 import io.rutile.pd.monitor.Servers;
 import io.rutile.pd.restore.StoreCopies;
@@ -197,7 +198,7 @@ public final class PdServer implements AutoCloseable {
       this.meta = new MetaKv(store, quota);
       loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), quota);
-      peerServer.addService(new PeerService(store, member.identity()));
+      peerServer.addService(new PeerService(store, member.identity(), member.transport()));
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
@@ -214,6 +215,7 @@ public final class PdServer implements AutoCloseable {
       String urls = advertised(config.advertiseClientUrl(), clientListen, clientPort);
       this.clientUrl = urls.split(",", -1)[0];
       this.publisher = opened(new MemberPublisher(store, member.transport(), self(urls)));
+      opened(new ReadinessWatch(store, memberId)).start();
       opened(new RetentionWorker(cycle::session, channels, clientUrl, clock)).start();
     } catch (RuntimeException e) {
       closeParts();

@@ -9,6 +9,7 @@ import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.etcdserverpb.RangeRequest;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.proto.pdmetapb.PeerView;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -22,14 +23,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PD group in one thread and one seed: real stores and real timestamp oracles on simulated disks,
- * clocks and a simulated network. Processes are killed and lose what they had not synced, are
- * paused, cut off; wall clocks jump, clocks run at different rates; members come and go.
+ * A PD group in one thread and one seed: real stores, timestamp oracles, links and admission on
+ * simulated disks, clocks and a simulated network. Processes are killed and lose what they had not
+ * synced, are paused, cut off; all lose power; a volume is lost; wall clocks jump, clocks run at
+ * different rates; members come and go.
  *
  * <p>Promises, checked all the time: each timestamp is greater than every one given before by
- * anybody; a read that asked for a barrier sees every write acknowledged before it. At the end,
- * when all is well again: one leader serves, every acknowledged write is there, all members are
- * equal.
+ * anybody; a read that asked for a barrier sees every write acknowledged before it. Whenever the
+ * faults pause: one leader serves, and every member catches up and votes. At the end: every
+ * acknowledged write is there, all members are equal.
  *
  * <p>Time is twenty times as dense as in production: an election timeout is 100 ms.
  */
@@ -43,9 +45,29 @@ final class MetaSim {
   /** How long a write may take before whoever waits for it gives up. */
   private static final long PATIENCE_STEPS = 300;
 
-  private static final int FOUNDERS = 3;
-  private static final int MEMBERS_MAX = 5;
-  private static final int SETTLE_STEPS = 3_000;
+  /** The average length of a period of faults. */
+  private static final int TROUBLE_STEPS = 1_000;
+
+  private static final int RECOVERY_STEPS_MAX = 3_000;
+
+  /** A protection to leave out, which shows that the simulation notices. */
+  enum Bug {
+    NONE,
+    /** Leaders trust that they still lead. */
+    NO_LEASES,
+    /** Members answer only those in their member list. */
+    ONLY_KNOWN_MEMBERS,
+    /** A founder is not told that it has run before. */
+    EMPTY_FOUNDERS_VOTE;
+
+    void plant(PeerView.Builder sender) {
+      if (this == ONLY_KNOWN_MEMBERS) {
+        sender.clearPeerUrl();
+      } else if (this == EMPTY_FOUNDERS_VOTE) {
+        sender.clearReceiverHasRun();
+      }
+    }
+  }
 
   final SplittableRandom random;
   final Randoms randoms;
@@ -53,8 +75,9 @@ final class MetaSim {
   final List<SimMember> members = new ArrayList<>();
   private final Path directory;
   private final Map<ByteString, Long> acknowledged = new HashMap<>();
-  private final Tally tally = new Tally();
-  private final boolean leases;
+  private final SimTally tally = new SimTally();
+  private final SimOperator operator = new SimOperator(this);
+  final Bug bug;
   final Listener listener;
   private long nanos;
   private long lastTimestamp;
@@ -72,7 +95,7 @@ final class MetaSim {
     void gave(long member, long first, long last);
   }
 
-  private static final Listener NOBODY =
+  static final Listener NOBODY =
       new Listener() {
         @Override
         public void stored(long member, long term, long boundMillis) {}
@@ -81,93 +104,33 @@ final class MetaSim {
         public void gave(long member, long first, long last) {}
       };
 
-  /** What happened. */
-  static final class Tally {
-    long seeds = 1;
-    long timestamps;
-    long refusals;
-    long writes;
-    long kills;
-    long pauses;
-    long partitions;
-    long jumps;
-    long joined;
-    long removed;
-    long snapshots;
-    long terms;
-
-    /** Acknowledged writes that a lone survivor had in its log, and had not applied. */
-    long regained;
-
-    void add(Tally other) {
-      seeds += other.seeds;
-      timestamps += other.timestamps;
-      refusals += other.refusals;
-      writes += other.writes;
-      kills += other.kills;
-      pauses += other.pauses;
-      partitions += other.partitions;
-      jumps += other.jumps;
-      joined += other.joined;
-      removed += other.removed;
-      snapshots += other.snapshots;
-      terms += other.terms;
-      regained += other.regained;
-    }
-
-    @Override
-    public String toString() {
-      return ("seeds=%d timestamps=%d refusals=%d writes=%d kills=%d pauses=%d partitions=%d"
-              + " jumps=%d joined=%d removed=%d snapshots=%d terms=%d")
-          .formatted(
-              seeds,
-              timestamps,
-              refusals,
-              writes,
-              kills,
-              pauses,
-              partitions,
-              jumps,
-              joined,
-              removed,
-              snapshots,
-              terms);
-    }
-  }
-
-  private MetaSim(long seed, Path directory, boolean leases, Listener listener) {
-    this.leases = leases;
+  private MetaSim(long seed, Path directory, Bug bug, Listener listener) {
+    this.bug = bug;
     this.listener = listener;
     this.random = new SplittableRandom(seed);
     this.randoms = Randoms.seeded(seed);
-    this.wire = new SimWire(random.split());
+    this.wire = new SimWire(random.split(), this::listeningAt);
     this.directory = directory;
     List<MemberRecord> founders = new ArrayList<>();
-    for (int i = 1; i <= FOUNDERS; i++) {
-      founders.add(record(i));
+    for (int i = 1; i <= SimOperator.MEMBERS_MIN; i++) {
+      founders.add(SimOperator.record(i, SimOperator.urlOf(i)));
     }
     for (MemberRecord founder : founders) {
-      members.add(new SimMember(this, founder.getId(), Founding.of(founders)));
+      members.add(new SimMember(this, founder, Founding.of(founders)));
     }
   }
 
   /** Runs one seed; fails with an AssertionError when a promise is broken. */
-  static Tally run(long seed, int steps, Path directory) {
-    return run(seed, steps, directory, true);
+  static SimTally run(long seed, int steps, Path directory) {
+    return run(seed, steps, directory, Bug.NONE, NOBODY);
   }
 
-  /** With {@code leases} false, leaders trust that they lead: timestamps must then go back. */
-  static Tally run(long seed, int steps, Path directory, boolean leases) {
-    return run(seed, steps, directory, leases, NOBODY);
-  }
-
-  /** The same with somebody who listens. */
-  static Tally run(long seed, int steps, Path directory, boolean leases, Listener listener) {
+  static SimTally run(long seed, int steps, Path directory, Bug bug, Listener listener) {
     return play(
-        new MetaSim(seed, directory.resolve("seed-" + seed), leases, listener),
+        new MetaSim(seed, directory.resolve("seed-" + seed), bug, listener),
         seed,
         sim -> {
-          sim.steps(steps);
+          sim.troubleFor(steps);
           sim.settle();
         });
   }
@@ -177,12 +140,12 @@ final class MetaSim {
    * goes on alone. It must have what it knew, all that was acknowledged if it was the leader, and
    * give greater timestamps; a lost one that comes back must leave; new members must be welcome.
    */
-  static Tally runLoss(long seed, int steps, Path directory) {
+  static SimTally runLoss(long seed, int steps, Path directory) {
     return play(
-        new MetaSim(seed, directory.resolve("loss-" + seed), true, NOBODY),
+        new MetaSim(seed, directory.resolve("loss-" + seed), Bug.NONE, NOBODY),
         seed,
         sim -> {
-          sim.steps(steps);
+          sim.troubleFor(steps);
           sim.loseAllButOne();
           sim.settle();
         });
@@ -191,7 +154,7 @@ final class MetaSim {
   /** A leader that is asked to, at whatever moment, hands over to the member that is named. */
   static void runHandOvers(long seed, int times, Path directory) {
     play(
-        new MetaSim(seed, directory.resolve("hand-over-" + seed), true, NOBODY),
+        new MetaSim(seed, directory.resolve("hand-over-" + seed), Bug.NONE, NOBODY),
         seed,
         sim -> {
           sim.calm();
@@ -201,7 +164,7 @@ final class MetaSim {
         });
   }
 
-  private static Tally play(MetaSim sim, long seed, Consumer<MetaSim> life) {
+  private static SimTally play(MetaSim sim, long seed, Consumer<MetaSim> life) {
     try {
       life.accept(sim);
       return sim.tally;
@@ -233,7 +196,6 @@ final class MetaSim {
   }
 
   private void loseAllButOne() {
-    calm();
     members.forEach(member -> member.clock.setWallMillis(random.nextLong(-2_000, 2_000)));
     for (long left = random.nextInt(300, 600); left > 0 || leader() == null; left--) {
       step();
@@ -253,12 +215,14 @@ final class MetaSim {
     acknowledged.clear(); // until it is known what is left
     members.stream().filter(member -> member != survivor).forEach(member -> member.lose(random));
     survivor.goOnAlone(random);
+    List<Long> others = members.stream().filter(m -> m != survivor).map(m -> m.id).toList();
     while (leader() == null) {
       step();
     }
     assertThat(survivor.store().members())
         .extracting(MemberRecord::getId)
-        .containsExactly(survivor.id);
+        .contains(survivor.id)
+        .doesNotContainAnyElementsOf(others);
     promised.forEach((key, revision) -> {
       if (find(survivor, key)) {
         acknowledged.put(key, revision);
@@ -267,7 +231,6 @@ final class MetaSim {
     });
     assertThat(acknowledged.keySet()).containsAll(known);
     group.stream().filter(member -> member != survivor).findFirst().ifPresent(SimMember::comeBack);
-    add();
   }
 
   /** Stops when a follower has yet to apply a write that the leader has acknowledged. */
@@ -290,16 +253,18 @@ final class MetaSim {
     wire.heal();
   }
 
-  static MemberRecord record(long id) {
-    return MemberRecord.newBuilder()
-        .setId(id)
-        .setName("pd" + id)
-        .addPeerUrls("http://sim:" + id)
-        .build();
+  private @Nullable SimMember listeningAt(String address) {
+    for (SimMember member : members) {
+      if (member.isUp() && member.peerUrl.endsWith(address)) {
+        return member;
+      }
+    }
+    return null;
   }
 
-  boolean leases() {
-    return leases;
+  /** The members that run or will restart. */
+  List<SimMember> present() {
+    return members.stream().filter(member -> !member.gone()).toList();
   }
 
   long nanos() {
@@ -310,7 +275,7 @@ final class MetaSim {
     return directory.resolve("pd" + id);
   }
 
-  Tally tally() {
+  SimTally tally() {
     return tally;
   }
 
@@ -325,57 +290,46 @@ final class MetaSim {
     if (!settling) {
       trouble();
     }
-    int first = random.nextInt(members.size());
-    for (int i = 0; i < members.size(); i++) {
-      SimMember member = members.get((first + i) % members.size());
-      wire.deliver(member, nanos);
-      member.turn();
+    wire.deliver(nanos);
+    List<SimMember> present = present();
+    int first = random.nextInt(present.size());
+    for (int i = 0; i < present.size(); i++) {
+      present.get((first + i) % present.size()).turn();
     }
-    clients();
+    if (!quiet) {
+      operator.turn();
+    }
+    clients(present.get(random.nextInt(present.size())));
     assertThat(violation).isNull();
   }
 
   private void trouble() {
-    SimMember some = members.get(random.nextInt(members.size()));
+    List<SimMember> present = present();
+    SimMember some = present.get(random.nextInt(present.size()));
     switch (random.nextInt(900)) {
       case 0, 1 -> some.kill(random);
       case 2 -> some.pause(nanos + random.nextLong(20, 400) * 1_000_000L);
       case 3 -> {
-        wire.cut(
-            random.nextInt(1, 1 << members.size()), nanos + random.nextLong(50, 600) * 1_000_000L);
+        wire.cut(random.nextInt(), nanos + random.nextLong(50, 600) * 1_000_000L);
         tally.partitions++;
       }
       case 4, 5 -> {
         some.clock.jumpWallMillis(random.nextLong(-7_200_000, 7_200_000));
         tally.jumps++;
       }
-      case 6 -> add();
-      case 7 -> remove(some);
+      case 6, 7 -> operator.add();
+      case 8, 9 -> operator.remove(some);
+      case 10, 11 -> {
+        if (leader() instanceof SimMember leader) {
+          leader.store().transferLeadership(some.id);
+        }
+      }
+      case 12 -> {
+        if (operator.loseVolume(some) && random.nextBoolean()) {
+          present.forEach(member -> member.kill(random));
+        }
+      }
       default -> {}
-    }
-  }
-
-  private void add() {
-    SimMember leader = leader();
-    if (leader == null
-        || members.stream().filter(member -> !member.gone()).count() >= MEMBERS_MAX) {
-      return;
-    }
-    long id = members.size() + 1L;
-    leader
-        .store()
-        .addMember(record(id))
-        .thenAccept(done -> {
-          List<MemberRecord> known = leader.store().members();
-          members.add(new SimMember(this, id, Founding.joining(known)));
-          tally.joined++;
-        });
-  }
-
-  private void remove(SimMember some) {
-    SimMember leader = leader();
-    if (leader != null && leader.store().members().size() > FOUNDERS) {
-      leader.store().removeMember(some.id).thenAccept(done -> tally.removed++);
     }
   }
 
@@ -393,8 +347,7 @@ final class MetaSim {
     return newest;
   }
 
-  private void clients() {
-    SimMember some = members.get(random.nextInt(members.size()));
+  private void clients(SimMember some) {
     if (some.runs()) {
       timestamp(some);
       if (!quiet && random.nextInt(4) == 0) {
@@ -483,11 +436,45 @@ final class MetaSim {
     members.forEach(SimMember::heal);
   }
 
-  private void settle() {
+  /** Alternates between faults and recovery. */
+  private void troubleFor(int steps) {
+    for (long end = nanos + steps * STEP_NANOS; nanos < end; recover()) {
+      settling = false;
+      wire.degrade();
+      steps(random.nextInt(2 * Math.min(steps, TROUBLE_STEPS)));
+    }
+  }
+
+  /** Ends all faults, and waits until every member has caught up and has its vote. */
+  private void recover() {
     calm();
-    steps(SETTLE_STEPS);
-    List<SimMember> present = members.stream().filter(member -> !member.gone()).toList();
-    assertThat(leader()).as("somebody leads").isNotNull();
+    long end = nanos + RECOVERY_STEPS_MAX * STEP_NANOS;
+    long committed = members.stream().mapToLong(m -> m.store().progress().commit()).max().orElse(0);
+    while (!operator.isDone() || !hasCaughtUp(leader(), committed + 1)) {
+      if (nanos > end) {
+        throw new AssertionError("the group does not recover: " + present());
+      }
+      step();
+    }
+  }
+
+  private boolean hasCaughtUp(SimMember leader, long index) {
+    return members.stream()
+        .filter(member -> lists(leader, member))
+        .allMatch(member ->
+            member.isUp()
+                && member.store().progress().applied() >= index
+                && member.store().isVoter(member.id));
+  }
+
+  private static boolean lists(SimMember member, SimMember other) {
+    return member.store().members().stream().anyMatch(record -> record.getId() == other.id);
+  }
+
+  private void settle() {
+    recover();
+    steps(400); // for requests in flight, and for removed members to campaign
+    recover();
     TxnRequest.Builder last = TxnRequest.newBuilder();
     last.addSuccessBuilder().getRequestPutBuilder().setKey(ByteString.copyFromUtf8("last"));
     assertThat(await(leader().store().txn(last.build()))).isCompleted();
@@ -497,12 +484,17 @@ final class MetaSim {
     }
     SimMember leader = leader();
     assertThat(leader).as("somebody leads").isNotNull();
-    List<Long> group = leader.store().members().stream().map(MemberRecord::getId).toList();
-    for (SimMember member : present) {
-      if (!group.contains(member.id)) {
-        assertThat(member.gone() || !member.store().isVoter(member.id))
-            .as("%s has heard of its removal", member)
-            .isTrue();
+    for (SimMember member : present()) {
+      if (!lists(leader, member)) {
+        boolean hasContact =
+            present().stream()
+                .anyMatch(other ->
+                    lists(leader, other)
+                        && member.store().isVoter(other.id)
+                        && lists(member, other));
+        assertThat(hasContact && member.store().isVoter(member.id))
+            .as("%s has missed its removal", member)
+            .isFalse();
         continue;
       }
       acknowledged.forEach((key, revision) ->

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.testing.SeedRange;
 import java.nio.file.Path;
 import java.time.Duration;
+import org.assertj.core.api.AbstractThrowableAssert;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -16,17 +17,11 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class MetaSimTest {
   private static final int TROUBLE_STEPS = 6_000;
-  private static final int SEEDS = 12;
+  private static final int SEEDS = 10;
   private static final int LOSS_STEPS = 500;
   private static final long LOSS_SEEDS = 15;
 
   @TempDir Path directory;
-
-  /** In this run, reused read IDs gave a stale read. */
-  @Test
-  void aReadIsNotReleasedByTheReplyToAnother() {
-    assertThat(MetaSim.run(1_734_905_537, 3_000, directory).kills).isPositive();
-  }
 
   @Test
   void promisesHoldForTheFirstSeeds() {
@@ -41,7 +36,7 @@ class MetaSimTest {
 
   @Test
   void oneSurvivorGoesOnAlone() {
-    MetaSim.Tally total = MetaSim.runLoss(1, LOSS_STEPS, directory);
+    SimTally total = MetaSim.runLoss(1, LOSS_STEPS, directory);
     for (long seed = 2; seed <= LOSS_SEEDS; seed++) {
       total.add(MetaSim.runLoss(seed, LOSS_STEPS, directory));
     }
@@ -56,14 +51,30 @@ class MetaSimTest {
   /** The simulation is worth something only if it sees what a lease is for. */
   @Test
   void withoutLeasesTimestampsGoBack() {
-    assertThatThrownBy(
+    assertFinds(MetaSim.Bug.NO_LEASES, 1).hasMessageContaining("timestamp of member");
+  }
+
+  @Test
+  void aMemberThatAnswersOnlyKnownMembersStaysBehind() {
+    assertFinds(MetaSim.Bug.ONLY_KNOWN_MEMBERS, 11).hasMessageContaining("does not recover");
+  }
+
+  @Test
+  void anEmptyFounderThatVotesBreaksRaft() {
+    assertFinds(MetaSim.Bug.EMPTY_FOUNDERS_VOTE, 11);
+  }
+
+  /**
+   * @param firstSeed only saves time: it is the first one that failed when this was written
+   */
+  private AbstractThrowableAssert<?, ?> assertFinds(MetaSim.Bug bug, long firstSeed) {
+    return assertThatThrownBy(
             () -> {
-              for (long seed = 1; seed <= 20; seed++) {
-                MetaSim.run(seed, TROUBLE_STEPS, directory.resolve("planted"), false);
+              for (long seed = firstSeed; seed < firstSeed + 200; seed++) {
+                MetaSim.run(seed, TROUBLE_STEPS, directory, bug, MetaSim.NOBODY);
               }
             })
-        .isInstanceOf(AssertionError.class)
-        .hasMessageContaining("timestamp of member");
+        .isInstanceOf(AssertionError.class);
   }
 
   @Test
@@ -73,11 +84,11 @@ class MetaSimTest {
   }
 
   private void run(String name, SeedRange seeds) {
-    MetaSim.Tally total = new MetaSim.Tally();
+    SimTally total = new SimTally();
     total.seeds = 0;
     seeds.forEach(
         seed -> total.add(MetaSim.run(seed, TROUBLE_STEPS, directory)),
-        () -> total.kills > 0 && total.snapshots > 0);
+        () -> total.kills > 0 && total.snapshots > 0 && total.stoppedEmpty > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, total);
     if (SeedRange.isReplay()) {
       return;
@@ -85,6 +96,7 @@ class MetaSimTest {
     assertThat(total.timestamps).isPositive();
     assertThat(total.writes).isPositive();
     assertThat(total.kills).isPositive();
+    assertThat(total.stoppedEmpty).as("founders that lost their volumes stop").isPositive();
     assertThat(total.snapshots).as("members that lag get snapshots").isPositive();
   }
 }

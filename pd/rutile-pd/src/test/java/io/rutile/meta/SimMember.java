@@ -1,10 +1,11 @@
 package io.rutile.meta;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.memory.MemoryRaftLog;
+import io.rutile.meta.peer.PeerAdmission;
+import io.rutile.pd.member.MemberPublisher;
 import io.rutile.pd.meta.LostReservations;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.tso.StoredWindow;
@@ -12,18 +13,19 @@ import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.pd.tso.TimestampWindow;
 import io.rutile.pd.tso.TsoMetrics;
 import io.rutile.proto.eraftpb.ConfState;
-import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.MetaSnapshot;
+import io.rutile.raft.log.RaftInvariantException;
 import java.io.IOException;
-import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.lang.reflect.InvocationTargetException;
 import java.lang.reflect.Proxy;
 import java.nio.file.Files;
-import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -36,12 +38,16 @@ final class SimMember {
   private static final long CLUSTER_ID = 7;
 
   final long id;
+  final String peerUrl;
   final SimClock clock;
   private final MetaSim sim;
   private final Founding founding;
   private MemoryRaftLog log = new MemoryRaftLog();
   private MetaLoop loop;
   private RaftMetaStore store;
+  private PeerAdmission admission;
+  private MemberPublisher publisher;
+  private Future<Void> publishing = CompletableFuture.completedFuture(null);
   private @Nullable TimestampOracle oracle;
   private long oracleTerm;
   private long nextUpdateNanos;
@@ -49,6 +55,7 @@ final class SimMember {
   private boolean gone;
   private boolean busy;
   private boolean forced;
+  private boolean emptied;
   private int boots;
   private long pausedUntilNanos;
   private long restartNanos;
@@ -84,10 +91,11 @@ final class SimMember {
     }
   }
 
-  @SuppressWarnings("NullAway.Init") // boot sets loop and store
-  SimMember(MetaSim sim, long id, Founding founding) {
+  @SuppressWarnings("NullAway.Init") // set by boot
+  SimMember(MetaSim sim, MemberRecord record, Founding founding) {
     this.sim = sim;
-    this.id = id;
+    this.id = record.getId();
+    this.peerUrl = record.getPeerUrls(0);
     this.founding = founding;
     this.clock = new SimClock(sim, sim.random.nextLong(970, 1031));
     try {
@@ -100,12 +108,13 @@ final class SimMember {
 
   private void boot() {
     boots++;
+    SimTransport transport = new SimTransport(sim, this);
     MetaStoreOptions options =
         new MetaStoreOptions(
             id,
             sim.directory(id),
             log,
-            new Wire(),
+            transport,
             clock,
             MetaSim.TICK_MILLIS,
             MetaSim.ELECTION_TICKS,
@@ -123,34 +132,32 @@ final class SimMember {
       gone = true;
       return;
     }
-    loop.begin();
     store = new RaftMetaStore(loop);
+    transport.identity.attach(this::clusterId);
+    transport.identity.describe(store);
+    admission = new PeerAdmission(store, transport.identity, transport.links);
+    MemberRecord.Builder self = SimOperator.record(id, peerUrl).toBuilder().setName("pd" + id);
+    publisher = new MemberPublisher(store, transport, self.addClientUrls("http://pd" + id).build());
+    publishing = CompletableFuture.completedFuture(null);
+    loop.begin();
     up = true;
   }
 
-  private final class Wire implements PeerTransport {
-    @Override
-    public void members(List<MemberRecord> members) {}
+  private long clusterId() {
+    byte[] stored = new MetaKv(store).get(MetaPaths.CLUSTER_ID);
+    return stored == null ? 0 : MetaKv.number(stored);
+  }
 
-    @Override
-    public void send(List<Message> messages) {
-      for (Message message : messages) {
-        sim.wire.send(message, ByteString.EMPTY, sim.nanos());
-      }
-    }
+  PeerAdmission admission() {
+    return admission;
+  }
 
-    @Override
-    public void sendSnapshot(Message message, InputStream file) {
-      sim.tally().snapshots++;
-      try (file) {
-        sim.wire.send(message, ByteString.readFrom(file), sim.nanos());
-      } catch (IOException e) {
-        throw new UncheckedIOException(e);
-      }
-    }
+  Set<Long> voters() {
+    return loop.voters();
+  }
 
-    @Override
-    public void close() {}
+  long lastIndex() {
+    return log.lastIndex(MetaLog.GROUP);
   }
 
   RaftMetaStore store() {
@@ -174,10 +181,6 @@ final class SimMember {
     return up && sim.nanos() >= pausedUntilNanos;
   }
 
-  @Nullable SimMember in(long memberId) {
-    return sim.members.stream().filter(member -> member.id == memberId).findFirst().orElse(null);
-  }
-
   void kill(SplittableRandom random) {
     if (!up) {
       return;
@@ -186,7 +189,8 @@ final class SimMember {
     oracle = null;
     loop.end();
     log = log.crash(random);
-    restartNanos = sim.nanos() + random.nextLong(1, 500) * 1_000_000L;
+    restartNanos =
+        sim.nanos() + random.nextLong(1, random.nextInt(4) == 0 ? 3_000 : 500) * 1_000_000L;
     sim.tally().kills++;
   }
 
@@ -194,6 +198,22 @@ final class SimMember {
   void lose(SplittableRandom random) {
     kill(random);
     gone = true;
+  }
+
+  /**
+   * A founder restarts with its old flags on an empty volume. A member that joined stays away,
+   * since its name is taken.
+   */
+  void loseVolume(SplittableRandom random) {
+    kill(random);
+    gone = !founding.founder();
+    emptied = true;
+    log = new MemoryRaftLog();
+    try {
+      Files.delete(sim.directory(id).resolve(MetaStoreOptions.SNAPSHOT_FILE));
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
   }
 
   /** What was lost comes back after all. */
@@ -248,12 +268,19 @@ final class SimMember {
     }
     try {
       loop.turn();
-    } catch (MetaStoreException removed) {
-      up = false;
-      gone = true;
-      oracle = null;
-      loop.end();
+    } catch (MetaStoreException refused) {
+      sim.tally().stoppedEmpty += emptied && refused.getMessage().contains("run before") ? 1 : 0;
+      exit();
       return;
+    } catch (RaftInvariantException broken) {
+      if (!emptied || sim.bug != MetaSim.Bug.EMPTY_FOUNDERS_VOTE) {
+        throw new AssertionError(broken.getMessage(), broken); // not a refusal, to those who wait
+      }
+      exit(); // a leader noticed the loss, which is the harmless outcome of that bug
+      return;
+    }
+    if (publishing.isDone()) {
+      publishing = publisher.publish().toCompletableFuture();
     }
     if (!busy && !sim.quiet() && sim.nanos() >= nextUpdateNanos) {
       nextUpdateNanos = sim.nanos() + UPDATE_NANOS;
@@ -261,6 +288,13 @@ final class SimMember {
       lead();
       busy = false;
     }
+  }
+
+  private void exit() {
+    up = false;
+    gone = true;
+    oracle = null;
+    loop.end();
   }
 
   /** As the leader's cycle does. */
@@ -291,7 +325,7 @@ final class SimMember {
             clock,
             heard(new StoredWindow(kv, new MetaPaths(CLUSTER_ID).timestamp()), term),
             MetaSim.SAVE_MILLIS,
-            given -> !sim.leases() || mine.isLeaseValid(given),
+            given -> sim.bug == MetaSim.Bug.NO_LEASES || mine.isLeaseValid(given),
             new TsoMetrics(new MetricRegistry(), clock));
     starting.start(term);
     if (up && store == mine) {

@@ -1,23 +1,31 @@
 package io.rutile.meta;
 
 import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.rutile.meta.peer.PeerAdmission;
 import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.pdmetapb.PeerFrame;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.Comparator;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network of a simulated group: delays, loses, doubles, and cuts members off. As the real
- * transport does, it tells the sender of each snapshot whether that arrived.
+ * The network of a simulated group. It carries frames to addresses, and delays, loses and
+ * duplicates them. As gRPC does, it tells the sender about refusals, and about the outcome of each
+ * snapshot.
  */
 final class SimWire {
-  private record Flight(
-      long arrivesNanos, long sequence, Message message, ByteString file, boolean lost) {}
+  /** A frame with one message, and the file if that is a snapshot. */
+  record Packet(SimMember from, String address, PeerFrame frame, ByteString file) {}
+
+  private record Flight(long arrivesNanos, long sequence, Packet packet, boolean lost) {}
 
   private final SplittableRandom random;
+  private final Function<String, @Nullable SimMember> listeners;
   private final PriorityQueue<Flight> flights =
       new PriorityQueue<>(
           Comparator.comparingLong(Flight::arrivesNanos).thenComparingLong(Flight::sequence));
@@ -26,8 +34,12 @@ final class SimWire {
   private long cutUntilNanos;
   private boolean healed;
 
-  SimWire(SplittableRandom random) {
+  /**
+   * @param listeners finds the member that is up at an address
+   */
+  SimWire(SplittableRandom random, Function<String, @Nullable SimMember> listeners) {
     this.random = random;
+    this.listeners = listeners;
   }
 
   /** Cuts the members whose bits are set off from the others. */
@@ -41,40 +53,53 @@ final class SimWire {
     cutUntilNanos = 0;
   }
 
-  void send(Message message, ByteString file, long nowNanos) {
+  void degrade() {
+    healed = false;
+  }
+
+  void send(Packet packet, long nowNanos) {
     boolean lost = !healed && random.nextInt(40) == 0;
     int copies = !healed && random.nextInt(60) == 0 ? 2 : 1;
     for (int i = 0; i < copies; i++) {
       boolean late = !healed && random.nextInt(10) == 0;
       long delay = random.nextLong(100_000, late ? 90_000_000 : 4_000_000);
-      flights.add(new Flight(nowNanos + delay, sequence++, message, file, lost));
+      flights.add(new Flight(nowNanos + delay, sequence++, packet, lost));
     }
   }
 
-  /** Hands over what has arrived for that member; what arrives across a cut is lost. */
-  void deliver(SimMember to, long nowNanos) {
+  /** The member that a connection to the address reaches now. */
+  @Nullable SimMember reach(SimMember from, String address, long nowNanos) {
+    SimMember to = listeners.apply(address);
+    boolean cut =
+        to != null && nowNanos < cutUntilNanos && (side >> from.id & 1) != (side >> to.id & 1);
+    return cut ? null : to;
+  }
+
+  /** Delivers what has arrived; what arrives across a cut is lost. */
+  void deliver(long nowNanos) {
     while (!flights.isEmpty() && flights.peek().arrivesNanos <= nowNanos) {
       Flight flight = flights.remove();
-      Message message = flight.message;
-      SimMember target = to.in(message.getTo());
-      boolean cut =
-          nowNanos < cutUntilNanos
-              && ((side >> message.getFrom() & 1) != (side >> message.getTo() & 1));
-      if (target != null && target.isUp() && !cut && !flight.lost) {
-        if (target.store().isRemoved(message.getFrom())) {
-          tellRemoved(to.in(message.getFrom()));
-        } else if (message.hasSnapshot()) {
-          install(target.store().receiveSnapshot(message), flight.file);
-        } else {
-          target.store().step(message);
-        }
-        if (message.hasSnapshot()) {
-          reportSnapshot(to, message, true);
-        }
-      } else if (message.hasSnapshot()) {
-        reportSnapshot(to, message, false);
+      SimMember sender = flight.packet.from;
+      SimMember target = flight.lost ? null : reach(sender, flight.packet.address, nowNanos);
+      Status status = target == null ? Status.UNAVAILABLE : receive(target, flight.packet);
+      Message message = flight.packet.frame.getMessages(0);
+      if (sender.isUp() && message.hasSnapshot()) {
+        sender.store().reportSnapshot(message.getTo(), status.isOk());
+      } else if (sender.isUp() && PeerAdmission.meansRemoved(status)) {
+        sender.store().reportRemoved();
       }
     }
+  }
+
+  private static Status receive(SimMember target, Packet packet) {
+    Message message = packet.frame.getMessages(0);
+    Status verdict = target.admission().admit(packet.frame, message.hasSnapshot());
+    if (verdict.isOk() && message.hasSnapshot()) {
+      install(target.store().receiveSnapshot(message), packet.file);
+    } else if (verdict.isOk()) {
+      target.store().step(message);
+    }
+    return verdict;
   }
 
   private static void install(IncomingSnapshot snapshot, ByteString file) {
@@ -83,20 +108,6 @@ final class SimWire {
       var _ = snapshot.install().whenComplete((_, _) -> snapshot.close());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  /** As the peer service of the member does that was written to. */
-  private static void tellRemoved(@Nullable SimMember sender) {
-    if (sender != null && sender.isUp()) {
-      sender.store().reportRemoved();
-    }
-  }
-
-  private static void reportSnapshot(SimMember any, Message snapshot, boolean delivered) {
-    SimMember sender = any.in(snapshot.getFrom());
-    if (sender != null && sender.isUp()) {
-      sender.store().reportSnapshot(snapshot.getTo(), delivered);
     }
   }
 }

@@ -107,7 +107,7 @@ class PeerTransportTest {
                   : Founding.joining(List.of(leader.record, record)));
       opened.push(store);
       transport.attach(store);
-      service = new PeerService(store, identity);
+      service = new PeerService(store, identity, transport);
     }
   }
 
@@ -173,6 +173,18 @@ class PeerTransportTest {
         .filter(method -> !method.getMethodDescriptor().equals(PdPeerGrpc.getInstallFileMethod()))
         .forEach(older::addMethod);
     joiner.services.addService(older.build());
+
+    MetaKv.await(leader.store.addMember(joiner.record));
+
+    assertCatchesUp(joiner);
+  }
+
+  @Test
+  void aMemberAnswersALeaderThatItDoesNotKnow() throws IOException {
+    Node leader = filledLeader();
+    Node other = new Node(3, CLUSTER, leader, Integer.MAX_VALUE);
+    Node joiner = new Node(2, CLUSTER, other, Integer.MAX_VALUE);
+    joiner.services.addService(joiner.service);
 
     MetaKv.await(leader.store.addMember(joiner.record));
 

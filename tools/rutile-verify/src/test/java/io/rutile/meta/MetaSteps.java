@@ -27,7 +27,7 @@ public final class MetaSteps implements MetaSim.Listener {
   public static Trace run(long seed, Path directory, boolean leases) {
     MetaSteps steps = new MetaSteps();
     try {
-      MetaSim.run(seed, STEPS, directory, leases, steps);
+      MetaSim.run(seed, STEPS, directory, leases ? MetaSim.Bug.NONE : MetaSim.Bug.NO_LEASES, steps);
     } catch (AssertionError broken) {
       if (leases) {
         throw broken;

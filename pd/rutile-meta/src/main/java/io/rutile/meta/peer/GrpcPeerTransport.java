@@ -17,7 +17,6 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
-import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -32,9 +31,8 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
 
   private final MemberIdentity self;
   private final SnapshotSender snapshots;
-  private final MemberChannels checked;
   private final ChannelPool channels;
-  private final ConcurrentHashMap<Long, PeerLink> links = new ConcurrentHashMap<>();
+  private final PeerLinks<PeerLink> links;
   private final Reports reports = new Reports();
   private final PeerProbes probes;
   private volatile @Nullable RaftMetaStore store;
@@ -46,38 +44,27 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
     this.self = self;
     this.snapshots = new SnapshotSender(self);
     this.channels = new ChannelPool(options);
-    this.checked = new MemberChannels(channels, self);
+    MemberChannels checked = new MemberChannels(channels, self);
+    this.links =
+        new PeerLinks<>(
+            self.memberId(), (id, address) -> new PeerLink(id, address, checked, reports));
     this.probes = probes;
-    probes.start(() -> links);
+    probes.start(links::all);
   }
 
   /** Where reports about links go; the store needs a transport first. */
   public void attach(RaftMetaStore reports) {
+    self.describe(reports);
     store = reports;
   }
 
   @Override
   public void members(List<MemberRecord> members) {
-    for (MemberRecord member : members) {
-      long id = member.getId();
-      if (id == self.memberId() || member.getPeerUrlsCount() == 0) {
-        continue;
-      }
-      String address = ChannelPool.withoutScheme(member.getPeerUrls(0));
-      PeerLink known = links.get(id);
-      if (known == null || !known.address().equals(address)) {
-        links.put(id, new PeerLink(id, address, checked, reports));
-        if (known != null) {
-          known.close();
-        }
-      }
-    }
-    links.forEach((id, link) -> {
-      if (members.stream().noneMatch(member -> member.getId() == id)) {
-        links.remove(id);
-        link.finish();
-      }
-    });
+    links.members(members);
+  }
+
+  PeerLinks<PeerLink> links() {
+    return links;
   }
 
   /** Tells the store what links find out. */
@@ -105,7 +92,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
       return; // the frames would lack the cluster ID
     }
     for (Message message : messages) {
-      PeerLink link = links.get(message.getTo());
+      PeerLink link = links.to(message.getTo());
       if (link != null && !link.send(message)) {
         reports.unreachable(message.getTo());
       }
@@ -114,7 +101,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
 
   @Override
   public void sendSnapshot(Message message, InputStream file) {
-    snapshots.start(Objects.requireNonNull(store), links.get(message.getTo()), message, file);
+    snapshots.start(Objects.requireNonNull(store), links.to(message.getTo()), message, file);
   }
 
   private static CompletableFuture<Void> publish(PeerLink link, PublishRequest request) {
@@ -138,7 +125,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
 
   @Override
   public CompletionStage<Void> publish(long leaderId, MemberRecord member) {
-    PeerLink link = links.get(leaderId);
+    PeerLink link = links.to(leaderId);
     if (link == null) {
       return CompletableFuture.failedFuture(
           new MetaStoreException(MetaStoreException.Kind.NOT_LEADER, "etcdserver: no leader"));
@@ -156,7 +143,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   public void close() {
     probes.close();
     snapshots.close();
-    links.values().forEach(PeerLink::close);
+    links.close();
     channels.close();
   }
 }

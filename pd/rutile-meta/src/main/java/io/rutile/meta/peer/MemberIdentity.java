@@ -1,6 +1,9 @@
 package io.rutile.meta.peer;
 
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.PeerFrame;
+import io.rutile.proto.pdmetapb.PeerView;
 import io.rutile.rpc.channel.IdentityCheck;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
@@ -15,6 +18,7 @@ public final class MemberIdentity {
   private final long memberId;
   private volatile LongSupplier storedClusterId = () -> 0;
   private volatile long clusterId;
+  private volatile @Nullable RaftMetaStore store;
 
   public MemberIdentity(long groupId, long memberId) {
     this.groupId = groupId;
@@ -24,6 +28,11 @@ public final class MemberIdentity {
   /** Sets the source of the cluster ID, which returns 0 while it is unknown. */
   public void attach(LongSupplier source) {
     storedClusterId = source;
+  }
+
+  /** Sets the source of the view of the group that frames carry. */
+  public void describe(RaftMetaStore opened) {
+    store = opened;
   }
 
   long groupId() {
@@ -44,8 +53,25 @@ public final class MemberIdentity {
     return clusterId;
   }
 
-  PeerFrame.Builder newFrame() {
-    return PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
+  /** An empty frame for that member. */
+  public PeerFrame.Builder newFrame(long to) {
+    PeerFrame.Builder frame = PeerFrame.newBuilder().setGroupId(groupId).setClusterId(clusterId());
+    RaftMetaStore opened = store;
+    return opened == null ? frame : frame.setSender(view(opened, to));
+  }
+
+  private PeerView.Builder view(RaftMetaStore opened, long to) {
+    PeerView.Builder view =
+        PeerView.newBuilder().setMemberId(memberId).setAppliedIndex(opened.progress().applied());
+    for (MemberRecord member : opened.members()) {
+      view.addMemberIds(member.getId());
+      if (member.getId() == memberId && member.getPeerUrlsCount() > 0) {
+        view.setPeerUrl(member.getPeerUrls(0));
+      } else if (member.getId() == to) {
+        view.setReceiverHasRun(member.getClientUrlsCount() > 0);
+      }
+    }
+    return view;
   }
 
   /** Why a frame is not for this member, in the words that callers recognize; null if it is. */

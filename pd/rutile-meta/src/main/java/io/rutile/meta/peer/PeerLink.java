@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * The stream of messages to one member at one address. It is opened by the first message, and by
  * the first one some time after it broke. State is guarded by {@code this}.
  */
-final class PeerLink {
+final class PeerLink implements PeerLinks.Link {
   /** Hears what a link finds out; from any thread. */
   interface Listener {
     /** The last messages to that member may be lost. */
@@ -61,7 +61,8 @@ final class PeerLink {
     return channels.to(memberId, address);
   }
 
-  String address() {
+  @Override
+  public String address() {
     return address;
   }
 
@@ -91,7 +92,7 @@ final class PeerLink {
       return;
     }
     while (!queue.isEmpty() && open.requests.isReady()) {
-      PeerFrame.Builder frame = channels.self().newFrame();
+      PeerFrame.Builder frame = channels.self().newFrame(memberId);
       int bytes = 0;
       while (!queue.isEmpty() && bytes < FRAME_BYTES_MAX) {
         Message message = queue.remove();
@@ -136,13 +137,15 @@ final class PeerLink {
    * Takes no further messages, and ends the stream behind those that it was given: the last one
    * tells a member that it was removed.
    */
-  synchronized void finish() {
+  @Override
+  public synchronized void finish() {
     closed = true;
     flush();
   }
 
   /** Ends at once; what waits is lost. */
-  synchronized void close() {
+  @Override
+  public synchronized void close() {
     closed = true;
     queue.clear();
     if (frames != null) {
@@ -168,7 +171,7 @@ final class PeerLink {
     @Override
     public void onError(Throwable failure) {
       broken(this, Status.fromThrowable(failure));
-      if (PeerService.meansRemoved(Status.fromThrowable(failure))) {
+      if (PeerAdmission.meansRemoved(Status.fromThrowable(failure))) {
         listener.removed();
       }
     }

@@ -7,36 +7,25 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.base.text.Causes;
 import io.rutile.meta.IncomingSnapshot;
 import io.rutile.meta.RaftMetaStore;
-import io.rutile.proto.eraftpb.Message;
-import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.pdmetapb.PdPeerGrpc;
 import io.rutile.proto.pdmetapb.PeerAck;
 import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.proto.pdmetapb.PublishRequest;
 import io.rutile.proto.pdmetapb.SnapshotFileChunk;
 import java.io.IOException;
-import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /** Hands what other members send to the store's thread. Only the snapshot calls block. */
 public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
-  /** What a member hears that was removed but does not know it. */
-  static final Status REMOVED =
-      Status.PERMISSION_DENIED.withDescription(
-          "etcdserver: the member has been permanently removed from the cluster");
-
   private final RaftMetaStore store;
-  private final MemberIdentity self;
+  private final PeerAdmission admission;
 
-  public PeerService(RaftMetaStore store, MemberIdentity self) {
+  /**
+   * @param transport carries the answers
+   */
+  public PeerService(RaftMetaStore store, MemberIdentity self, GrpcPeerTransport transport) {
     this.store = store;
-    this.self = self;
-  }
-
-  /** Access control refuses with the same code, and that must not stop a member. */
-  static boolean meansRemoved(Status status) {
-    return status.getCode() == REMOVED.getCode()
-        && Objects.equals(status.getDescription(), REMOVED.getDescription());
+    this.admission = new PeerAdmission(store, self, transport.links());
   }
 
   @Override
@@ -58,8 +47,7 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
   @Override
   public void publish(PublishRequest request, StreamObserver<PeerAck> out) {
-    if (refuses(
-        self.mismatch(request.getGroupId(), request.getClusterId(), self.memberId()), out)) {
+    if (refuses(admission.admit(request.getGroupId(), request.getClusterId()), out)) {
       return;
     }
     Async.whenComplete(
@@ -74,29 +62,11 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
         });
   }
 
-  /**
-   * @param snapshot whether the call carries one snapshot, instead of any other messages
-   */
-  private boolean refuses(PeerFrame frame, boolean snapshot, StreamObserver<PeerAck> out) {
-    boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
-    for (Message message : frame.getMessagesList()) {
-      if (refuses(self.mismatch(frame.getGroupId(), frame.getClusterId(), message.getTo()), out)) {
-        return true;
-      }
-      if (store.isRemoved(message.getFrom())) {
-        out.onError(REMOVED.asRuntimeException());
-        return true;
-      }
-      wellFormed &= snapshot == (message.getMsgType() == MessageType.MsgSnapshot);
+  private static boolean refuses(Status verdict, StreamObserver<PeerAck> out) {
+    if (!verdict.isOk()) {
+      out.onError(verdict.asRuntimeException());
     }
-    return refuses(wellFormed ? null : "a snapshot needs a call of its own", out);
-  }
-
-  private static boolean refuses(@Nullable String reason, StreamObserver<PeerAck> out) {
-    if (reason != null) {
-      out.onError(Status.FAILED_PRECONDITION.withDescription(reason).asRuntimeException());
-    }
-    return reason != null;
+    return !verdict.isOk();
   }
 
   private static void acknowledge(StreamObserver<PeerAck> out) {
@@ -116,7 +86,7 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
     @Override
     public void onNext(SnapshotFileChunk chunk) {
-      if (ended || (snapshot == null && refuses(chunk.getFrame(), true, out))) {
+      if (ended || (snapshot == null && refuses(admission.admit(chunk.getFrame(), true), out))) {
         ended = true;
         return;
       }
@@ -180,7 +150,7 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
       if (ended) {
         return;
       }
-      if (refuses(frame, false, out)) {
+      if (refuses(admission.admit(frame, false), out)) {
         ended = true;
         return;
       }

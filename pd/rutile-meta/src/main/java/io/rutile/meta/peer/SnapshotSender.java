@@ -104,7 +104,9 @@ final class SnapshotSender implements AutoCloseable {
     }
     try (UploadStream<SnapshotFileChunk> upload = open(channel)) {
       upload.send(
-          SnapshotFileChunk.newBuilder().setFrame(self.newFrame().addMessages(message)).build());
+          SnapshotFileChunk.newBuilder()
+              .setFrame(self.newFrame(message.getTo()).addMessages(message))
+              .build());
       for (byte[] data = read(file, CHUNK_BYTES); data.length > 0; data = read(file, CHUNK_BYTES)) {
         upload.send(
             SnapshotFileChunk.newBuilder().setData(UnsafeByteOperations.unsafeWrap(data)).build());
@@ -159,7 +161,7 @@ final class SnapshotSender implements AutoCloseable {
         channel,
         PdPeerGrpc.getInstallMethod(),
         CallOptions.DEFAULT.withDeadlineAfter(INSTALL_TIMEOUT),
-        self.newFrame().addMessages(inline).build());
+        self.newFrame(message.getTo()).addMessages(inline).build());
   }
 
   @Override

@@ -85,7 +85,7 @@ class PeerLinkTest {
 
   @Test
   void aMemberThatWasRemovedHearsItFromOneThatKnows() throws InterruptedException {
-    refusal = PeerService.REMOVED;
+    refusal = PeerAdmission.REMOVED;
     link.send(message(1));
     assertThat(hear()).isEqualTo(UNREACHABLE);
     assertThat(hear()).isEqualTo(REMOVED);

@@ -3,10 +3,11 @@ package io.rutile.pd.member;
 import io.rutile.meta.LeaderLine;
 import io.rutile.meta.Leadership;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.MetaStore;
 import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.RaftMetaStore;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
@@ -24,7 +25,7 @@ public final class MemberPublisher implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MemberPublisher.class);
   private static final long RETRY_MILLIS = 500;
 
-  private final MetaStore store;
+  private final RaftMetaStore store;
   private final LeaderLine leader;
   private final MemberRecord self;
   private final Semaphore wake = new Semaphore(0);
@@ -33,7 +34,7 @@ public final class MemberPublisher implements AutoCloseable {
   private volatile boolean peerUrlPublished;
   private List<String> warnedOf = List.of();
 
-  public MemberPublisher(MetaStore store, LeaderLine leader, MemberRecord self) {
+  public MemberPublisher(RaftMetaStore store, LeaderLine leader, MemberRecord self) {
     this.store = store;
     this.leader = leader;
     this.self = self;
@@ -85,9 +86,7 @@ public final class MemberPublisher implements AutoCloseable {
   private void run() {
     try {
       while (running) {
-        if (!isPublished()) {
-          publish();
-        }
+        awaitPublish();
         warnIfMoved();
         wake.tryAcquire(RETRY_MILLIS, TimeUnit.MILLISECONDS);
         wake.drainPermits();
@@ -97,16 +96,23 @@ public final class MemberPublisher implements AutoCloseable {
     }
   }
 
-  private void publish() {
+  /**
+   * Makes one attempt, if one is needed and possible. A blank founder waits: the others take its
+   * record as proof that its log has entries.
+   */
+  public CompletionStage<Void> publish() {
     Leadership now = store.leadership();
-    if (now.leaderId() == 0 || (now.leaderId() == self.getId() && !now.serving())) {
-      return;
+    boolean leaderless = now.leaderId() == 0 || (now.leaderId() == self.getId() && !now.serving());
+    if (isPublished() || leaderless || store.isBlankFounder()) {
+      return CompletableFuture.completedFuture(null);
     }
     MemberRecord record = peerUrlPublished ? withoutPeerUrls(self) : self;
-    CompletionStage<Void> done =
-        now.serving() ? store.updateMember(record) : leader.publish(now.leaderId(), record);
+    return now.serving() ? store.updateMember(record) : leader.publish(now.leaderId(), record);
+  }
+
+  private void awaitPublish() {
     try {
-      MetaKv.await(done);
+      MetaKv.await(publish());
     } catch (MetaStoreException e) {
       LOG.atDebug()
           .addKeyValue("error", e.getMessage())

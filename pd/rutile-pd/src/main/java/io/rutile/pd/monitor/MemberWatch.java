@@ -3,6 +3,7 @@ package io.rutile.pd.monitor;
 import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
 import io.rutile.proto.pdpb.Member;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.HashMap;
 import java.util.List;
@@ -10,8 +11,29 @@ import java.util.Map;
 
 /** Probes the other PD members. Owned by: the health check's thread. */
 final class MemberWatch {
+  /** Half a minute of replies, which is longer than a restart takes to catch up. */
+  static final int UNREADY_REPLIES = 30;
+
+  /** One member's readiness, from its replies. */
+  private static final class Watched {
+    final Probe probe;
+    int unreadyReplies;
+    String reason = "";
+
+    Watched(Probe probe) {
+      this.probe = probe;
+    }
+
+    /** A release without the readiness page answers 404. */
+    boolean take(Fetcher.Reply reply) {
+      unreadyReplies = reply.status() >= 500 ? unreadyReplies + 1 : 0;
+      reason = new String(reply.body(), StandardCharsets.UTF_8).strip();
+      return true;
+    }
+  }
+
   private final Servers servers;
-  private Map<String, Probe> probes = Map.of();
+  private Map<String, Watched> probes = Map.of();
 
   MemberWatch(Servers servers) {
     this.servers = servers;
@@ -19,21 +41,33 @@ final class MemberWatch {
 
   List<Finding> tick() {
     List<Finding> findings = new ArrayList<>();
-    Map<String, Probe> current = new HashMap<>();
+    Map<String, Watched> current = new HashMap<>();
     for (Member member : servers.members().get()) {
       if (member.getName().equals(servers.self()) || member.getClientUrlsCount() == 0) {
         continue;
       }
-      String url = member.getClientUrls(0) + "/pd/api/v1/ping";
-      Probe probe = probes.getOrDefault(url, new Probe(servers.fetcher(), url));
-      current.put(url, probe);
-      probe.tick(_ -> true);
-      if (probe.silentTicks() >= Probe.SILENT_TICKS) {
-        findings.add(down(member).withDetails(List.of(probe.failure())));
+      String url = member.getClientUrls(0) + "/pd/api/v2/ready";
+      Watched watched = probes.getOrDefault(url, new Watched(new Probe(servers.fetcher(), url)));
+      current.put(url, watched);
+      watched.probe.tick(watched::take);
+      if (watched.probe.silentTicks() >= Probe.SILENT_TICKS) {
+        watched.unreadyReplies = 0;
+        findings.add(down(member).withDetails(List.of(watched.probe.failure())));
+      } else if (watched.unreadyReplies >= UNREADY_REPLIES) {
+        findings.add(unready(member).withDetails(List.of("GET " + url + ": " + watched.reason)));
       }
     }
     probes = current;
     return findings;
+  }
+
+  private static Finding unready(Member member) {
+    return Finding.of(
+        Kind.PD_MEMBER_DOWN,
+        Severity.WARNING,
+        member.getName(),
+        "PD member " + member.getName() + " is running but not ready",
+        "It does not count toward PD's majority. Its log says why.");
   }
 
   private static Finding down(Member member) {

@@ -1,0 +1,116 @@
+package io.rutile.meta.peer;
+
+import io.grpc.Status;
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.pdmetapb.PeerFrame;
+import io.rutile.proto.pdmetapb.PeerView;
+import io.rutile.rpc.channel.HostPort;
+import java.util.Objects;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which frames reach Raft, and makes sure that their senders can be answered.
+ *
+ * <p>A founder's ID follows from its flags, so one that starts on an empty volume looks like one
+ * that starts for the first time, and would vote as if it had never acknowledged anything. Only the
+ * others can tell the difference. A founder publishes its URLs once its log has entries, and each
+ * frame says whether its receiver has done so. A founder with an empty log stops at the first such
+ * frame, before Raft sees it.
+ *
+ * <p>Thread-safe; never blocks.
+ */
+public final class PeerAdmission {
+  /** The answer to a member that was removed but does not know it. */
+  static final Status REMOVED =
+      Status.PERMISSION_DENIED.withDescription(
+          "etcdserver: the member has been permanently removed from the cluster");
+
+  private static final int URL_CHARS_MAX = 4 << 10;
+
+  private final RaftMetaStore store;
+  private final MemberIdentity self;
+  private final PeerLinks<?> links;
+
+  public PeerAdmission(RaftMetaStore store, MemberIdentity self, PeerLinks<?> links) {
+    this.store = store;
+    this.self = self;
+    this.links = links;
+  }
+
+  /** Access control refuses with the same code, and that must not stop a member. */
+  public static boolean meansRemoved(Status status) {
+    return status.getCode() == REMOVED.getCode()
+        && Objects.equals(status.getDescription(), REMOVED.getDescription());
+  }
+
+  /**
+   * Returns OK if the frame's messages may be stepped, and otherwise the answer to its sender.
+   *
+   * @param snapshot whether the call carries one snapshot, instead of any other messages
+   */
+  public Status admit(PeerFrame frame, boolean snapshot) {
+    boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
+    for (Message message : frame.getMessagesList()) {
+      String mismatch = self.mismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
+      if (mismatch != null) {
+        return refusal(mismatch);
+      }
+      // A forwarded transfer names the next leader in place of its sender.
+      if (message.getMsgType() != MessageType.MsgTransferLeader
+          && store.isRemoved(message.getFrom())) {
+        return REMOVED;
+      }
+      wellFormed &= snapshot == (message.getMsgType() == MessageType.MsgSnapshot);
+    }
+    if (!wellFormed) {
+      return refusal("a snapshot needs a call of its own");
+    }
+    return frame.hasSender() && frame.getMessagesCount() > 0 ? admit(frame.getSender()) : Status.OK;
+  }
+
+  private Status admit(PeerView sender) {
+    if (store.isRemoved(sender.getMemberId())) {
+      return REMOVED;
+    }
+    if (sender.getReceiverHasRun() && store.isBlankFounder()) {
+      store.reportDataLost();
+      return refusal("the member has lost its data");
+    }
+    if (isFromAbandonedGroup(sender)) {
+      return refusal("the member left the sender's group with force-new-cluster");
+    }
+    if (isUrl(sender.getPeerUrl())) {
+      boolean ahead = sender.getAppliedIndex() > store.progress().applied();
+      links.heard(sender.getMemberId(), sender.getPeerUrl(), ahead);
+    }
+    return Status.OK;
+  }
+
+  /**
+   * An unknown sender joined after all that this member has applied, so it knows of every removal
+   * that this member knows of, unless force-new-cluster made the removal.
+   */
+  private boolean isFromAbandonedGroup(PeerView sender) {
+    return store.members().stream().noneMatch(member -> member.getId() == sender.getMemberId())
+        && sender.getMemberIdsList().stream().anyMatch(store::isRemoved);
+  }
+
+  private static boolean isUrl(String url) {
+    try {
+      return url.length() <= URL_CHARS_MAX && HostPort.parse(url).port() > 0;
+    } catch (IllegalArgumentException e) {
+      return false;
+    }
+  }
+
+  /** Returns OK if a call that carries no Raft messages comes from this cluster. */
+  Status admit(long groupId, long clusterId) {
+    return refusal(self.mismatch(groupId, clusterId, self.memberId()));
+  }
+
+  private static Status refusal(@Nullable String reason) {
+    return reason == null ? Status.OK : Status.FAILED_PRECONDITION.withDescription(reason);
+  }
+}

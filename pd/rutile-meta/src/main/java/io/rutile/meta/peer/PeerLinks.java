@@ -1,0 +1,105 @@
+package io.rutile.meta.peer;
+
+import io.rutile.proto.pdmetapb.MemberRecord;
+import io.rutile.rpc.channel.ChannelPool;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BiFunction;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Decides which members this one has a link to, and at which address.
+ *
+ * <p>The member list is not enough. A member that was down while another joined or moved learns of
+ * that from the log, which it gets only by answering the leader, and the leader may be that other
+ * member. So a sender that is unknown, or has applied more, is answered at the URL in its frames.
+ * Such a link lasts until the member list changes, and the next frame restores it if it is still
+ * needed.
+ *
+ * <p>Thread-safe. Changes are guarded by {@code this}; lookups take no lock.
+ */
+public final class PeerLinks<L extends PeerLinks.Link> {
+  /** The way to one member at one address. */
+  public interface Link {
+    String address();
+
+    /** Ends after the messages that it has accepted. */
+    void finish();
+
+    /** Ends at once. */
+    void close();
+  }
+
+  /** Twice the size of the largest group. */
+  static final int LINKS_MAX = 128;
+
+  private final long selfId;
+  private final BiFunction<Long, String, L> connect;
+  private final Map<Long, L> links = new ConcurrentHashMap<>();
+  private final Map<Long, String> recordedUrls = new HashMap<>();
+  private boolean closed;
+
+  /**
+   * @param connect creates the link to a member at an address, without blocking
+   */
+  public PeerLinks(long selfId, BiFunction<Long, String, L> connect) {
+    this.selfId = selfId;
+    this.connect = connect;
+  }
+
+  public @Nullable L to(long memberId) {
+    return links.get(memberId);
+  }
+
+  Map<Long, L> all() {
+    return Collections.unmodifiableMap(links);
+  }
+
+  /** Takes the member list that this member has applied. */
+  public synchronized void members(List<MemberRecord> members) {
+    recordedUrls.clear();
+    for (MemberRecord member : members) {
+      if (member.getPeerUrlsCount() > 0) {
+        recordedUrls.put(member.getId(), member.getPeerUrls(0));
+      }
+    }
+    recordedUrls.forEach(this::link);
+    links.forEach((id, link) -> {
+      if (!recordedUrls.containsKey(id)) {
+        links.remove(id);
+        link.finish();
+      }
+    });
+  }
+
+  /**
+   * Takes the URL in an admitted frame.
+   *
+   * @param ahead whether the sender has applied more of the log than this member
+   */
+  synchronized void heard(long memberId, String url, boolean ahead) {
+    if (links.size() < LINKS_MAX || links.containsKey(memberId)) {
+      link(memberId, ahead ? url : recordedUrls.getOrDefault(memberId, url));
+    }
+  }
+
+  private void link(long memberId, String url) {
+    String address = ChannelPool.withoutScheme(url);
+    L known = links.get(memberId);
+    if (closed || memberId == selfId || (known != null && known.address().equals(address))) {
+      return;
+    }
+    links.put(memberId, connect.apply(memberId, address));
+    if (known != null) {
+      known.close();
+    }
+  }
+
+  synchronized void close() {
+    closed = true;
+    links.values().forEach(Link::close);
+  }
+}

@@ -1,0 +1,153 @@
+package io.rutile.meta;
+
+import io.rutile.proto.pdmetapb.MemberRecord;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Future;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Changes a simulated group's members, one request at a time, and replaces a member whose volume is
+ * lost. It also keeps those losses within the fault model.
+ */
+final class SimOperator {
+  static final int MEMBERS_MIN = 3;
+  private static final int MEMBERS_MAX = 5;
+
+  private final MetaSim sim;
+  private Future<Void> request = CompletableFuture.completedFuture(null);
+  private long nextId = MEMBERS_MIN + 1;
+  private @Nullable SimMember lost;
+  private long noticedNanos;
+
+  SimOperator(MetaSim sim) {
+    this.sim = sim;
+  }
+
+  static MemberRecord record(long id, String peerUrl) {
+    return MemberRecord.newBuilder().setId(id).addPeerUrls(peerUrl).build();
+  }
+
+  static String urlOf(long machine) {
+    return "http://sim:" + machine;
+  }
+
+  /** A leader that knows the outcome of all earlier requests, if there is one. */
+  private @Nullable SimMember leader() {
+    SimMember leader = sim.leader();
+    return request.isDone()
+            && leader != null
+            && leader.store().isLeaseValid(leader.store().leadership().term())
+        ? leader
+        : null;
+  }
+
+  /** Half of the new members take over the address of one that is gone, as a rebuilt one does. */
+  void add() {
+    SimMember leader = leader();
+    if (leader == null || leader.store().members().size() >= MEMBERS_MAX) {
+      return;
+    }
+    long id = nextId++;
+    String url =
+        sim.members.stream()
+            .map(member -> member.peerUrl)
+            .filter(old -> sim.present().stream().noneMatch(member -> member.peerUrl.equals(old)))
+            .findFirst()
+            .filter(_ -> sim.random.nextBoolean())
+            .orElse(urlOf(id));
+    request = leader.store().addMember(record(id, url)).toCompletableFuture();
+  }
+
+  void remove(SimMember member) {
+    SimMember leader = leader();
+    if (leader != null && lost == null && leader.store().members().size() > MEMBERS_MIN) {
+      remove(leader, member);
+    }
+  }
+
+  private void remove(SimMember leader, SimMember member) {
+    request =
+        leader
+            .store()
+            .removeMember(member.id)
+            .thenAccept(_ -> sim.tally().removed++)
+            .toCompletableFuture();
+  }
+
+  /** Returns false if the group could not afford the loss. */
+  boolean loseVolume(SimMember member) {
+    SimMember leader = leader();
+    if (leader == null || lost != null || !canLose(member, leader.voters())) {
+      return false;
+    }
+    lost = member;
+    noticedNanos = sim.nanos() + sim.random.nextLong(1_000) * 1_000_000L;
+    member.loseVolume(sim.random);
+    sim.tally().lostVolumes++;
+    return true;
+  }
+
+  /**
+   * The others must know that the member has run. They must also be able to elect one that has
+   * applied the last membership change, which holds from one round trip after that change.
+   */
+  private boolean canLose(SimMember member, Set<Long> voters) {
+    List<SimMember> others = sim.present().stream().filter(other -> other != member).toList();
+    List<SimMember> left = others.stream().filter(other -> voters.contains(other.id)).toList();
+    long applied =
+        left.stream()
+            .filter(other -> other.voters().equals(voters))
+            .mapToLong(other -> other.store().progress().applied())
+            .max()
+            .orElse(0);
+    return voters.contains(member.id)
+        && 2 * left.size() > voters.size()
+        && others.stream()
+            .flatMap(other -> other.store().members().stream())
+            .noneMatch(known -> known.getId() == member.id && known.getClientUrlsCount() == 0)
+        && left.stream()
+            .allMatch(other -> other.voters().equals(voters) || other.lastIndex() < applied);
+  }
+
+  /** Starts the members that were added, and replaces the lost one. */
+  void turn() {
+    SimMember leader = leader();
+    if (leader == null) {
+      return;
+    }
+    List<MemberRecord> group = leader.store().members();
+    unstarted(group)
+        .forEach(added -> {
+          sim.members.add(new SimMember(sim, added, Founding.joining(group)));
+          sim.tally().joined++;
+        });
+    SimMember empty = lost;
+    if (empty == null) {
+      if (group.size() < MEMBERS_MIN) {
+        add();
+      }
+    } else if (leader.store().isRemoved(empty.id)) {
+      empty.lose(sim.random);
+      lost = null;
+    } else if (sim.nanos() >= noticedNanos) {
+      remove(leader, empty);
+    }
+  }
+
+  private Stream<MemberRecord> unstarted(List<MemberRecord> group) {
+    return group.stream()
+        .filter(added -> sim.members.stream().noneMatch(member -> member.id == added.getId()));
+  }
+
+  /** Whether nothing is left to start or replace. */
+  boolean isDone() {
+    SimMember leader = leader();
+    return leader != null
+        && lost == null
+        && leader.store().members().size() >= MEMBERS_MIN
+        && unstarted(leader.store().members()).findAny().isEmpty();
+  }
+}
