@@ -8,6 +8,7 @@ import java.nio.file.Path;
 /** Tells a life of {@link MetaSim} in the steps of {@code specs/LeaderLease.tla}. */
 public final class MetaSteps implements MetaSim.Listener {
   private static final int STEPS = 3_000;
+  private static final int SEEDS_MAX = 200;
 
   private final Trace trace = new Trace();
   private long term;
@@ -18,23 +19,26 @@ public final class MetaSteps implements MetaSim.Listener {
 
   private MetaSteps() {}
 
-  /**
-   * Lives one life.
-   *
-   * @param leases whether leaders make sure that they still lead; without that the life may end
-   *     early
-   */
-  public static Trace run(long seed, Path directory, boolean leases) {
+  public static Trace run(long seed, Path directory) {
     MetaSteps steps = new MetaSteps();
-    try {
-      MetaSim.run(seed, STEPS, directory, leases ? MetaSim.Bug.NONE : MetaSim.Bug.NO_LEASES, steps);
-    } catch (AssertionError broken) {
-      if (leases) {
-        throw broken;
-      }
-    }
+    MetaSim.run(seed, STEPS, directory, MetaSim.Bug.NONE, steps);
     steps.tellGiven();
     return steps.trace;
+  }
+
+  /** The first run in which a leader that ignores its lease gives a stale timestamp. */
+  public static Trace withoutLeases(Path directory) {
+    for (long seed = 1; seed <= SEEDS_MAX; seed++) {
+      MetaSteps steps = new MetaSteps();
+      try {
+        MetaSim.run(seed, STEPS, directory, MetaSim.Bug.NO_LEASES, steps);
+      } catch (AssertionError broken) {
+        System.out.println(broken.getMessage());
+        steps.tellGiven();
+        return steps.trace;
+      }
+    }
+    throw new AssertionError("no leader gave a stale timestamp in " + SEEDS_MAX + " seeds");
   }
 
   @Override

@@ -55,7 +55,7 @@ class TraceTest {
 
   @Test
   void timestampsFollowLeaderLease() {
-    accepted("LeaderLeaseTrace", traces(1, 3, seed -> MetaSteps.run(seed, directory, true)));
+    accepted("LeaderLeaseTrace", traces(1, 3, seed -> MetaSteps.run(seed, directory)));
   }
 
   @Test
@@ -71,9 +71,7 @@ class TraceTest {
     inBatches(
         20,
         (from, to) ->
-            accepted(
-                "LeaderLeaseTrace",
-                traces(from, to, seed -> MetaSteps.run(seed, directory, true))));
+            accepted("LeaderLeaseTrace", traces(from, to, seed -> MetaSteps.run(seed, directory))));
     inBatches(5, TraceTest::cluster);
   }
 
@@ -121,7 +119,7 @@ class TraceTest {
   @Test
   @Tag("night")
   void aLeaderWithoutLeaseIsRefused() {
-    refused("LeaderLeaseTrace", traces(1, 6, seed -> MetaSteps.run(seed, directory, false)));
+    refused("LeaderLeaseTrace", List.of(MetaSteps.withoutLeases(directory)));
   }
 
   @Test
