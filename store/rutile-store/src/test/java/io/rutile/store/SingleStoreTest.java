@@ -1,5 +1,10 @@
 package io.rutile.store;
 
+import io.rutile.base.heartbeat.StoreConstraints;
+import io.rutile.base.heartbeat.RegionSizes;
+import io.rutile.store.disk.DiskSpace;
+import java.util.HashMap;
+import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
@@ -185,6 +190,36 @@ class SingleStoreTest {
       }
       assertThat(cluster.runUntil(() -> reportedSize(cluster) < 1_000, 1_200 * SimClient.SECOND))
           .isTrue();
+      assertThat(reportedSize(cluster)).as("0 would mean unknown").isPositive();
+    }
+  }
+
+  @Test
+  void aLeadersFirstReportBeginsWithItsLeadership() {
+    try (SimCluster cluster = cluster(7)) {
+      long startSeconds = cluster.clock().wallMillis() / 1000;
+      assertThat(cluster.runUntil(() -> !cluster.pd().reports().isEmpty(), 60 * SimClient.SECOND))
+          .isTrue();
+      assertThat(cluster.pd().reports().getFirst().getInterval().getStartTimestamp())
+          .isGreaterThanOrEqualTo(startSeconds);
+    }
+  }
+
+  @Test
+  void anAlmostFullStoreReportsAtOnceWhatItRefuses() {
+    try (SimCluster cluster = cluster(8)) {
+      new SimClient(cluster).put("a", "1");
+      cluster.runNanos(SimClient.SECOND);
+      cluster.disk(0).fill(DiskSpace.Usage.ALMOST_FULL);
+      cluster.runNanos(2 * SimClient.SECOND);
+      Map<String, Long> values = new HashMap<>();
+      cluster
+          .pd()
+          .storeStats(cluster.storeId(0))
+          .getOpLatenciesList()
+          .forEach(pair -> values.put(pair.getKey(), pair.getValue()));
+      assertThat(StoreConstraints.of(values))
+          .isEqualTo(new StoreConstraints(true, true, false, RegionSizes.ASSUMED, 100L << 20));
     }
   }
 

@@ -5,7 +5,7 @@ import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.pd.Admission;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
@@ -24,7 +24,7 @@ final class SnapshotAdmission {
       return null;
     }
     boolean room =
-        store.disk().usage() != DiskSpace.Usage.ALREADY_FULL
+        Admission.acceptsSnapshots(store.disk().usage())
             && !store.engine().isLevel0Backlogged()
             && !isQuarantined(message.getRegionId(), store);
     return RaftMessage.newBuilder()

@@ -8,7 +8,9 @@ import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.pdpb.TimeInterval;
 import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.proto.replicationmodepb.StoreDRAutoSyncStatus;
+import io.rutile.store.disk.DiskSpace.Usage;
 import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.pd.Admission;
 import io.rutile.store.pd.LoadReport;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.ReadView;
@@ -39,6 +41,7 @@ public final class StoreReporter {
   private volatile boolean stopping;
   private boolean stoppingTold;
   private Condition reportedCondition = Condition.FIT;
+  private Usage reportedUsage = Usage.NORMAL;
   private List<Long> reportedCorrupt = List.of();
 
   /** The placement driver may wait for it with writes at a stand: a new one is reported at once. */
@@ -80,16 +83,19 @@ public final class StoreReporter {
     boolean switched = !Objects.equals(store.replication().taken(), reportedReplication);
     Condition condition = store.health().condition();
     List<Long> corrupt = store.quarantine().regionIds();
+    Usage usage = store.disk().usage();
     boolean news =
         switched
             || !corrupt.equals(reportedCorrupt)
             || condition != reportedCondition
+            || usage != reportedUsage
             || (stopping && !stoppingTold);
     if (now - nextNanos < 0 && step == null && !news) {
       return;
     }
     stoppingTold = stopping;
     reportedCondition = condition;
+    reportedUsage = usage;
     reportedCorrupt = corrupt;
     nextNanos = now + store.config().heartbeat().store().toNanos();
     report(step);
@@ -129,12 +135,8 @@ public final class StoreReporter {
     StoreStats.Builder stats =
         StoreStats.newBuilder()
             .setStoreId(store.storeId())
-            .setCapacity(store.disk().capacityBytes())
-            .setAvailable(store.disk().availableBytes())
-            .setUsedSize(store.disk().usedBytes())
             .setRegionCount(regions)
             .setStartTime((int) startSeconds)
-            .setIsBusy(reportedCondition != Condition.FIT)
             .setIsStopping(stoppingTold)
             .addAllDamagedRegionsId(reportedCorrupt)
             .setInterval(
@@ -145,6 +147,7 @@ public final class StoreReporter {
             .setReceivingSnapCount(store.snapshotRegistry().receivingCount())
             .setApplyingSnapCount(store.snapshotRegistry().installingCount())
             .setSlowScore(slowScore);
+    Admission.describe(stats, store.disk(), reportedCondition, store.config());
     load.fill(stats, store.directory().handles(), nowSeconds - lastSeconds);
     lastSeconds = nowSeconds;
     StoreHeartbeatRequest.Builder request = StoreHeartbeatRequest.newBuilder().setStats(stats);

@@ -15,6 +15,7 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
+import java.util.function.Consumer;
 import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
@@ -25,7 +26,7 @@ import java.util.function.Supplier;
 public final class RegionReporter {
   private static final long MILLIS_PER_SECOND = 1_000L;
 
-  private final PdGateway pd;
+  private final Consumer<RegionHeartbeatRequest> pd;
   private final RegionHandle handle;
   private final Duration tick;
   private final Supplier<Duration> maxDown;
@@ -55,7 +56,7 @@ public final class RegionReporter {
    * @param storeDown for how long a store has been down, which a sleeping region does not count
    */
   public RegionReporter(
-      PdGateway pd,
+      Consumer<RegionHeartbeatRequest> pd,
       RegionHandle handle,
       Duration tick,
       Supplier<Duration> maxDown,
@@ -102,9 +103,24 @@ public final class RegionReporter {
     rebase(approximateBytes() / parts, approximateKeys() / parts);
   }
 
-  /** A leadership begins. */
-  public void onLeading() {
+  /** A leadership begins, and with it the interval of the next report. */
+  public void onLeading(long wallMillis) {
     reportedPending = List.of();
+    reported = handle.load().totals();
+    lastReportSeconds = wallMillis / MILLIS_PER_SECOND;
+  }
+
+  /** PD takes a size of 0 for unknown, so an empty region has one byte, as in TiKV. */
+  private RegionHeartbeatRequest.Builder withSize() {
+    RegionHeartbeatRequest.Builder request = RegionHeartbeatRequest.newBuilder();
+    if (measured) {
+      long bytes = Math.max(1, approximateBytes());
+      request
+          .setApproximateSize(bytes)
+          .setApproximateKvSize(bytes)
+          .setApproximateKeys(approximateKeys());
+    }
+    return request;
   }
 
   public boolean hasReportedPending() {
@@ -178,15 +194,7 @@ public final class RegionReporter {
             .toList();
     for (Peer peer : part.getPeersList()) {
       if (peer.getStoreId() == storeId) {
-        pd.regionHeartbeat(
-            RegionHeartbeatRequest.newBuilder()
-                .setRegion(part)
-                .setLeader(peer)
-                .addAllPendingPeers(pending)
-                .setApproximateSize(measured ? approximateBytes() : 0)
-                .setApproximateKvSize(measured ? approximateBytes() : 0)
-                .setApproximateKeys(measured ? approximateKeys() : 0)
-                .build());
+        pd.accept(withSize().setRegion(part).setLeader(peer).addAllPendingPeers(pending).build());
       }
     }
   }
@@ -194,12 +202,13 @@ public final class RegionReporter {
   public void report(
       Region region, Peer leader, RaftStatus status, long truncatedIndex, long wallMillis) {
     long nowSeconds = wallMillis / MILLIS_PER_SECOND;
-    RegionLoad.Totals totals = handle.load().totals();
+    // An empty interval has no rate, so its traffic is left for the next report.
+    RegionLoad.Totals totals = nowSeconds == lastReportSeconds ? reported : handle.load().totals();
     RegionLoad.Totals fresh = totals.since(reported);
     reported = totals;
     reportedPending = pendingPeers(region, status, truncatedIndex);
     RegionHeartbeatRequest.Builder request =
-        RegionHeartbeatRequest.newBuilder()
+        withSize()
             .setRegion(region)
             .setLeader(leader)
             .addAllDownPeers(downPeers(region, status))
@@ -209,9 +218,6 @@ public final class RegionReporter {
             .setBytesRead(fresh.readBytes())
             .setKeysRead(fresh.readKeys())
             .setQueryStats(queries(fresh))
-            .setApproximateSize(measured ? approximateBytes() : 0)
-            .setApproximateKvSize(measured ? approximateBytes() : 0)
-            .setApproximateKeys(measured ? approximateKeys() : 0)
             .setInterval(
                 TimeInterval.newBuilder()
                     .setStartTimestamp(lastReportSeconds)
@@ -221,6 +227,6 @@ public final class RegionReporter {
       request.setReplicationStatus(replication);
     }
     lastReportSeconds = nowSeconds;
-    pd.regionHeartbeat(request.build());
+    pd.accept(request.build());
   }
 }

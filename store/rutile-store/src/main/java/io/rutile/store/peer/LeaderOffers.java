@@ -8,6 +8,7 @@ import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.heal.Quarantine;
+import io.rutile.store.pd.Admission;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -83,9 +84,7 @@ final class LeaderOffers {
     boolean fit =
         offer.getPriority() == URGENT
             ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
-            : condition == Condition.FIT
-                && usage == DiskSpace.Usage.NORMAL
-                && isIntactEnough(offer);
+            : Admission.acceptsLeaders(condition, usage) && isIntactEnough(offer);
     return fit
         && offer.getFrom() == replica.node().leaderId()
         && offer.getLogTerm() == replica.node().term()

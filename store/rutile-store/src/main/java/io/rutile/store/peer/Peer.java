@@ -103,7 +103,7 @@ public final class Peer {
     this.view = new ReaderView(replica, leadership, admin);
     RegionReporter reporter =
         new RegionReporter(
-            store.pd(),
+            store.pd()::regionHeartbeat,
             replica.handle(),
             store.config().election().baseTick(),
             () -> store.config().peers().maxPeerDown(),

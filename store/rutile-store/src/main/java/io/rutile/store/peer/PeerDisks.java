@@ -7,6 +7,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.WriteBatchData.DiskFull;
 import io.rutile.store.disk.DiskSpace.Usage;
+import io.rutile.store.pd.Admission;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -87,7 +88,7 @@ final class PeerDisks {
   /** Whether the member has room for ordinary writes, as far as is known. */
   boolean hasRoom(Peer member) {
     boolean self = member.getId() == replica.peerId();
-    return (self ? replica.store().disk().usage() : usageOf(member)) == Usage.NORMAL;
+    return Admission.acceptsWrites(self ? replica.store().disk().usage() : usageOf(member));
   }
 
   /** The other peers whose last message said that they are short of space. */

@@ -81,7 +81,9 @@ final class PeriodicWork {
     }
     if (due(MEASURE_AGAIN)) {
       splits.measureAgain();
-      splits.checkSize();
+    }
+    if (due(replica.store().config().split().checkTick())) {
+      splits.checkUnknownSize();
     }
   }
 }

@@ -16,7 +16,7 @@ final class RegionReports {
 
   /** The peer begins to lead. */
   void begin() {
-    reporter.onLeading();
+    reporter.onLeading(replica.store().clock().wallMillis());
     report();
   }
 

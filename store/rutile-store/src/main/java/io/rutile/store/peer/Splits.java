@@ -82,6 +82,13 @@ final class Splits {
     measured = false;
   }
 
+  /** Measures the region if that has not been done since {@link #measureAgain}. */
+  void checkUnknownSize() {
+    if (!measured) {
+      checkSize();
+    }
+  }
+
   /** Looks at the region's size if it may have changed much. */
   void checkSize() {
     if (!checkRunning
@@ -139,7 +146,11 @@ final class Splits {
   void onSizeChecked(PeerCommand.SizeChecked checked) {
     checkRunning = false;
     SplitScan.Result found = checked.found();
-    if (found == null || !checked.epoch().equals(replica.image().epoch())) {
+    if (found == null) {
+      return;
+    }
+    if (!checked.epoch().equals(replica.image().epoch())) {
+      measureAgain();
       return;
     }
     reporter.onMeasured(found.bytes(), found.keys());

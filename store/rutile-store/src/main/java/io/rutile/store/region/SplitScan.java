@@ -1,6 +1,7 @@
 package io.rutile.store.region;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.heartbeat.RegionSizes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.KvEngine;
@@ -39,6 +40,14 @@ public final class SplitScan {
 
   private SplitScan() {}
 
+  public static RegionSizes sizes(RaftstoreConfig.Split config) {
+    return new RegionSizes(
+        config.regionMaxBytes(),
+        config.regionSplitBytes(),
+        config.regionMaxKeys(),
+        config.regionSplitKeys());
+  }
+
   /**
    * @param force find a key in the middle whatever the size
    */
@@ -59,7 +68,7 @@ public final class SplitScan {
               : new SplitEstimate(engine, image, bytes / 2, Long.MAX_VALUE).keys(1, 0);
       return new Result(bytes, keys, middle, List.of());
     }
-    if (bytes < config.regionMaxBytes() && rows < config.regionMaxKeys()) {
+    if (!sizes(config).isOversized(bytes, rows)) {
       return new Result(bytes, keys, List.of(), buckets(engine, image, bytes, config.buckets()));
     }
     if (Math.min(bytes, config.regionSplitBytes()) >= ESTIMATED_BYTES) {

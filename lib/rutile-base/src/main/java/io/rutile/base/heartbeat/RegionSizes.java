@@ -1,0 +1,21 @@
+package io.rutile.base.heartbeat;
+
+/** A store splits a region that reaches either maximum into regions of the split size. */
+public record RegionSizes(long maxBytes, long splitBytes, long maxKeys, long splitKeys) {
+  /** TiKV's defaults, for stores that do not report their settings. */
+  public static final RegionSizes ASSUMED =
+      new RegionSizes(384L << 20, 256L << 20, 3_840_000, 2_560_000);
+
+  public boolean isOversized(long bytes, long keys) {
+    return bytes >= maxBytes || keys >= maxKeys;
+  }
+
+  /** The stricter of each limit. */
+  public RegionSizes min(RegionSizes other) {
+    return new RegionSizes(
+        Math.min(maxBytes, other.maxBytes),
+        Math.min(splitBytes, other.splitBytes),
+        Math.min(maxKeys, other.maxKeys),
+        Math.min(splitKeys, other.splitKeys));
+  }
+}

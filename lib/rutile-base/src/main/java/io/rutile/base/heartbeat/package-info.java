@@ -1,0 +1,5 @@
+/** What stores tell PD beyond TiKV's protocol. */
+@NullMarked
+package io.rutile.base.heartbeat;
+
+import org.jspecify.annotations.NullMarked;
