@@ -76,6 +76,12 @@
       <scope>test</scope>
     </dependency>
     <dependency>
+      <!-- PdSim's stores report and decide with the real store's classes. -->
+      <groupId>io.rutile</groupId>
+      <artifactId>rutile-store</artifactId>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
       <groupId>org.awaitility</groupId>
       <artifactId>awaitility</artifactId>
       <scope>test</scope>

@@ -279,6 +279,9 @@ public final class ClusterLoop implements AutoCloseable {
     if (known != null && RegionReports.changesRangeWithinEpoch(known, region)) {
       return "region key range changed without a new epoch version: " + region + ", known " + known;
     }
+    if (known != null) {
+      region = RegionReports.withAbsorbed(region, known, regions);
+    }
     building = building.withRegions(storage.put(regions, region)).at(clock.monotonicNanos());
     if (coordinator != null) {
       coordinator.onRegion(building, region);

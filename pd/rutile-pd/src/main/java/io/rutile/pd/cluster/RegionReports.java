@@ -2,6 +2,7 @@ package io.rutile.pd.cluster;
 
 import com.google.protobuf.ByteString;
 import io.rutile.pd.core.RegionFlow;
+import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.metapb.Region;
@@ -13,15 +14,16 @@ import org.jspecify.annotations.Nullable;
 final class RegionReports {
   private static final long MIB = 1 << 20;
 
+  /** Longer than any heartbeat interval: the store counts from its start, or from 1970. */
+  private static final long MAX_INTERVAL_SECONDS = 600;
+
   private RegionReports() {}
 
   /**
    * @param known the region as it was, whose size and buckets stand in where the report has none
    */
   static RegionInfo toRegion(RegionHeartbeatRequest report, @Nullable RegionInfo known) {
-    long seconds =
-        Math.max(
-            0, report.getInterval().getEndTimestamp() - report.getInterval().getStartTimestamp());
+    long seconds = intervalSeconds(report, known);
     long size = mib(report.getApproximateSize());
     long keys = report.getApproximateKeys();
     if (size == 0) {
@@ -54,6 +56,35 @@ final class RegionReports {
         report.getPendingPeersList(),
         flow,
         report.getReplicationStatus());
+  }
+
+  /**
+   * 0 if the traffic cannot be given a rate. TiKV and earlier releases do not begin an interval
+   * when a peer becomes leader, so its first report would make a hot region look idle.
+   */
+  private static long intervalSeconds(RegionHeartbeatRequest report, @Nullable RegionInfo known) {
+    long seconds =
+        report.getInterval().getEndTimestamp() - report.getInterval().getStartTimestamp();
+    boolean newLeader =
+        known != null
+            && known.isReported()
+            && known.leaderStoreId() != report.getLeader().getStoreId();
+    return newLeader || seconds < 0 || seconds > MAX_INTERVAL_SECONDS ? 0 : seconds;
+  }
+
+  /** A region that has just absorbed others reports its former size until it is measured again. */
+  static RegionInfo withAbsorbed(RegionInfo region, RegionInfo known, RegionImage regions) {
+    if (known.hasSameRange(region) || !region.encloses(known.startKey(), known.endKey())) {
+      return region;
+    }
+    long mib = 0;
+    long keys = 0;
+    for (RegionInfo part : regions.tree().overlaps(region.startKey(), region.endKey())) {
+      // An empty region counts as 1 MiB, and many of them are still empty.
+      mib += part.sizeMib() > 1 ? part.sizeMib() : 0;
+      keys += part.flow().keys();
+    }
+    return mib > region.sizeMib() ? region.withFlow(region.flow().withSize(mib, keys)) : region;
   }
 
   /** Buckets outlive a split or merge only if they already describe the new key range. */

@@ -32,7 +32,9 @@ public final class StoreProgress {
   /** What a store is doing; the names are PD's. */
   public enum Action {
     PREPARING("preparing"),
-    REMOVING("removing");
+    REMOVING("removing"),
+    /** Its replicas are being replaced because it is down. TiKV's PD has no such action. */
+    REPAIRING("repairing");
 
     private final String label;
 
@@ -72,14 +74,18 @@ public final class StoreProgress {
 
     Track(Journey first) {
       this.action = first.action;
-      this.totalMib = action == Action.REMOVING ? first.sizeMib : first.shareMib;
+      this.totalMib = action == Action.PREPARING ? first.shareMib : first.sizeMib;
     }
 
     Progress advance(Journey now, long nowNanos) {
       if (action == Action.PREPARING) {
         totalMib = Math.max(totalMib, now.shareMib);
       }
-      double moved = action == Action.REMOVING ? totalMib - now.sizeMib : now.sizeMib;
+      if (action != Action.PREPARING && now.sizeMib > totalMib) {
+        // Regions grow, and a new PD leader learns their sizes only as they report.
+        totalMib = now.sizeMib;
+      }
+      double moved = action == Action.PREPARING ? now.sizeMib : totalMib - now.sizeMib;
       double done = Math.clamp(moved, 0, totalMib);
       if (samples.isEmpty() || nowNanos - samples.getLast().nanos >= SAMPLE_NANOS) {
         samples.addLast(new Sample(nowNanos, done));
@@ -105,9 +111,11 @@ public final class StoreProgress {
     List<Journey> journeys = new ArrayList<>();
     double share = StoreRegistry.shareMib(image);
     for (StoreInfo store : image.liveStores()) {
-      if (store.isPreparing() || store.isRemoving()) {
-        Action action = store.isRemoving() ? Action.REMOVING : Action.PREPARING;
-        double size = image.regions().onStore(store.id()).regionSizeMib();
+      double size = image.regions().onStore(store.id()).regionSizeMib();
+      boolean repairing = image.isDown(store) && size > 0;
+      if (store.isPreparing() || store.isRemoving() || repairing) {
+        Action action =
+            store.isRemoving() ? Action.REMOVING : repairing ? Action.REPAIRING : Action.PREPARING;
         journeys.add(new Journey(store.id(), action, size, share));
       }
     }

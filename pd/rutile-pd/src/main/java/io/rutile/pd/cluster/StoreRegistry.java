@@ -80,11 +80,11 @@ public final class StoreRegistry {
     if (weights.length == 2) {
       settings = settings.withWeights(weights[0], weights[1]);
     }
-    double[] limits = pair(meta.text(paths.storeLimit(storeId)));
-    if (limits.length != 2) {
-      limits = pair(meta.text(paths.storeLimit(STORES_TO_COME)));
+    String limits = meta.text(paths.storeLimit(storeId));
+    if (limits == null) {
+      limits = meta.text(paths.storeLimit(STORES_TO_COME));
     }
-    return limits.length == 2 ? settings.withLimits(limits[0], limits[1]) : settings;
+    return limits == null ? settings : settings.withStoredLimits(limits);
   }
 
   private static double[] pair(@Nullable String stored) {
@@ -365,17 +365,12 @@ public final class StoreRegistry {
   }
 
   /** Limits of peers per minute that the store may gain and lose. */
-  public void setLimits(long storeId, double addPerMinute, double removePerMinute) {
-    checkLimits(addPerMinute, removePerMinute);
+  public void setLimits(long storeId, UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
-      existing(storeId);
-      meta.put(paths.storeLimit(storeId), addPerMinute + " " + removePerMinute);
-      loop.offer(
-          new ClusterCommand.StoreUpdate(
-              storeId,
-              info ->
-                  info.withSettings(info.settings().withLimits(addPerMinute, removePerMinute))));
+      StoreSettings changed = change.apply(existing(storeId).settings());
+      storeLimits(storeId, changed);
+      loop.offer(new ClusterCommand.StoreUpdate(storeId, info -> info.withSettings(changed)));
       awaitLoop();
     } finally {
       lock.unlock();
@@ -390,24 +385,22 @@ public final class StoreRegistry {
   public void setAllLimits(UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
-      StoreSettings common = change.apply(storedSettings(STORES_TO_COME));
-      checkLimits(common.addPeerPerMinute(), common.removePeerPerMinute());
-      meta.put(
-          paths.storeLimit(STORES_TO_COME),
-          common.addPeerPerMinute() + " " + common.removePeerPerMinute());
+      storeLimits(STORES_TO_COME, change.apply(storedSettings(STORES_TO_COME)));
       for (StoreInfo store : loop.image().liveStores()) {
-        StoreSettings own = change.apply(store.settings());
-        setLimits(store.id(), own.addPeerPerMinute(), own.removePeerPerMinute());
+        setLimits(store.id(), change);
       }
     } finally {
       lock.unlock();
     }
   }
 
-  private static void checkLimits(double addPerMinute, double removePerMinute) {
-    if (!(addPerMinute > 0) || !(removePerMinute > 0)) {
-      throw ClusterException.unknown("store limit must be positive");
+  private void storeLimits(long storeId, StoreSettings settings) {
+    for (Double limit : Arrays.asList(settings.limit(true), settings.limit(false))) {
+      if (limit != null && !(limit > 0)) {
+        throw ClusterException.unknown("store limit must be positive");
+      }
     }
+    meta.put(paths.storeLimit(storeId), settings.storedLimits());
   }
 
   /** Moves a store's state; the caller has decided that the transition is legal. */

@@ -1,5 +1,7 @@
 package io.rutile.pd.core;
 
+import io.rutile.base.heartbeat.RegionSizes;
+import io.rutile.base.heartbeat.StoreConstraints;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
@@ -65,6 +67,25 @@ public record ClusterImage(
   public boolean isLost(RegionInfo region, Peer peer) {
     StoreInfo store = store(peer.getStoreId());
     return store == null || store.isDisconnected(nowNanos) || region.isDown(peer.getId());
+  }
+
+  /** Whether the store has been silent for {@code max-store-down-time}. */
+  public boolean isDown(StoreInfo store) {
+    return store.silentNanos(nowNanos) >= config.schedule().maxStoreDownTime().duration().toNanos();
+  }
+
+  /** The strictest split settings among the region's stores, since any of them may lead it. */
+  public RegionSizes regionSizes(RegionInfo region) {
+    RegionSizes strictest = null;
+    for (Peer peer : region.peers()) {
+      StoreInfo store = store(peer.getStoreId());
+      StoreConstraints constraints = store == null ? null : store.constraints();
+      if (constraints != null) {
+        RegionSizes sizes = constraints.regionSizes();
+        strictest = strictest == null ? sizes : strictest.min(sizes);
+      }
+    }
+    return strictest == null ? RegionSizes.ASSUMED : strictest;
   }
 
   /** Whether the peer's store has reported it as corrupt. */

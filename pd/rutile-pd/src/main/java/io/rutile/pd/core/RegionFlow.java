@@ -24,15 +24,6 @@ public record RegionFlow(
     long intervalSeconds,
     QueryStats queries,
     @Nullable Buckets buckets) {
-  /** Size from which stores split a region, by their defaults, in MiB and in keys. */
-  public static final long STORE_MAX_MIB = 384;
-
-  public static final long STORE_MAX_KEYS = 3_840_000;
-
-  /** Size of the parts, by the stores' defaults. */
-  public static final long STORE_SPLIT_MIB = 256;
-
-  public static final long STORE_SPLIT_KEYS = 2_560_000;
 
   public static final RegionFlow NONE =
       new RegionFlow(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, QueryStats.getDefaultInstance(), null);

@@ -165,6 +165,11 @@ public final class RegionInfo {
     return flow.sizeMib();
   }
 
+  /** Whether it has no keys, and the least size that can be reported. */
+  public boolean isEmpty() {
+    return flow.sizeMib() <= 1 && flow.keys() == 0;
+  }
+
   public RegionReplicationStatus replicationStatus() {
     return replicationStatus;
   }

@@ -1,17 +1,22 @@
 package io.rutile.pd.core;
 
 import com.google.protobuf.UnknownFieldSet;
+import io.rutile.base.heartbeat.StoreConstraints;
 import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.StoreStats;
+import java.util.HashMap;
+import java.util.Map;
 import java.util.Set;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One store: what it registered and last reported. Immutable.
  *
  * @param damagedRegions the regions whose replicas it reported as corrupt
+ * @param constraints null for a store that does not report them, such as TiKV
  * @param freeSpace what it said of that lately
  * @param heardNanos monotonic time of the last heartbeat; for a store not heard since this process
  *     started, the time that corresponds to the heartbeat its metadata tells
@@ -22,6 +27,7 @@ public record StoreInfo(
     Store meta,
     StoreStats stats,
     Set<Long> damagedRegions,
+    @Nullable StoreConstraints constraints,
     FreeSpace freeSpace,
     long heardNanos,
     long persistedNanos,
@@ -44,6 +50,7 @@ public record StoreInfo(
         meta,
         StoreStats.getDefaultInstance(),
         Set.of(),
+        null,
         FreeSpace.UNKNOWN,
         heardNanos,
         nowNanos,
@@ -142,9 +149,28 @@ public record StoreInfo(
     return !begins && stats.getCapacity() > 0 && availableRatio() < 1 - lowSpaceRatio;
   }
 
+  public boolean refusesLeaders() {
+    return constraints != null && constraints.refusesLeaders();
+  }
+
+  public boolean refusesWrites() {
+    return constraints != null && constraints.refusesWrites();
+  }
+
+  public boolean refusesSnapshots() {
+    return constraints != null && constraints.refusesSnapshots();
+  }
+
   public StoreInfo withMeta(Store changed) {
     return new StoreInfo(
-        changed, stats, damagedRegions, freeSpace, heardNanos, persistedNanos, settings);
+        changed,
+        stats,
+        damagedRegions,
+        constraints,
+        freeSpace,
+        heardNanos,
+        persistedNanos,
+        settings);
   }
 
   public StoreInfo withHeartbeat(StoreStats reported, long wallNanos, long nowNanos) {
@@ -152,10 +178,17 @@ public record StoreInfo(
         meta.toBuilder().setLastHeartbeat(wallNanos).build(),
         retained(reported),
         Set.copyOf(reported.getDamagedRegionsIdList()),
+        constraintsOf(reported),
         freeSpace.with(reported.getAvailable()),
         nowNanos,
         persistedNanos,
         settings);
+  }
+
+  private static @Nullable StoreConstraints constraintsOf(StoreStats reported) {
+    Map<String, Long> values = new HashMap<>();
+    reported.getOpLatenciesList().forEach(pair -> values.put(pair.getKey(), pair.getValue()));
+    return StoreConstraints.of(values);
   }
 
   /**
@@ -177,11 +210,12 @@ public record StoreInfo(
   }
 
   public StoreInfo withPersisted(long nanos) {
-    return new StoreInfo(meta, stats, damagedRegions, freeSpace, heardNanos, nanos, settings);
+    return new StoreInfo(
+        meta, stats, damagedRegions, constraints, freeSpace, heardNanos, nanos, settings);
   }
 
   public StoreInfo withSettings(StoreSettings changed) {
     return new StoreInfo(
-        meta, stats, damagedRegions, freeSpace, heardNanos, persistedNanos, changed);
+        meta, stats, damagedRegions, constraints, freeSpace, heardNanos, persistedNanos, changed);
   }
 }

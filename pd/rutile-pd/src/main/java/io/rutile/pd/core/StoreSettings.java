@@ -1,22 +1,57 @@
 package io.rutile.pd.core;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * What an administrator set for one store.
  *
  * @param leaderWeight share of leaders it should carry, against other stores
  * @param regionWeight share of data it should carry, against other stores
- * @param addPeerPerMinute peers it may gain in a minute by schedulers
- * @param removePeerPerMinute peers it may lose in a minute by schedulers
+ * @param addPeerPerMinute peers it may gain in a minute; null if PD chooses
+ * @param removePeerPerMinute peers it may lose in a minute; null if PD chooses
  */
 public record StoreSettings(
-    double leaderWeight, double regionWeight, double addPeerPerMinute, double removePeerPerMinute) {
-  public static final StoreSettings DEFAULT = new StoreSettings(1, 1, 15, 15);
+    double leaderWeight,
+    double regionWeight,
+    @Nullable Double addPeerPerMinute,
+    @Nullable Double removePeerPerMinute) {
+  public static final StoreSettings DEFAULT = new StoreSettings(1, 1, null, null);
+
+  /** TiKV's default store limit. */
+  public static final int TIKV_LIMIT = 15;
+
+  /**
+   * How an unset limit is stored. Earlier releases read it as their default, and an explicit limit
+   * always has a decimal point.
+   */
+  private static final String UNSET = String.valueOf(TIKV_LIMIT);
+
+  public @Nullable Double limit(boolean gains) {
+    return gains ? addPeerPerMinute : removePeerPerMinute;
+  }
 
   public StoreSettings withWeights(double leader, double region) {
     return new StoreSettings(leader, region, addPeerPerMinute, removePeerPerMinute);
   }
 
-  public StoreSettings withLimits(double addPerMinute, double removePerMinute) {
+  public StoreSettings withLimits(@Nullable Double addPerMinute, @Nullable Double removePerMinute) {
     return new StoreSettings(leaderWeight, regionWeight, addPerMinute, removePerMinute);
+  }
+
+  public String storedLimits() {
+    return stored(addPeerPerMinute) + " " + stored(removePeerPerMinute);
+  }
+
+  public StoreSettings withStoredLimits(String stored) {
+    String[] pair = stored.split(" ", -1);
+    return pair.length == 2 ? withLimits(parse(pair[0]), parse(pair[1])) : this;
+  }
+
+  private static String stored(@Nullable Double limit) {
+    return limit == null ? UNSET : limit.toString();
+  }
+
+  private static @Nullable Double parse(String stored) {
+    return stored.equals(UNSET) ? null : Double.valueOf(stored);
   }
 }

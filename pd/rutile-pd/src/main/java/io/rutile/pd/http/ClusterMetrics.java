@@ -15,6 +15,7 @@ import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.pd.schedule.hot.HotPeer;
 import io.rutile.pd.schedule.hot.HotPeers;
 import io.rutile.pd.schedule.hot.Load;
+import io.rutile.pd.schedule.operator.StoreLimits;
 import io.rutile.proto.metapb.NodeState;
 import java.util.List;
 import java.util.Locale;
@@ -190,8 +191,8 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     values.forEach(
         (type, value) -> sink.put("pd_scheduler_store_status", labels(store, type), value));
     Map.of(
-            "add-peer", store.settings().addPeerPerMinute(),
-            "remove-peer", store.settings().removePeerPerMinute())
+            "add-peer", StoreLimits.perMinute(store, true, image),
+            "remove-peer", StoreLimits.perMinute(store, false, image))
         .forEach((type, limit) ->
             sink.put(
                 "pd_cluster_store_limit", Map.of("store", store.id() + "", TYPE, type), limit));

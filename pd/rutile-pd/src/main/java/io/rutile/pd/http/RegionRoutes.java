@@ -4,7 +4,6 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -201,7 +200,8 @@ public final class RegionRoutes {
       case "learner-peer" -> !region.learners().isEmpty();
       case "empty-region" -> region.sizeMib() <= 1;
       case "offline-peer" -> hasLeavingPeer(region, image);
-      case "oversized-region" -> region.sizeMib() >= RegionFlow.STORE_MAX_MIB;
+      case "oversized-region" ->
+          image.regionSizes(region).isOversized(region.sizeMib() << 20, region.flow().keys());
       case "undersized-region" ->
           region.sizeMib() <= image.config().schedule().maxMergeRegionSize()
               && region.flow().keys() <= image.config().schedule().effectiveMaxMergeRegionKeys();

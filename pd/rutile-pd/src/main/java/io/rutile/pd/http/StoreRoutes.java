@@ -8,6 +8,7 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.schedule.checker.MissingReplicas;
+import io.rutile.pd.schedule.operator.StoreLimits;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
@@ -55,10 +56,11 @@ public final class StoreRoutes {
 
   private static HttpResponse limits(LeaderSession session, HttpRequest request) {
     Map<String, Object> json = new LinkedHashMap<>();
-    for (StoreInfo store : session.cluster().image().liveStores()) {
+    ClusterImage image = session.cluster().image();
+    for (StoreInfo store : image.liveStores()) {
       Map<String, Object> limits = new LinkedHashMap<>();
-      limits.put("add-peer", Json.number(store.settings().addPeerPerMinute()));
-      limits.put("remove-peer", Json.number(store.settings().removePeerPerMinute()));
+      limits.put("add-peer", Json.number(StoreLimits.perMinute(store, true, image)));
+      limits.put("remove-peer", Json.number(StoreLimits.perMinute(store, false, image)));
       json.put(String.valueOf(store.id()), limits);
     }
     return HttpResponse.json(json);
@@ -97,16 +99,12 @@ public final class StoreRoutes {
 
   private static void setLimit(
       LeaderSession session, StoreInfo store, UnaryOperator<StoreSettings> change) {
-    StoreSettings changed = change.apply(store.settings());
-    session
-        .cluster()
-        .stores()
-        .setLimits(store.id(), changed.addPeerPerMinute(), changed.removePeerPerMinute());
+    session.cluster().stores().setLimits(store.id(), change);
   }
 
   /** The type is one of the two directions, or is missing for both. */
   private static UnaryOperator<StoreSettings> limits(Map<String, Object> body) {
-    double rate = Body.decimal(body, "rate", -1);
+    Double rate = "auto".equals(body.get("rate")) ? null : Body.decimal(body, "rate", -1);
     String type = String.valueOf(body.getOrDefault("type", "all"));
     return switch (type) {
       case "add-peer" -> settings -> settings.withLimits(rate, settings.removePeerPerMinute());
@@ -172,6 +170,12 @@ public final class StoreRoutes {
 
   private static HttpResponse progress(LeaderSession session, HttpRequest request) {
     StoreProgress stores = session.cluster().storeProgress();
+    if (request.query().containsKey("all")) {
+      return HttpResponse.json(
+          stores.all().entrySet().stream()
+              .map(one -> describe(one.getValue(), one.getKey()))
+              .toList());
+    }
     String action = request.queryParameter("action", "");
     if (!request.queryParameter("id", "").isEmpty()) {
       long id = request.longQueryParameter("id", 0);
@@ -188,6 +192,10 @@ public final class StoreRoutes {
       throw new HttpException(
           404, "[PD:progress:ErrProgressNotFound]no progress found for " + asked);
     }
+    return HttpResponse.json(describe(found, storeId));
+  }
+
+  private static Map<String, Object> describe(Progress found, long storeId) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("action", found.action().label());
     if (storeId != 0) {
@@ -196,7 +204,7 @@ public final class StoreRoutes {
     json.put("progress", Json.number(found.done()));
     json.put("current_speed", Json.number(found.mibPerSecond()));
     json.put("left_seconds", Json.number(found.leftSeconds()));
-    return HttpResponse.json(json);
+    return json;
   }
 
   private static HttpResponse one(LeaderSession session, HttpRequest request) {
@@ -208,7 +216,8 @@ public final class StoreRoutes {
           session.cluster().schedule(coordinator -> coordinator.makeUpObstacle(image) == null);
       MissingReplicas missing =
           addsPeers
-              ? MissingReplicas.of(store, image, session.cluster().placement().current())
+              ? MissingReplicas.of(
+                  store, session.cluster().schedule(coordinator -> coordinator.planning(image)))
               : MissingReplicas.NONE;
       json.put(
           "missing_replicas",

@@ -88,6 +88,9 @@ final class HealthCheck {
       regions = image.regions().size();
       findings.addAll(checkStores(image, conditions));
       findings.addAll(checkRegions(image, outages(conditions), due));
+      findings.addAll(
+          SchedulingFindings.of(
+              session.cluster().scheduling().stalls(), session.cluster().storeProgress().all()));
       findings.addAll(guarded("log backup", () -> checkLogBackup(now)));
       if (due) {
         gcFindings = guarded("GC", () -> checkGc(now));

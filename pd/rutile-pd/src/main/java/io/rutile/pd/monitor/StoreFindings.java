@@ -96,7 +96,8 @@ final class StoreFindings {
     List<Finding> findings = new ArrayList<>(known);
     corruption().ifPresent(findings::add);
     double lowSpaceRatio = image.config().schedule().lowSpaceRatio();
-    if (store.isLowSpace(lowSpaceRatio, image.regions().onStore(store.id()))) {
+    if (store.refusesWrites()
+        || store.isLowSpace(lowSpaceRatio, image.regions().onStore(store.id()))) {
       findings.add(lowOnSpace());
     }
     if (watch.lacksHeartbeats()) {
@@ -174,6 +175,13 @@ final class StoreFindings {
 
   private Finding lowOnSpace() {
     boolean full = store.stats().getAvailable() == 0;
+    if (!full && store.refusesWrites()) {
+      return finding(
+          Kind.DISK_FULL,
+          Severity.WARNING,
+          "is almost full and refuses leaders and writes",
+          "Its free space is below `storage.reserve-space`. Free or add disk space, or add a store.");
+    }
     return finding(
         Kind.DISK_FULL,
         full ? Severity.CRITICAL : Severity.WARNING,

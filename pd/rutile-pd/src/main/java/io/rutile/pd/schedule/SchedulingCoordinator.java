@@ -46,7 +46,8 @@ import org.slf4j.LoggerFactory;
  * down while it finds nothing to do.
  *
  * <p>After a start nothing is decided until most regions of each store were heard of, or some
- * minutes have passed: what a store holds beyond the map would look like room for more.
+ * minutes have passed: what a store holds beyond the map would look like room for more. Balancing
+ * waits for all regions, because one that has not reported has no size and no leader.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -58,6 +59,9 @@ public final class SchedulingCoordinator implements Coordinator {
 
   private static final double PREPARED_SHARE = 0.8;
   private static final long PREPARE_NANOS = 300_000_000_000L;
+
+  /** Two region heartbeats. A region that is silent for longer has probably lost its quorum. */
+  private static final long COMPLETE_NANOS = 120_000_000_000L;
 
   private final OperatorController operators;
   private final LongSupplier ids;
@@ -72,6 +76,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Supplier<RegionLabels> labels;
   private long startNanos;
   private final Patrol patrol;
+  private final Stalls stalls;
   private final Set<Long> urgent = new LinkedHashSet<>();
 
   /** Why each store's corrupt replicas are kept, as last logged. */
@@ -81,6 +86,8 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
 
   private boolean prepared;
+  private long preparedNanos;
+  private boolean complete;
   private boolean recovering;
   private long nowNanos;
 
@@ -103,6 +110,7 @@ public final class SchedulingCoordinator implements Coordinator {
     this.startNanos = startNanos;
     this.nowNanos = startNanos;
     this.patrol = new Patrol(startNanos);
+    this.stalls = new Stalls(this, startNanos);
     this.mergeChecker = new MergeChecker(startNanos);
   }
 
@@ -145,6 +153,11 @@ public final class SchedulingCoordinator implements Coordinator {
     return runs.get(name);
   }
 
+  /** Any thread. */
+  public List<Stalls.Stall> stalls() {
+    return stalls.current();
+  }
+
   public HotPeers hot() {
     return hot;
   }
@@ -178,6 +191,7 @@ public final class SchedulingCoordinator implements Coordinator {
   /** The map is as empty as after a start: nothing is decided until it is filled again. */
   public void prepareAgain() {
     prepared = false;
+    complete = false;
     startNanos = nowNanos;
   }
 
@@ -195,7 +209,7 @@ public final class SchedulingCoordinator implements Coordinator {
       }
     }
     return new Planning(
-        image, operators, ids, random, shunned, keeping, rules.get(), labels.get(), hot);
+        image, operators, ids, random, shunned, keeping, rules.get(), labels.get(), hot, null);
   }
 
   /**
@@ -293,6 +307,7 @@ public final class SchedulingCoordinator implements Coordinator {
     operators.tick(image);
     hot.tick(nowNanos);
     mergeChecker.tick(image);
+    stalls.tick(image);
     if (isHalted(image) || !isPrepared(image)) {
       return;
     }
@@ -301,22 +316,32 @@ public final class SchedulingCoordinator implements Coordinator {
     long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
     patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
-      run.runWhenDue(planning);
+      if (!run.scheduler().balances() || isComplete(image)) {
+        run.runWhenDue(planning);
+      }
     }
   }
 
   private boolean isPrepared(ClusterImage image) {
     if (!prepared) {
-      prepared = image.nowNanos() - startNanos > PREPARE_NANOS || isMostlyHeard(image);
+      prepared = image.nowNanos() - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE);
+      preparedNanos = image.nowNanos();
     }
     return prepared;
   }
 
+  private boolean isComplete(ClusterImage image) {
+    if (!complete) {
+      complete = image.nowNanos() - preparedNanos > COMPLETE_NANOS || isHeard(image, 1);
+    }
+    return complete;
+  }
+
   /**
-   * Whether most of the map was reported, and of each store most of the regions that it says it
-   * has. Stores that are silent are not waited for once they had the time to be heard.
+   * Whether that share of the map was reported, and of each store that share of the regions that it
+   * says it has. Stores that are silent are not waited for once they had the time to be heard.
    */
-  private boolean isMostlyHeard(ClusterImage image) {
+  private boolean isHeard(ClusterImage image, double share) {
     boolean early = image.nowNanos() - startNanos <= StoreInfo.DISCONNECT_NANOS;
     long led = 0;
     for (StoreInfo store : image.liveStores()) {
@@ -325,11 +350,11 @@ public final class SchedulingCoordinator implements Coordinator {
       boolean awaited = early || !store.isDisconnected(image.nowNanos());
       // A corrupt peer may be removed already, although its store still counts it.
       int expected = store.stats().getRegionCount() - store.damagedRegions().size();
-      if (awaited && (!store.hasReported() || known.regionCount() < expected * PREPARED_SHARE)) {
+      if (awaited && (!store.hasReported() || known.regionCount() < expected * share)) {
         return false;
       }
     }
-    return led > 0 && led >= image.regions().size() * PREPARED_SHARE;
+    return led > 0 && led >= image.regions().size() * share;
   }
 
   /** Checks some regions before the patrol comes to them. */

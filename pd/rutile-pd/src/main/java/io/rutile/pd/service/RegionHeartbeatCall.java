@@ -13,20 +13,28 @@ import io.rutile.pd.heartbeat.OrderSink;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
  * One store's heartbeat stream. Reports go to the cluster loop; the stream is the way back for
- * orders. At most {@link #WINDOW} reports of a stream wait in the loop: each one handled asks for
- * one more.
+ * orders. At most {@link #WINDOW} reports of a stream are in flight, and the rest wait in the
+ * store.
+ *
+ * <p>The window is small because a new leader gets every region's report at once. Virtual threads
+ * are not preempted, so a lookup queues behind a full window of every store.
  */
 final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, OrderSink {
-  private static final int WINDOW = 256;
+  private static final int WINDOW = 16;
+
+  /** Asking for more reports wakes the event loop, so it is done in batches. */
+  private static final int REFILL = WINDOW / 2;
 
   private final Gate gate;
   private final ServerCallStreamObserver<RegionHeartbeatResponse> out;
   private @Nullable HeartbeatStreams bound;
   private boolean ended;
+  private final AtomicLong handled = new AtomicLong();
 
   RegionHeartbeatCall(Gate gate, StreamObserver<RegionHeartbeatResponse> observer) {
     this.gate = gate;
@@ -68,7 +76,7 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
           .asRuntimeException();
     }
     if (store.isRemoved()) {
-      out.request(1);
+      onHandled();
       return;
     }
     bound = cluster.streams();
@@ -76,8 +84,14 @@ final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest
     cluster
         .loop()
         .report(
-            new ClusterCommand.RegionReport(request, this, () -> out.request(1)),
+            new ClusterCommand.RegionReport(request, this, this::onHandled),
             request.getSerializedSize());
+  }
+
+  private void onHandled() {
+    if (handled.incrementAndGet() % REFILL == 0) {
+      out.request(REFILL);
+    }
   }
 
   private synchronized void finish(RegionHeartbeatResponse last) {

@@ -441,6 +441,8 @@ class SchedulingRoutesTest {
         .isEqualTo("slow");
     assertThat(pd.get(V1 + "/labels/stores?name=disk").get("count").asInt()).isEqualTo(1);
     assertAnswer("POST", "/store/1/limit", "{\"rate\":0}", 400, "must be positive");
+    pd.post(V1 + "/store/1/limit", "{\"rate\":\"auto\"}");
+    assertThat(pd.get(V1 + "/stores/limit").at("/1/add-peer").asInt()).isEqualTo(15);
     pd.post(V1 + "/stores/limit", "{\"rate\":7}");
     pd.post(V1 + "/stores/limit", "{\"rate\":9,\"labels\":{\"disk\":\"slow\"}}");
     pd.putStore(5);

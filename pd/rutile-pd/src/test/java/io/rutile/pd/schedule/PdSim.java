@@ -9,7 +9,6 @@ import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.NoRegionStorage;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.core.StoreSettings;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
 import io.rutile.pd.heartbeat.OrderSink;
 import io.rutile.pd.schedule.operator.OperatorController;
@@ -17,21 +16,18 @@ import io.rutile.pd.schedule.operator.OperatorJournal;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
-import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.pd.sync.RegionReplica;
+import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.metapb.StoreState;
-import io.rutile.proto.pdpb.ChangePeer;
-import io.rutile.proto.pdpb.QueryStats;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
-import io.rutile.proto.pdpb.RegionHeartbeatResponse;
-import io.rutile.proto.pdpb.StoreStats;
-import io.rutile.proto.pdpb.TimeInterval;
-import java.util.ArrayList;
+import java.math.BigInteger;
+import java.time.Duration;
+import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
@@ -43,20 +39,23 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
 import java.util.function.LongUnaryOperator;
+import java.util.function.UnaryOperator;
 
 /**
- * A simulated cluster under the production loop, coordinator, checkers and schedulers: stores obey
- * orders, a moved peer takes some time, time is a manual clock, chance is a seed. Each membership
- * is checked: a region must always keep a quorum of voters on living stores.
+ * A simulated cluster under the production loop, coordinator, checkers and schedulers, in virtual
+ * time and from a seed. Its stores ({@link SimStore}) and regions ({@link SimReplicas}) report with
+ * the real store's classes, and obey PD's orders ({@link SimOrders}).
  */
 final class PdSim {
   private static final long GIB = 1L << 30;
   private static final long NANOS = 1_000_000_000L;
   private static final int REPORT_SECONDS = 10;
+  private static final int DOZE_AFTER_SECONDS = 20;
 
   final ManualClock clock = new ManualClock(1_700_000_000_000L);
-  final ClusterLoop loop;
-  final SchedulingCoordinator scheduling;
+  ClusterLoop loop;
+  SchedulingCoordinator scheduling;
+  final SimReplicas replicas;
   final Map<Long, Region> regions = new TreeMap<>();
   final Map<Long, Long> leaders = new TreeMap<>();
   final Set<Long> dead = new HashSet<>();
@@ -106,7 +105,25 @@ final class PdSim {
 
   int orders;
 
-  /** Size of every region. */
+  /** Splits that the stores made for size. */
+  int splits;
+
+  /** The interval of region heartbeats. */
+  int heartbeatSeconds = REPORT_SECONDS;
+
+  /** Whether to leave out heartbeats that would tell PD nothing new. */
+  boolean skipsIdleReports;
+
+  /** The stores' {@code max-peer-down-duration}. */
+  Duration peerDownAfter = Duration.ofSeconds(1);
+
+  /** A real PD has 100, so its patrol and schedulers are faster. */
+  int ticksPerSecond = 5;
+
+  /** While PD gives no orders, it runs only once in this many seconds. */
+  int quietTickSeconds = 1;
+
+  /** Size of every region that has none of its own. */
   long regionMib = 96;
 
   /** Peers that were added in this run and removed again. */
@@ -115,17 +132,12 @@ final class PdSim {
   RuleSet rules;
   RegionLabels labels = RegionLabels.EMPTY;
   private final AtomicLong ids = new AtomicLong(1_000_000);
-  private final Map<Long, Long> busyUntil = new TreeMap<>();
-  private final List<Long> storeIds = new ArrayList<>();
-  private final Map<Long, Long> reportedNanos = new TreeMap<>();
-  private final Set<Long> changed = new HashSet<>();
-  private final Set<Long> added = new HashSet<>();
+  private final Map<Long, SimStore> stores = new TreeMap<>();
   private final Set<Long> offline = new HashSet<>();
-
-  /** A region on its way into a neighbour. */
-  private record Merging(long into, long doneNanos) {}
-
-  private final Map<Long, Merging> merging = new TreeMap<>();
+  private final SimOrders obeying = new SimOrders(this);
+  private final RegionReplica storage = new RegionReplica(new NoRegionStorage());
+  private final SplittableRandom random;
+  private long busySecond;
 
   /** As if a peer lagged too far behind. */
   boolean mergesStall;
@@ -135,11 +147,20 @@ final class PdSim {
 
   PdSim(PdConfig config, long seed) {
     rules = RuleSet.ofConfig(config.replication());
+    random = new SplittableRandom(seed);
+    replicas = new SimReplicas(this, seed);
+    startPd(config);
+    SchedulerFactory.DEFAULTS.forEach(
+        name -> scheduling.install(SchedulerFactory.create(name, Map.of())));
+  }
+
+  private void startPd(PdConfig config) {
     HeartbeatStreams streams = new HeartbeatStreams(1);
-    loop = new ClusterLoop(clock, config, streams, new NoRegionStorage());
+    loop = new ClusterLoop(clock, config, streams, storage);
     OrderSink sink =
         order -> {
-          obey(order);
+          busySecond = second();
+          obeying.obey(order);
           return true;
         };
     scheduling =
@@ -151,48 +172,80 @@ final class PdSim {
                 },
                 new OperatorJournal(new MetricRegistry())),
             ids::incrementAndGet,
-            new SplittableRandom(seed),
+            random.split(),
             () -> rules,
             () -> labels,
             clock.monotonicNanos());
-    SchedulerFactory.DEFAULTS.forEach(
-        name -> scheduling.install(SchedulerFactory.create(name, Map.of())));
     loop.coordinator(scheduling);
+  }
+
+  /** A new PD leader inherits the regions, and the stores find it over the next half minute. */
+  void failOver() {
+    ClusterImage last = image();
+    List<SchedulerRun> runs = scheduling.runs();
+    loop.close();
+    startPd(last.config());
+    long now = clock.monotonicNanos();
+    for (StoreInfo store : last.storeList()) {
+      loop.load(StoreInfo.of(store.meta(), store.heardNanos(), now).withSettings(store.settings()));
+      store(store.id()).connectsAtSecond = second() + 1 + random.nextInt(30);
+    }
+    runs.forEach(
+        run -> scheduling.install(SchedulerFactory.create(run.name(), run.scheduler().settings())));
   }
 
   ClusterImage image() {
     return loop.image();
   }
 
+  SimStore store(long id) {
+    return stores.get(id);
+  }
+
+  long second() {
+    return clock.monotonicNanos() / NANOS;
+  }
+
+  long newId() {
+    return ids.incrementAndGet();
+  }
+
   void addStore(long id, String... labels) {
     Store.Builder store =
-        Store.newBuilder().setId(id).setAddress("store-" + id).setVersion("8.5.0");
+        Store.newBuilder()
+            .setId(id)
+            .setAddress("store-" + id)
+            .setVersion("8.5.0")
+            .setNodeState(NodeState.Serving);
     for (int i = 0; i < labels.length; i += 2) {
       store.addLabels(StoreLabel.newBuilder().setKey(labels[i]).setValue(labels[i + 1]));
     }
     long now = clock.monotonicNanos();
     loop.offer(new ClusterCommand.StorePut(StoreInfo.of(store.build(), now, now)));
-    storeIds.add(id);
+    stores.put(id, new SimStore(this, id));
+    store(id).connectsAtSecond = second();
   }
 
   void setOffline(long id) {
+    setState(id, StoreState.Offline);
+  }
+
+  void setState(long id, StoreState state) {
     offline.add(id);
-    loop.offer(
-        new ClusterCommand.StoreUpdate(
-            id,
-            store ->
-                store.withMeta(store.meta().toBuilder().setState(StoreState.Offline).build())));
+    update(id, store -> store.withMeta(store.meta().toBuilder().setState(state).build()));
   }
 
   /** How many peers a store may gain in a minute. */
   void limitNewPeers(long id, double perMinute) {
-    loop.offer(
-        new ClusterCommand.StoreUpdate(
-            id,
-            store -> {
-              StoreSettings old = store.settings();
-              return store.withSettings(old.withLimits(perMinute, old.removePeerPerMinute()));
-            }));
+    update(
+        id,
+        store ->
+            store.withSettings(
+                store.settings().withLimits(perMinute, store.settings().limit(false))));
+  }
+
+  void update(long id, UnaryOperator<StoreInfo> change) {
+    loop.offer(new ClusterCommand.StoreUpdate(id, change));
   }
 
   void addRegions(int count, int firstId, long... stores) {
@@ -229,306 +282,84 @@ final class PdSim {
         1L, (id, region) -> region.toBuilder().setStartKey(ByteString.EMPTY).build());
   }
 
-  /**
-   * A second of the cluster's life at a time. Every store and region reports every ten seconds, a
-   * region that changes or has an operator also in between.
-   */
+  /** Stores and regions report periodically, and a region also when it changes. */
   void runSeconds(int seconds) {
     for (int second = 0; second < seconds; second++) {
-      finishMerges();
-      boolean all = clock.monotonicNanos() / NANOS % REPORT_SECONDS == 0 || reportedNanos.isEmpty();
-      if (all) {
-        storeIds.stream().filter(id -> !dead.contains(id)).forEach(this::reportStore);
-      }
-      for (Region region : List.copyOf(regions.values())) {
-        long id = region.getId();
-        boolean led = !dead.contains(leaders.get(id));
-        if (all || !led || changed.remove(id) || scheduling.operators().operator(id) != null) {
-          report(region);
+      noticeDeaths();
+      obeying.finishMerges();
+      replicas.copy();
+      replicas.serve();
+      for (SimStore store : stores.values()) {
+        if (store.connectsAtSecond == second()) {
+          replicas.reportAllOf(store.id);
+        }
+        if (store.connectsAtSecond == second() || second() % REPORT_SECONDS == 0) {
+          reportStore(store.id);
         }
       }
-      for (int tick = 0; tick < 5; tick++) {
-        loop.turn();
-        clock.advanceMillis(200);
+      if (second() % heartbeatSeconds == 0) {
+        replicas.heartbeat();
+      }
+      replicas.reportChanged();
+      boolean dozes =
+          second() - busySecond > DOZE_AFTER_SECONDS && second() % quietTickSeconds != 0;
+      for (int tick = 0; tick < ticksPerSecond; tick++) {
+        while (!dozes && loop.turn()) {
+          // One turn takes only a batch of the reports.
+        }
+        clock.advanceMillis(1000 / ticksPerSecond);
+      }
+    }
+  }
+
+  /** Skips quiet time. Stores report before PD can miss them. */
+  void skipSeconds(long seconds) {
+    clock.advanceMillis(seconds * 1000);
+    stores.keySet().forEach(this::reportStore);
+    loop.turn();
+  }
+
+  private void noticeDeaths() {
+    for (SimStore store : stores.values()) {
+      if (store.isAlive()) {
+        store.deadSinceSecond = -1;
+      } else if (store.deadSinceSecond < 0) {
+        store.deadSinceSecond = second();
+        replicas.elect();
       }
     }
   }
 
   void reportStore(long id) {
-    long nowSeconds = clock.monotonicNanos() / NANOS;
-    StoreStats.Builder stats =
-        StoreStats.newBuilder()
-            .setStoreId(id)
-            .setCapacity(capacityBytes)
-            .setAvailable(freeBytes.applyAsLong(id))
-            .setSlowScore(slowScores.getOrDefault(id, 1L))
-            .setIsBusy(busy.contains(id))
-            .setIsStopping(stopping.contains(id))
-            .setInterval(
-                TimeInterval.newBuilder()
-                    .setStartTimestamp(nowSeconds - REPORT_SECONDS)
-                    .setEndTimestamp(nowSeconds));
-    if (rebuilding.contains(id)) {
-      stats.clear().setStoreId(id).setIsBusy(true);
+    if (isConnected(id)) {
+      loop.offer(
+          new ClusterCommand.StoreReport(store(id).stats(), clock.wallMillis() * 1_000_000L));
     }
-    stats.setRegionCount(regionCounts.getOrDefault(id, 0));
-    stats.addAllDamagedRegionsId(staleDamaged.getOrDefault(id, List.of()));
-    damaged.forEach((peerId, regionId) -> {
-      if (regions.get(regionId).getPeersList().stream()
-          .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
-        stats.addDamagedRegionsId(regionId);
-      }
-    });
-    traffic.forEach((regionId, mean) -> {
-      Traffic load = mean.times(trafficNoise.getAsDouble());
-      Region region = regions.get(regionId);
-      if (region != null && leaders.get(regionId) == id) {
-        stats.setBytesRead(stats.getBytesRead() + load.bytesRead * REPORT_SECONDS);
-        stats.setKeysRead(stats.getKeysRead() + load.keysRead * REPORT_SECONDS);
-      }
-      if (region != null && hasPeer(region, id)) {
-        stats.setBytesWritten(stats.getBytesWritten() + load.bytesWritten * REPORT_SECONDS);
-        stats.setKeysWritten(stats.getKeysWritten() + load.keysWritten * REPORT_SECONDS);
-      }
-    });
-    loop.offer(new ClusterCommand.StoreReport(stats.build(), clock.wallMillis() * 1_000_000L));
+  }
+
+  void send(RegionHeartbeatRequest report) {
+    if (isConnected(report.getLeader().getStoreId())) {
+      loop.offer(new ClusterCommand.RegionReport(report, order -> true, () -> {}));
+    }
+  }
+
+  private boolean isConnected(long id) {
+    return store(id).isAlive() && second() >= store(id).connectsAtSecond;
+  }
+
+  /** A store splits a region that has grown. PD notes that when it hands out the IDs. */
+  void splitInHalf(Region region) {
+    int length = Math.max(region.getStartKey().size(), region.getEndKey().size()) + 1;
+    BigInteger start = new BigInteger(1, Arrays.copyOf(region.getStartKey().toByteArray(), length));
+    BigInteger end = new BigInteger(1, Arrays.copyOf(region.getEndKey().toByteArray(), length));
+    scheduling.mergeChecker().noteSplit(region.getId(), clock.monotonicNanos());
+    scheduling.mergeChecker().noteSplit(ids.get() + 1, clock.monotonicNanos());
+    splits++;
+    obeying.split(region, List.of(ByteString.copyFrom(start.add(end).shiftRight(1).toByteArray())));
   }
 
   private static boolean hasPeer(Region region, long store) {
     return region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == store);
-  }
-
-  private void report(Region region) {
-    long leader = leaders.get(region.getId());
-    if (dead.contains(leader)) {
-      for (Peer peer : region.getPeersList()) {
-        if (!dead.contains(peer.getStoreId()) && peer.getRole() == PeerRole.Voter) {
-          leaders.put(region.getId(), peer.getStoreId());
-        }
-      }
-      leader = leaders.get(region.getId());
-    }
-    RegionHeartbeatRequest.Builder report =
-        RegionHeartbeatRequest.newBuilder()
-            .setRegion(region)
-            .setLeader(peerOn(region, leader))
-            .setApproximateSize(regionMib << 20)
-            .setApproximateKeys(regionMib * 10_000)
-            .setTerm(6);
-    addTraffic(report, region.getId());
-    for (Peer peer : region.getPeersList()) {
-      if (dead.contains(peer.getStoreId())) {
-        if (missesPeers) {
-          report.addDownPeersBuilder().setPeer(peer).setDownSeconds(1);
-        }
-      } else if (busyUntil.getOrDefault(peer.getId(), 0L) > clock.monotonicNanos()
-          || staleDamaged.getOrDefault(peer.getStoreId(), List.of()).contains(region.getId())
-          || (peer.getRole() == PeerRole.Learner && damaged.containsKey(peer.getId()))) {
-        report.addPendingPeers(peer);
-      }
-    }
-    loop.offer(new ClusterCommand.RegionReport(report.build(), order -> true, () -> {}));
-  }
-
-  private void addTraffic(RegionHeartbeatRequest.Builder report, long regionId) {
-    long now = clock.monotonicNanos();
-    long seconds = (now - reportedNanos.getOrDefault(regionId, now - NANOS)) / NANOS;
-    if (seconds < 1) {
-      return;
-    }
-    reportedNanos.put(regionId, now);
-    Traffic load = traffic.getOrDefault(regionId, Traffic.NONE).times(trafficNoise.getAsDouble());
-    report
-        .setInterval(
-            TimeInterval.newBuilder()
-                .setStartTimestamp(now / NANOS - seconds)
-                .setEndTimestamp(now / NANOS))
-        .setBytesRead(load.bytesRead * seconds)
-        .setKeysRead(load.keysRead * seconds)
-        .setBytesWritten(load.bytesWritten * seconds)
-        .setKeysWritten(load.keysWritten * seconds)
-        .setQueryStats(
-            QueryStats.newBuilder().setGet(load.gets * seconds).setPut(load.keysWritten * seconds));
-  }
-
-  private static Peer peerOn(Region region, long store) {
-    return region.getPeersList().stream()
-        .filter(peer -> peer.getStoreId() == store)
-        .findFirst()
-        .orElseThrow();
-  }
-
-  private void obey(RegionHeartbeatResponse order) {
-    Region region = regions.get(order.getRegionId());
-    if (region == null || !region.getRegionEpoch().equals(order.getRegionEpoch())) {
-      return;
-    }
-    orders++;
-    changed.add(region.getId());
-    if (order.hasSplitRegion()) {
-      split(region, order.getSplitRegion().getKeysList());
-    } else if (order.hasTransferLeader()) {
-      leaders.put(region.getId(), order.getTransferLeader().getPeer().getStoreId());
-    } else if (order.hasChangePeerV2()) {
-      change(region, order);
-    } else if (order.hasMerge() && !mergesStall) {
-      merge(region, order.getMerge().getTarget());
-    }
-  }
-
-  private void split(Region region, List<ByteString> keys) {
-    ByteString start = region.getStartKey();
-    long version = region.getRegionEpoch().getVersion() + keys.size();
-    RegionEpoch epoch = region.getRegionEpoch().toBuilder().setVersion(version).build();
-    for (ByteString key : keys) {
-      long id = ids.incrementAndGet();
-      Region.Builder part =
-          region.toBuilder().setId(id).setStartKey(start).setEndKey(key).setRegionEpoch(epoch);
-      part.clearPeers();
-      region
-          .getPeersList()
-          .forEach(peer -> part.addPeers(peer.toBuilder().setId(ids.incrementAndGet())));
-      regions.put(id, part.build());
-      leaders.put(id, leaders.get(region.getId()));
-      changed.add(id);
-      start = key;
-    }
-    regions.put(
-        region.getId(), region.toBuilder().setStartKey(start).setRegionEpoch(epoch).build());
-  }
-
-  private void change(Region region, RegionHeartbeatResponse order) {
-    List<ChangePeer> changes = order.getChangePeerV2().getChangesList();
-    boolean joint = changes.size() > 1;
-    Map<Long, Peer> peers = new TreeMap<>();
-    region.getPeersList().forEach(peer -> peers.put(peer.getStoreId(), peer));
-    if (changes.isEmpty()) {
-      peers.replaceAll((store, peer) -> settled(peer));
-    }
-    for (ChangePeer one : changes) {
-      apply(peers, one, joint);
-    }
-    Region changed =
-        region.toBuilder()
-            .clearPeers()
-            .addAllPeers(peers.values())
-            .setRegionEpoch(
-                region.getRegionEpoch().toBuilder()
-                    .setConfVer(region.getRegionEpoch().getConfVer() + confSteps(region, changes)))
-            .build();
-    check(changed);
-    regions.put(region.getId(), changed);
-  }
-
-  private static long confSteps(Region region, List<ChangePeer> changes) {
-    return changes.isEmpty()
-        ? region.getPeersList().stream().filter(peer -> !settled(peer).equals(peer)).count()
-        : changes.size();
-  }
-
-  private static Peer settled(Peer peer) {
-    return switch (peer.getRole()) {
-      case IncomingVoter -> peer.toBuilder().setRole(PeerRole.Voter).build();
-      case DemotingVoter -> peer.toBuilder().setRole(PeerRole.Learner).build();
-      case Voter, Learner, UNRECOGNIZED -> peer;
-    };
-  }
-
-  private void apply(Map<Long, Peer> peers, ChangePeer one, boolean joint) {
-    Peer peer = one.getPeer();
-    if (one.getChangeType() == ConfChangeType.RemoveNode) {
-      pingPongs += added.contains(peer.getId()) ? 1 : 0;
-      peers.remove(peer.getStoreId());
-      return;
-    }
-    boolean fresh = !peers.containsKey(peer.getStoreId());
-    if (fresh) {
-      added.add(peer.getId());
-      busyUntil.put(peer.getId(), clock.monotonicNanos() + 3 * NANOS);
-    }
-    boolean voter = one.getChangeType() == ConfChangeType.AddNode;
-    PeerRole role =
-        joint && !fresh
-            ? (voter ? PeerRole.IncomingVoter : PeerRole.DemotingVoter)
-            : (voter ? PeerRole.Voter : PeerRole.Learner);
-    peers.put(peer.getStoreId(), peer.toBuilder().setRole(role).build());
-  }
-
-  /** Both configurations of the region, old and new, keep a majority on living stores. */
-  private void check(Region region) {
-    quorum(region, Set.of(PeerRole.Voter, PeerRole.IncomingVoter));
-    quorum(region, Set.of(PeerRole.Voter, PeerRole.DemotingVoter));
-    long leader = leaders.get(region.getId());
-    if (region.getPeersList().stream().noneMatch(peer -> peer.getStoreId() == leader)) {
-      throw new AssertionError("the leader of region " + region.getId() + " was removed");
-    }
-  }
-
-  private void quorum(Region region, Set<PeerRole> voting) {
-    long voters = region.getPeersList().stream().filter(p -> voting.contains(p.getRole())).count();
-    long alive =
-        region.getPeersList().stream()
-            .filter(p -> voting.contains(p.getRole()) && !dead.contains(p.getStoreId()))
-            .count();
-    if (alive * 2 <= voters) {
-      throw new AssertionError("region " + region + " lost its quorum");
-    }
-  }
-
-  private static Map<Long, PeerRole> roles(Region region) {
-    Map<Long, PeerRole> roles = new TreeMap<>();
-    region.getPeersList().forEach(peer -> roles.put(peer.getStoreId(), peer.getRole()));
-    return roles;
-  }
-
-  /**
-   * As a store does, only regions merge whose peers are on the same stores in the same roles, into
-   * a neighbour that is as PD knows it. The region says that it begins by its epoch.
-   */
-  private void merge(Region from, Region into) {
-    Region target = regions.get(into.getId());
-    if (target == null
-        || merging.containsKey(from.getId())
-        || !roles(from).equals(roles(target))
-        || !target.getRegionEpoch().equals(into.getRegionEpoch())) {
-      refusedMerges++;
-      return;
-    }
-    RegionEpoch epoch = from.getRegionEpoch();
-    regions.put(
-        from.getId(),
-        from.toBuilder()
-            .setRegionEpoch(
-                epoch.toBuilder()
-                    .setVersion(epoch.getVersion() + 1)
-                    .setConfVer(epoch.getConfVer() + 1))
-            .build());
-    merging.put(from.getId(), new Merging(into.getId(), clock.monotonicNanos() + 2 * NANOS));
-  }
-
-  private void finishMerges() {
-    for (long source : List.copyOf(merging.keySet())) {
-      if (merging.get(source).doneNanos <= clock.monotonicNanos()) {
-        finishMerge(regions.get(source), regions.get(merging.remove(source).into));
-      }
-    }
-  }
-
-  private void finishMerge(Region from, Region target) {
-    regions.remove(from.getId());
-    leaders.remove(from.getId());
-    boolean after = from.getStartKey().equals(target.getEndKey());
-    Region.Builder merged = target.toBuilder();
-    if (after) {
-      merged.setEndKey(from.getEndKey());
-    } else {
-      merged.setStartKey(from.getStartKey());
-    }
-    long version =
-        Math.max(from.getRegionEpoch().getVersion(), target.getRegionEpoch().getVersion()) + 1;
-    merged.setRegionEpoch(target.getRegionEpoch().toBuilder().setVersion(version));
-    regions.put(target.getId(), merged.build());
-    changed.add(target.getId());
   }
 
   /** Fewest and most of a figure over the living stores. */
@@ -579,7 +410,7 @@ final class PdSim {
           bounds[0] = Math.min(bounds[0], count.applyAsLong(store));
           bounds[1] = Math.max(bounds[1], count.applyAsLong(store));
         };
-    storeIds.stream().filter(id -> !dead.contains(id) && !offline.contains(id)).forEach(add);
+    stores.keySet().stream().filter(id -> !dead.contains(id) && !offline.contains(id)).forEach(add);
     return new Spread(bounds[0], bounds[1]);
   }
 }

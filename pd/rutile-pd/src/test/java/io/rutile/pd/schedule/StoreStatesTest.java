@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.Scheduler;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
@@ -53,6 +54,7 @@ class StoreStatesTest {
   /** Not even when an administrator merges regions. */
   @Test
   void noOperatorBringsAPeerToAStoreThatLeaves() {
+    sim.scheduling.pause(CheckerKind.RULE, 3600);
     sim.setOffline(4);
     sim.runSeconds(10);
 
@@ -156,6 +158,7 @@ class StoreStatesTest {
 
   @Test
   void aHotNeighbourIsLeftAlone() {
+    sim.heartbeatSeconds = 5; // hot before the first merge is due
     sim.regions.keySet().removeIf(id -> id > 2);
     sim.leaders.keySet().removeIf(id -> id > 2);
     sim.traffic.put(2L, new PdSim.Traffic(0, 0, 0, 50 << 20, 50_000));

@@ -70,9 +70,14 @@ final class StoreVerbs {
                     Map.of("leader", a.decimal(1), "region", a.decimal(2))))
         .add(
             "store limit",
-            "[<id>|all <rate> [add-peer|remove-peer]]",
+            "[<id>|all <rate>|auto [add-peer|remove-peer]]",
             "show or set store limits, in peers added or removed per minute",
             StoreVerbs::limit)
+        .add(
+            "store progress",
+            "",
+            "show the progress and time left of stores being filled, removed or repaired",
+            (pd, a) -> pd.get(STORES + "/progress?all"))
         .add(
             "store remove-tombstone",
             "",
@@ -136,7 +141,7 @@ final class StoreVerbs {
       return pd.get(STORES + "/limit");
     }
     Map<String, Object> body = new LinkedHashMap<>();
-    body.put("rate", arguments.decimal(1));
+    body.put("rate", arguments.text(1).equals("auto") ? "auto" : arguments.decimal(1));
     if (arguments.has(2)) {
       body.put("type", arguments.text(2));
     }

@@ -128,6 +128,9 @@ class PdCtlTest {
     assertThat(json("label store zone a").get("count").asInt()).isEqualTo(1);
     assertThat(run("store limit all 20")).startsWith("Success!");
     assertThat(json("store limit").get("1").get("add-peer").asDouble()).isEqualTo(20);
+    assertThat(run("store limit all auto")).startsWith("Success!");
+    assertThat(json("store limit").get("1").get("add-peer").asDouble()).isNotEqualTo(20);
+    assertThat(json("store progress").isArray()).isTrue();
     assertThat(run("scheduler add grant-leader-scheduler 1")).startsWith("Success!");
     assertThat(run("scheduler show")).contains("grant-leader-scheduler");
     assertThat(run("scheduler pause all 5")).startsWith("Success!");

@@ -10,12 +10,11 @@ import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.operator.OperatorStep;
-import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.RegionFit;
 import io.rutile.pd.schedule.placement.RuleFit;
 import io.rutile.pd.schedule.plan.Planning;
-import io.rutile.pd.schedule.plan.StoreFilters;
+import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.HashMap;
@@ -134,34 +133,55 @@ public final class DamagedPeers {
           + store.id()
           + "`";
     }
-    if (isSurplus(region, damaged.peer())) {
+    RuleFit served = planning.byRules() ? planning.fit(region).of(damaged.peer().getId()) : null;
+    boolean orphan = planning.byRules() && served == null;
+    if (orphan && RegionInfo.isLearner(damaged.peer())) {
       return null;
+    }
+    Proposal refill = refill(damaged, served);
+    if (planning.byRules() && planning.rules().of(region).isEmpty()) {
+      return "the region spans a placement rule boundary";
+    }
+    if (refill.isEmpty() && !refill.blocked()) {
+      return null; // The peer is surplus.
     }
     if (makeUpObstacle != null) {
       return makeUpObstacle;
     }
-    if (!spare(region, damaged.peer()).equals(Choice.NONE)) {
-      return null;
+    if (refill.blocked()) {
+      return refill.reason();
     }
-    String unfit = StoreFilters.lastingPeerTarget(planning, store);
-    if (unfit != null) {
-      return unfit;
+    if (orphan) {
+      return "the region has to get its missing peer first";
     }
-    if (!RegionInfo.isLearner(damaged.peer()) && !leavesQuorumWithSpace(damaged)) {
-      return "too many of the remaining voters are low on space";
-    }
-    return isWellPlaced(store, damaged) ? null : "store labels do not allow the peer";
+    return RegionInfo.isLearner(damaged.peer()) || leavesQuorumWithSpace(damaged)
+        ? null
+        : "too many of the remaining voters are low on space";
   }
 
-  /** Stores do not report their reserve, so the low-space ratio stands in for it. */
+  /** What the checker would do once the peer is gone. Other corrupt stores may take no snapshot. */
+  private Proposal refill(Damaged damaged, @Nullable RuleFit served) {
+    Peer peer = damaged.peer();
+    return DryRun.without(
+        planning,
+        damaged.region(),
+        peer::equals,
+        store -> store.id() == peer.getStoreId() || store.damagedRegions().isEmpty(),
+        rule -> served == null || rule == served.rule());
+  }
+
   private boolean leavesQuorumWithSpace(Damaged damaged) {
-    double ratio = planning.schedule().lowSpaceRatio();
     List<Peer> voters = damaged.region().voters();
-    long withSpace =
-        others(voters, damaged.peer()).stream()
-            .filter(store -> !store.isLowSpace(ratio, image.regions().onStore(store.id())))
-            .count();
+    long withSpace = others(voters, damaged.peer()).stream().filter(this::hasSpace).count();
     return withSpace > (voters.size() - 1) / 2;
+  }
+
+  /** The low-space ratio stands in for the verdict of a store that reports none. */
+  private boolean hasSpace(StoreInfo store) {
+    return store.constraints() == null
+        ? !store.isLowSpace(
+            planning.schedule().lowSpaceRatio(), image.regions().onStore(store.id()))
+        : !store.refusesWrites();
   }
 
   /** The voter's data center in dr-auto-sync, if the region has no sound voter there; else null. */
@@ -180,37 +200,12 @@ public final class DamagedPeers {
     return sole ? site : null;
   }
 
-  private boolean isSurplus(RegionInfo region, Peer peer) {
-    if (!planning.byRules()) {
-      return region.voters().stream().filter(voter -> !voter.equals(peer)).count()
-          >= image.config().replication().maxReplicas();
-    }
-    RegionFit fit = planning.fit(region);
-    return fit.of(peer.getId()) == null
-        && !fit.ruleFits().isEmpty()
-        && (RegionInfo.isLearner(peer)
-            || fit.ruleFits().stream().allMatch(one -> one.peers().size() == one.rule().count()));
-  }
-
-  /** Whether a checker would choose the peer's store for the peer that takes its place. */
-  private boolean isWellPlaced(StoreInfo store, Damaged damaged) {
-    RegionInfo region = damaged.region();
-    if (!planning.byRules()) {
-      return ReplicaChecker.places(planning, region)
-          .allows(Locations.storesOf(image, region, store.id()), store);
-    }
-    RuleFit served = planning.fit(region).of(damaged.peer().getId());
-    return served != null
-        && places(region, served.rule()).allows(others(served.peers(), damaged.peer()), store);
-  }
-
   private boolean isRemovable(Damaged damaged) {
     RegionInfo region = damaged.region();
     long sound = region.voters().stream().filter(peer -> isSound(region, peer)).count();
     return isSettled(region)
         && sound > region.voters().size() / 2
-        && (RegionInfo.isLearner(damaged.peer())
-            || spare(region, damaged.peer()).equals(Choice.NONE));
+        && (RegionInfo.isLearner(damaged.peer()) || spare(region, damaged.peer()).isNone());
   }
 
   private boolean isBeingRemoved(Damaged damaged) {
@@ -269,11 +264,10 @@ public final class DamagedPeers {
 
   /** The new peer is a copy of the leader, which therefore has to be intact. */
   private @Nullable Operator leaderTransfer(RegionInfo region) {
-    return region.voters().stream()
-        .filter(peer -> isSound(region, peer) && planning.mayLead(region, peer.getStoreId()))
-        .findFirst()
-        .map(peer -> plan("transfer-damaged-leader", region).leader(peer.getStoreId()).build())
-        .orElse(null);
+    return plan("transfer-damaged-leader", region)
+        .mayLead(store -> isSound(region, Objects.requireNonNull(region.peerOnStore(store))))
+        .evictLeader()
+        .build();
   }
 
   private Choice spare(RegionInfo region, Peer old) {
@@ -287,7 +281,7 @@ public final class DamagedPeers {
     RegionFit fit = planning.fit(region);
     RuleFit served = fit.of(old.getId());
     if (served == null) {
-      return Choice.NONE;
+      return Choice.none("no rule needs the peer");
     }
     return spare(places(region, served.rule()).intactOnly(), old, served.peers(), fit.orphans());
   }
@@ -299,7 +293,7 @@ public final class DamagedPeers {
     if (site != null) {
       if (Objects.requireNonNull(image.store(old.getStoreId())).isRebuilding()) {
         // In async, no snapshot reaches that data center until this store is gone.
-        return Choice.NONE;
+        return Choice.none("the store is rebuilding");
       }
       String labelKey = image.config().replicationMode().drAutoSync().labelKey();
       places = places.only(store -> store.label(labelKey).equals(site));
@@ -311,7 +305,9 @@ public final class DamagedPeers {
           && !store.isTiFlash()
           && places.admits().test(store)
           && !image.isLost(places.region(), peer)) {
-        return places.region().isPending(peer.getId()) ? Choice.LATER : new Choice(store, false);
+        return places.region().isPending(peer.getId())
+            ? Choice.later("the spare peer is catching up")
+            : Choice.of(store);
       }
     }
     return places.toAdd(others(placed, old));

@@ -3,7 +3,6 @@ package io.rutile.pd.schedule.checker;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.operator.OperatorKind;
@@ -20,8 +19,6 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class MergeChecker {
-  /** A neighbour larger than this, in MiB, is not merged into. */
-  private static final long MAX_TARGET_MIB = 500;
 
   private static final long SWEEP_NANOS = 1_000_000_000L;
 
@@ -80,30 +77,17 @@ public final class MergeChecker {
     if (target == null) {
       return Proposal.nothing("no adjacent region is a valid merge target");
     }
-    return wouldSplitAgain(config, region, target)
-        ? Proposal.nothing("the merged region would be split again")
-        : RegionMerge.merge(planning, "merge-region", OperatorKind.MERGE, region, target);
+    return RegionMerge.merge(planning, "merge-region", OperatorKind.MERGE, region, target);
   }
 
-  /**
-   * Whether the two together are so large that a store splits them, and what is left over would be
-   * small enough to be merged again.
-   */
-  private static boolean wouldSplitAgain(ScheduleConfig config, RegionInfo a, RegionInfo b) {
-    long mib = a.sizeMib() + b.sizeMib();
-    long keys = a.flow().keys() + b.flow().keys();
-    return isSplitAgain(
-            mib, RegionFlow.STORE_MAX_MIB, RegionFlow.STORE_SPLIT_MIB, config.maxMergeRegionSize())
-        || isSplitAgain(
-            keys,
-            RegionFlow.STORE_MAX_KEYS,
-            RegionFlow.STORE_SPLIT_KEYS,
-            config.effectiveMaxMergeRegionKeys());
-  }
-
-  private static boolean isSplitAgain(long merged, long most, long part, long small) {
-    long rest = merged % part;
-    return merged >= most && rest != 0 && rest <= small;
+  /** Whether a store might split the merged region. An empty region adds nothing to the other. */
+  private static boolean wouldSplitAgain(ClusterImage image, RegionInfo from, RegionInfo into) {
+    if (from.isEmpty() || into.isEmpty()) {
+      return false;
+    }
+    // Each size is rounded down to whole MiB.
+    long bytes = (from.sizeMib() + into.sizeMib() + 2) << 20;
+    return image.regionSizes(into).isOversized(bytes, from.flow().keys() + into.flow().keys());
   }
 
   private @Nullable RegionInfo neighbour(Planning planning, RegionInfo region) {
@@ -123,7 +107,7 @@ public final class MergeChecker {
       Planning planning, RegionInfo region, @Nullable RegionInfo target) {
     return target != null
             && !RegionMerge.isBoundaryBetween(planning, region, target)
-            && target.sizeMib() <= MAX_TARGET_MIB
+            && !wouldSplitAgain(planning.image(), region, target)
             && !splitNanos.containsKey(target.id())
             && !planning.isHot(target)
             && !RegionMerge.burdensLeavingStore(planning, region, target)

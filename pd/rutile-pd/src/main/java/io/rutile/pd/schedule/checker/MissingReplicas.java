@@ -1,17 +1,15 @@
 package io.rutile.pd.schedule.checker;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.pd.config.ReplicationConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.placement.PlacementRule;
-import io.rutile.pd.schedule.placement.RegionFitter;
-import io.rutile.pd.schedule.placement.RuleFit;
 import io.rutile.pd.schedule.placement.RuleRole;
 import io.rutile.pd.schedule.placement.RuleSet;
+import io.rutile.pd.schedule.plan.Planning;
+import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,19 +27,19 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
   /** Assumes that PD adds missing peers at all. */
-  public static MissingReplicas of(StoreInfo store, ClusterImage image, RuleSet placement) {
-    double ratio = image.config().schedule().lowSpaceRatio();
-    if (!store.isUp() || store.isLowSpace(ratio, image.regions().onStore(store.id()))) {
+  public static MissingReplicas of(StoreInfo store, Planning planning) {
+    ClusterImage image = planning.image();
+    if (StoreFilters.lastingPeerTarget(planning, store) != null) {
       return NONE;
     }
-    ReplicationConfig replication = image.config().replication();
-    RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
+    RuleSet rules =
+        planning.byRules() ? planning.rules() : RuleSet.ofConfig(image.config().replication());
     List<RegionInfo> lacking = new ArrayList<>();
     RegionTree tree = image.regions().tree();
     tree.forEach(
         Bytes.EMPTY,
         region -> {
-          if (needs(store, region, rules.of(region), image)) {
+          if (needs(store, region, rules.of(region), planning)) {
             lacking.add(region);
           }
           return true;
@@ -51,7 +49,8 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
   }
 
   private static boolean needs(
-      StoreInfo store, RegionInfo region, List<PlacementRule> rules, ClusterImage image) {
+      StoreInfo store, RegionInfo region, List<PlacementRule> rules, Planning planning) {
+    ClusterImage image = planning.image();
     int wanted = 0;
     for (PlacementRule rule : rules) {
       wanted += rule.role() == RuleRole.LEARNER ? 0 : rule.count();
@@ -65,17 +64,13 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
       // A surplus here includes a destroyed voter, which counts toward the quorum until removed.
       return voters.size() > wanted;
     }
-    for (RuleFit fit : RegionFitter.fit(rules, region, image).ruleFits()) {
-      PlacementRule rule = fit.rule();
-      List<StoreInfo> others = keptVoters(fit.peers(), image);
-      if (rule.role() != RuleRole.LEARNER
-          && others.size() < rule.count()
-          && rule.admits(store)
-          && Locations.isIsolated(rule.locationLabels(), rule.isolationLevel(), others, store)) {
-        return true;
-      }
-    }
-    return false;
+    return !DryRun.without(
+            planning,
+            region,
+            peer -> kept.stream().noneMatch(voter -> voter.id() == peer.getStoreId()),
+            target -> target.id() == store.id(),
+            rule -> rule.role() != RuleRole.LEARNER)
+        .isEmpty();
   }
 
   /** The stores of the voters that do not count as missing. */

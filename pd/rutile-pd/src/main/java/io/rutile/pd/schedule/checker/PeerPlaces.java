@@ -31,10 +31,24 @@ record PeerPlaces(
    *
    * @param store null when there is none, or none yet
    * @param waits whether a store of the best place can take the peer soon
+   * @param obstacle why there is no store; empty if there is one
    */
-  record Choice(@Nullable StoreInfo store, boolean waits) {
-    static final Choice NONE = new Choice(null, false);
-    static final Choice LATER = new Choice(null, true);
+  record Choice(@Nullable StoreInfo store, boolean waits, String obstacle) {
+    static Choice of(StoreInfo store) {
+      return new Choice(store, false, "");
+    }
+
+    static Choice none(String obstacle) {
+      return new Choice(null, false, obstacle);
+    }
+
+    static Choice later(String obstacle) {
+      return new Choice(null, true, obstacle);
+    }
+
+    boolean isNone() {
+      return store == null && !waits;
+    }
   }
 
   /**
@@ -43,12 +57,21 @@ record PeerPlaces(
    * @param others stores of the peers to be far from
    */
   Choice toAdd(List<StoreInfo> others) {
-    return farther(others, -1);
+    return toAdd(others, _ -> true);
+  }
+
+  /**
+   * For a peer that replaces another.
+   *
+   * @param feasible whether the operator can be built with the new peer on that store
+   */
+  Choice toAdd(List<StoreInfo> others, Predicate<StoreInfo> feasible) {
+    return farther(others, -1, feasible);
   }
 
   /** For a peer that is to be farther from the others than it is on {@code present}. */
-  Choice toImprove(List<StoreInfo> others, StoreInfo present) {
-    return intactOnly().farther(others, Locations.distinctScore(labels, others, present));
+  Choice toImprove(List<StoreInfo> others, StoreInfo present, Predicate<StoreInfo> feasible) {
+    return intactOnly().farther(others, Locations.distinctScore(labels, others, present), feasible);
   }
 
   /** Leaves out stores with corrupt files, which accept no snapshot in those files' ranges. */
@@ -61,17 +84,24 @@ record PeerPlaces(
   }
 
   /** Whether the store's labels allow a peer there, given those on the other stores. */
-  boolean allows(List<StoreInfo> others, StoreInfo store) {
-    return admits.test(store) && Locations.isIsolated(labels, isolationLevel, others, store);
+  private boolean allows(List<StoreInfo> others, StoreInfo store) {
+    Predicate<StoreInfo> dryRun = planning.dryRun();
+    return (dryRun == null || dryRun.test(store))
+        && admits.test(store)
+        && Locations.isIsolated(labels, isolationLevel, others, store);
   }
 
-  private Choice farther(List<StoreInfo> others, double than) {
+  private Choice farther(List<StoreInfo> others, double than, Predicate<StoreInfo> feasible) {
     List<StoreInfo> best = new ArrayList<>();
     double farthest = than;
+    String obstacle = "no store without a replica of the region matches its placement rule";
     for (StoreInfo store : planning.image().liveStores()) {
-      if (region.peerOnStore(store.id()) != null
-          || !allows(others, store)
-          || StoreFilters.lastingPeerTarget(planning, store) != null) {
+      if (region.peerOnStore(store.id()) != null || !allows(others, store)) {
+        continue;
+      }
+      String unfit = StoreFilters.lastingPeerTarget(planning, store);
+      if (unfit != null) {
+        obstacle = on(store, unfit);
         continue;
       }
       double distance = Locations.distinctScore(labels, others, store);
@@ -83,21 +113,29 @@ record PeerPlaces(
         best.add(store);
       }
     }
-    if (best.isEmpty()) {
-      return Choice.NONE;
-    }
-    best.removeIf(store -> StoreFilters.peerTarget(planning, store) != null);
-    return best.isEmpty() ? Choice.LATER : new Choice(emptiest(best), false);
+    return best.isEmpty() ? Choice.none(obstacle) : emptiest(best, feasible);
   }
 
-  private StoreInfo emptiest(List<StoreInfo> stores) {
-    StoreInfo emptiest = stores.getFirst();
+  private Choice emptiest(List<StoreInfo> stores, Predicate<StoreInfo> feasible) {
+    StoreInfo emptiest = null;
+    String obstacle = "";
     for (StoreInfo store : stores) {
-      if (load(store) < load(emptiest)) {
-        emptiest = store;
+      String unfit = StoreFilters.peerTarget(planning, store);
+      if (unfit != null) {
+        obstacle = on(store, unfit);
+      } else if (emptiest == null || load(store) < load(emptiest)) {
+        if (feasible.test(store)) {
+          emptiest = store;
+        } else {
+          obstacle = on(store, "neither it nor a remaining voter may become leader");
+        }
       }
     }
-    return emptiest;
+    return emptiest == null ? Choice.later(obstacle) : Choice.of(emptiest);
+  }
+
+  private static String on(StoreInfo store, String obstacle) {
+    return "store " + store.id() + " cannot take the replica: " + obstacle;
   }
 
   /** How full a store is. */

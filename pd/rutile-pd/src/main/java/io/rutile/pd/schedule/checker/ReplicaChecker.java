@@ -6,6 +6,7 @@ import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.Locations;
 import io.rutile.pd.schedule.plan.Planning;
@@ -14,6 +15,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.PeerStats;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -34,17 +36,17 @@ public final class ReplicaChecker {
     if (config.enableRemoveDownReplica()) {
       proposal = checkDown(planning, region);
     }
-    if (proposal.isEmpty() && config.enableReplaceOfflineReplica()) {
-      proposal = checkOffline(planning, region);
+    if (config.enableReplaceOfflineReplica()) {
+      proposal = proposal.or(() -> checkOffline(planning, region));
     }
-    if (proposal.isEmpty() && config.enableMakeUpReplica()) {
-      proposal = checkMissing(planning, region);
+    if (config.enableMakeUpReplica()) {
+      proposal = proposal.or(() -> checkMissing(planning, region));
     }
-    if (proposal.isEmpty() && config.enableRemoveExtraReplica()) {
-      proposal = checkExtra(planning, region);
+    if (config.enableRemoveExtraReplica()) {
+      proposal = proposal.or(() -> checkExtra(planning, region));
     }
-    if (proposal.isEmpty() && config.enableLocationReplacement()) {
-      proposal = checkLocation(planning, region);
+    if (config.enableLocationReplacement()) {
+      proposal = proposal.or(() -> checkLocation(planning, region));
     }
     return proposal;
   }
@@ -84,27 +86,34 @@ public final class ReplicaChecker {
               .build(),
           "cannot remove the peer");
     }
+    Function<StoreInfo, OperatorBuilder> move =
+        mover(planning, "replace-" + status + "-replica", region, old);
     Peer spare = spareLearner(planning, region);
+    StoreInfo spareStore = spare == null ? null : planning.image().store(spare.getStoreId());
     PeerPlaces.Choice place =
-        spare == null
+        spareStore == null
             ? places(planning, region)
-                .toAdd(Locations.storesOf(planning.image(), region, old.getStoreId()))
-            : new PeerPlaces.Choice(planning.image().store(spare.getStoreId()), false);
+                .toAdd(
+                    Locations.storesOf(planning.image(), region, old.getStoreId()),
+                    store -> move.apply(store).isFeasible())
+            : PeerPlaces.Choice.of(spareStore);
     StoreInfo target = place.store();
-    if (target == null) {
-      return none(place, "no store can replace store " + old.getStoreId());
-    }
-    return of(
+    return target == null
+        ? Proposal.blocked(place.obstacle())
+        : of(move.apply(target).build(), "no peer id is available, or no peer can become leader");
+  }
+
+  private static Function<StoreInfo, OperatorBuilder> mover(
+      Planning planning, String description, RegionInfo region, Peer old) {
+    return store ->
         planning
-            .plan("replace-" + status + "-replica", OperatorKind.REPLICA, region)
-            .addVoter(target.id())
-            .remove(old.getStoreId())
-            .build(),
-        "no peer id is available");
+            .plan(description, OperatorKind.REPLICA, region)
+            .addVoter(store.id())
+            .vacate(old.getStoreId());
   }
 
   private static Proposal of(@Nullable Operator operator, String otherwise) {
-    return operator == null ? Proposal.nothing(otherwise) : Proposal.of(operator);
+    return operator == null ? Proposal.blocked(otherwise) : Proposal.of(operator);
   }
 
   static PeerPlaces places(Planning planning, RegionInfo region) {
@@ -115,11 +124,6 @@ public final class ReplicaChecker {
         replication.locationLabels(),
         replication.isolationLevel(),
         store -> true);
-  }
-
-  private static Proposal none(PeerPlaces.Choice place, String otherwise) {
-    return Proposal.nothing(
-        place.waits() ? "the best-isolated stores cannot accept a peer now" : otherwise);
   }
 
   /** A learner that an abandoned operator left behind on a healthy store; rules do not want it. */
@@ -136,7 +140,7 @@ public final class ReplicaChecker {
     return null;
   }
 
-  private static Proposal checkMissing(Planning planning, RegionInfo region) {
+  static Proposal checkMissing(Planning planning, RegionInfo region) {
     int wanted = planning.image().config().replication().maxReplicas();
     if (region.voters().size() >= wanted) {
       return Proposal.nothing("no peer is missing");
@@ -154,7 +158,7 @@ public final class ReplicaChecker {
         places(planning, region).toAdd(Locations.storesOf(planning.image(), region, 0));
     StoreInfo target = place.store();
     if (target == null) {
-      return none(place, "no store can accept another peer");
+      return Proposal.blocked(place.obstacle());
     }
     return of(
         planning
@@ -213,7 +217,7 @@ public final class ReplicaChecker {
   private static Proposal checkLocation(Planning planning, RegionInfo region) {
     ClusterImage image = planning.image();
     List<String> labels = image.config().replication().locationLabels();
-    if (labels.isEmpty() || !region.isHealthy()) {
+    if (labels.isEmpty() || !region.isHealthy() || Locations.isSpreadOut(labels, image, region)) {
       return Proposal.nothing("no better location is available");
     }
     Peer worst = worstPeer(image, region, false);
@@ -224,18 +228,17 @@ public final class ReplicaChecker {
     if (now == null) {
       return Proposal.nothing("no other store can accept a peer");
     }
-    PeerPlaces.Choice place =
+    Function<StoreInfo, OperatorBuilder> move =
+        mover(planning, "move-to-better-location", region, worst);
+    StoreInfo target =
         places(planning, region)
-            .toImprove(Locations.storesOf(image, region, worst.getStoreId()), now);
-    StoreInfo target = place.store();
+            .toImprove(
+                Locations.storesOf(image, region, worst.getStoreId()),
+                now,
+                store -> move.apply(store).isFeasible())
+            .store();
     return target == null
-        ? none(place, "no better location is available")
-        : of(
-            planning
-                .plan("move-to-better-location", OperatorKind.REPLICA, region)
-                .addVoter(target.id())
-                .remove(worst.getStoreId())
-                .build(),
-            "no peer id is available");
+        ? Proposal.nothing("no better location is available now")
+        : of(move.apply(target).build(), "no peer id is available");
   }
 }

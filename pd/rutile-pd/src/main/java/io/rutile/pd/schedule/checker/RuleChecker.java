@@ -1,6 +1,5 @@
 package io.rutile.pd.schedule.checker;
 
-import io.rutile.base.text.Texts;
 import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -18,6 +17,8 @@ import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.function.Function;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,8 +28,6 @@ import org.jspecify.annotations.Nullable;
  * they may be the only good copies. Stateless.
  */
 public final class RuleChecker {
-  private static final Proposal LATER =
-      Proposal.nothing("the best-isolated stores cannot accept a peer now");
 
   private final Planning planning;
   private final RegionInfo region;
@@ -50,10 +49,20 @@ public final class RuleChecker {
     }
     Proposal proposal = checker.checkOrphans();
     for (RuleFit ruleFit : checker.fit.ruleFits()) {
-      if (!proposal.isEmpty()) {
-        break;
+      proposal = proposal.or(() -> checker.checkRule(ruleFit));
+    }
+    return proposal;
+  }
+
+  /** Only the step that adds a missing peer, for some of the region's rules. */
+  static Proposal checkMissing(
+      Planning planning, RegionInfo region, Predicate<PlacementRule> rules) {
+    RuleChecker checker = new RuleChecker(planning, region);
+    Proposal proposal = Proposal.nothing("no peer is missing");
+    for (RuleFit ruleFit : checker.fit.ruleFits()) {
+      if (rules.test(ruleFit.rule()) && ruleFit.peers().size() < ruleFit.rule().count()) {
+        proposal = proposal.or(() -> checker.checkRule(ruleFit));
       }
-      proposal = checker.checkRule(ruleFit);
     }
     return proposal;
   }
@@ -63,7 +72,7 @@ public final class RuleChecker {
     if (ruleFit.peers().size() < ruleFit.rule().count()) {
       return config.enableMakeUpReplica()
           ? addPeer(ruleFit)
-          : Proposal.nothing("enable-make-up-replica is off");
+          : Proposal.blocked("enable-make-up-replica is off");
     }
     for (Peer peer : ruleFit.peers()) {
       if (config.enableRemoveDownReplica() && isDead(peer)) {
@@ -100,7 +109,7 @@ public final class RuleChecker {
   }
 
   private static Proposal of(@Nullable Operator operator, String otherwise) {
-    return operator == null ? Proposal.nothing(otherwise) : Proposal.of(operator);
+    return operator == null ? Proposal.blocked(otherwise) : Proposal.of(operator);
   }
 
   private OperatorBuilder plan(String description) {
@@ -115,7 +124,8 @@ public final class RuleChecker {
     PeerPlaces.Choice place = places(ruleFit.rule()).toAdd(storesOf(ruleFit, 0));
     StoreInfo target = place.store();
     if (target == null) {
-      return place.waits() ? LATER : makeRoom(ruleFit.rule());
+      Proposal blocked = Proposal.blocked(place.obstacle());
+      return place.waits() ? blocked : blocked.or(() -> makeRoom(ruleFit.rule()));
     }
     return of(
         put(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
@@ -167,19 +177,19 @@ public final class RuleChecker {
               .build(),
           "the orphan peer cannot replace the peer on store " + old.getStoreId());
     }
-    PeerPlaces.Choice place = places(rule).toAdd(storesOf(ruleFit, old.getStoreId()));
+    Function<StoreInfo, OperatorBuilder> move =
+        store -> move("replace-rule-" + status + "-peer", rule, old.getStoreId(), store);
+    PeerPlaces.Choice place =
+        places(rule)
+            .toAdd(storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
     StoreInfo target = place.store();
-    if (target == null) {
-      return place.waits()
-          ? LATER
-          : Proposal.nothing(
-              Texts.format("no store can replace store %d for %s", old.getStoreId(), rule));
-    }
-    return of(
-        put(plan("replace-rule-" + status + "-peer"), rule.role(), target.id())
-            .remove(old.getStoreId())
-            .build(),
-        "no peer id is available, or no peer can become leader");
+    return target == null
+        ? Proposal.blocked(place.obstacle())
+        : of(move.apply(target).build(), "no peer id is available");
+  }
+
+  private OperatorBuilder move(String description, PlacementRule rule, long from, StoreInfo to) {
+    return put(plan(description), rule.role(), to.id()).vacate(from);
   }
 
   /** A peer that no rule wants, that works and could serve this one. */
@@ -204,14 +214,7 @@ public final class RuleChecker {
           : Proposal.nothing("store " + store + " cannot become leader now");
     }
     if (rule.role() == RuleRole.FOLLOWER && store == region.leaderStoreId()) {
-      for (Peer other : region.voters()) {
-        long candidate = other.getStoreId();
-        if (candidate != store && works(other) && planning.mayLead(region, candidate)) {
-          return of(
-              plan("fix-follower-role").leader(candidate).build(), "cannot transfer the leader");
-        }
-      }
-      return Proposal.nothing("no other peer can become leader");
+      return of(plan("fix-follower-role").evictLeader().build(), "no other peer can become leader");
     }
     if (rule.role() == RuleRole.LEARNER) {
       return othersAreComplete(rule)
@@ -229,21 +232,24 @@ public final class RuleChecker {
 
   private Proposal improveLocation(RuleFit ruleFit) {
     PlacementRule rule = ruleFit.rule();
-    if (rule.locationLabels().isEmpty() || !region.isHealthy()) {
+    if (rule.locationLabels().isEmpty()
+        || !region.isHealthy()
+        || Locations.isSpreadOut(rule.locationLabels(), planning.image(), region)) {
       return Proposal.nothing("no better location is available");
     }
     StoreInfo worst = nearest(ruleFit);
     if (worst == null) {
       return Proposal.nothing("no peer can be moved from its store now");
     }
-    PeerPlaces.Choice place = places(rule).toImprove(inTheSameRole(rule, worst), worst);
-    StoreInfo target = place.store();
-    if (target == null) {
-      return place.waits() ? LATER : Proposal.nothing("no better location is available");
-    }
-    return of(
-        put(plan("move-to-better-location"), rule.role(), target.id()).remove(worst.id()).build(),
-        "no peer id is available, or no peer can become leader");
+    Function<StoreInfo, OperatorBuilder> move =
+        store -> move("move-to-better-location", rule, worst.id(), store);
+    StoreInfo target =
+        places(rule)
+            .toImprove(inTheSameRole(rule, worst), worst, store -> move.apply(store).isFeasible())
+            .store();
+    return target == null
+        ? Proposal.nothing("no better location is available now")
+        : of(move.apply(target).build(), "no peer id is available");
   }
 
   /**

@@ -80,6 +80,7 @@ public final class HotPeers {
   public void report(RegionInfo region, long nowNanos) {
     RegionFlow flow = region.flow();
     if (flow.intervalSeconds() <= 0) {
+      followRoles(region);
       return;
     }
     Load written =
@@ -93,6 +94,33 @@ public final class HotPeers {
       Load read = new Load(flow.bytesRead(), flow.keysRead(), Load.readQueries(flow.queries()));
       forgetFollowers(region);
       update(HotKind.READ, region, leader, read, flow.intervalSeconds(), nowNanos);
+    }
+  }
+
+  /** A report without a rate still tells where the region's peers and its leader are now. */
+  private void followRoles(RegionInfo region) {
+    forgetLeft(HotKind.WRITE, region);
+    if (!reportsPeers.containsKey(region.leaderStoreId())) {
+      forgetFollowers(region);
+    }
+    for (Table table : tables.values()) {
+      for (long store : table.storesOf.getOrDefault(region.id(), List.of())) {
+        Entry entry = table.byStore.getOrDefault(store, Map.of()).get(region.id());
+        Peer peer = region.peerOnStore(store);
+        if (entry != null && peer != null) {
+          HotPeer old = entry.peer;
+          entry.peer =
+              new HotPeer(
+                  region.id(),
+                  store,
+                  store == region.leaderStoreId(),
+                  RegionInfo.isLearner(peer),
+                  old.degree(),
+                  old.load(),
+                  old.intervalSeconds(),
+                  old.reportedNanos());
+        }
+      }
     }
   }
 
@@ -162,7 +190,7 @@ public final class HotPeers {
             RegionInfo.isLearner(peer),
             Math.min(degree, MAX_DEGREE),
             load,
-            seconds,
+            entry.window.longestSeconds(),
             nowNanos);
   }
 
@@ -327,13 +355,22 @@ public final class HotPeers {
    * there. The hot region scheduler does not undo such a move.
    */
   public boolean moveKeepsBalance(long regionId, long source, long target) {
+    return keepsBalance(regionId, source, target, false);
+  }
+
+  /** The same for a transfer of the region's leader. */
+  public boolean transferKeepsBalance(long regionId, long source, long target) {
+    return keepsBalance(regionId, source, target, true);
+  }
+
+  private boolean keepsBalance(long regionId, long source, long target, boolean asLeader) {
     for (HotKind kind : HotKind.values()) {
       HotPeer peer = peer(kind, source, regionId);
       if (peer == null) {
         continue;
       }
-      Load left = storeLoad(kind, source).plus(peer.load().times(-1));
-      Load gained = storeLoad(kind, target).plus(peer.load());
+      Load left = storeLoad(kind, source, asLeader).plus(peer.load().times(-1));
+      Load gained = storeLoad(kind, target, asLeader).plus(peer.load());
       for (Dimension dimension : Dimension.values()) {
         boolean hot = peer.load().of(dimension) >= kind.threshold().of(dimension);
         if (hot && gained.of(dimension) > left.of(dimension)) {
@@ -344,8 +381,10 @@ public final class HotPeers {
     return true;
   }
 
-  private Load storeLoad(HotKind kind, long storeId) {
-    return carried(kind, storeId, false).atLeast(reported(kind, storeId));
+  private Load storeLoad(HotKind kind, long storeId, boolean asLeader) {
+    return asLeader && kind == HotKind.WRITE
+        ? carried(kind, storeId, true)
+        : carried(kind, storeId, false).atLeast(reported(kind, storeId));
   }
 
   /** What the store reports of all its traffic. */

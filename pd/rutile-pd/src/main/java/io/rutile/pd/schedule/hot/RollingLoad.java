@@ -30,6 +30,15 @@ final class RollingLoad {
         : new Load(sum(bytes) / time, sum(keys) / time, sum(queries) / time);
   }
 
+  /** The heartbeat interval, as far as it shows: a change of the region causes shorter ones. */
+  long longestSeconds() {
+    double longest = 0;
+    for (double one : seconds) {
+      longest = Math.max(longest, one);
+    }
+    return (long) longest;
+  }
+
   private static double sum(double[] values) {
     double sum = 0;
     for (double value : values) {

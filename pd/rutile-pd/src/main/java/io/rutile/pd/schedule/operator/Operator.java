@@ -126,6 +126,10 @@ public final class Operator {
     return isRunning() ? steps.get(current) : null;
   }
 
+  long stepNanos(long nowNanos) {
+    return nowNanos - stepStartNanos;
+  }
+
   /** The step under way; the last one when all are done. */
   public OperatorStep currentStep() {
     return steps.get(Math.min(current, steps.size() - 1));

@@ -4,6 +4,7 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
@@ -27,7 +28,7 @@ public final class OperatorBuilder {
     /** Whether a new peer may come to the store. */
     boolean mayTakePeer(long store);
 
-    /** Regions that the store leads. */
+    /** Regions that the store will lead once the running operators finish. */
     int leaders(long store);
   }
 
@@ -40,6 +41,7 @@ public final class OperatorBuilder {
   private final Map<Long, PeerRole> target = new TreeMap<>();
   private LongPredicate mayLead = store -> true;
   private long targetLeader;
+  private boolean evictsLeader;
   private @Nullable Peer damagedPeer;
 
   /**
@@ -79,6 +81,15 @@ public final class OperatorBuilder {
     return this;
   }
 
+  /**
+   * Removes the store's peer. A store that is being removed first gives up the leader, or it would
+   * have to send the snapshots of all the regions that it leads.
+   */
+  public OperatorBuilder vacate(long store) {
+    evictsLeader |= store == region.leaderStoreId() && !stores.mayTakePeer(store);
+    return remove(store);
+  }
+
   /** Removes the store's peer only as long as the store reports it as corrupt. */
   public OperatorBuilder removeDamaged(long store) {
     damagedPeer = region.peerOnStore(store);
@@ -87,6 +98,12 @@ public final class OperatorBuilder {
 
   public OperatorBuilder leader(long store) {
     targetLeader = store;
+    return this;
+  }
+
+  /** The leader goes to the best of the other voters, before any other step. */
+  public OperatorBuilder evictLeader() {
+    evictsLeader = true;
     return this;
   }
 
@@ -99,33 +116,52 @@ public final class OperatorBuilder {
     return this;
   }
 
+  /** Whether the stores may take the new peers, and some voter can lead afterwards. */
+  public boolean isFeasible() {
+    for (long store : target.keySet()) {
+      if (region.peerOnStore(store) == null && !stores.mayTakePeer(store)) {
+        return false;
+      }
+    }
+    return !leaders().isEmpty();
+  }
+
   /**
    * The operator, null when nothing is to be done, the target makes no sense, or a store may not
    * take what it would get.
    */
   public @Nullable Operator build() {
-    for (long store : target.keySet()) {
-      if (region.peerOnStore(store) == null && !stores.mayTakePeer(store)) {
-        return null;
-      }
+    if (!isFeasible()) {
+      return null;
     }
     List<Peer> added = new ArrayList<>();
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();
     List<Peer> removed = new ArrayList<>();
     compare(added, promoted, demoted, removed);
-    long leader = chooseLeader();
-    if (leader == 0 || added.stream().anyMatch(peer -> peer.getId() == 0)) {
+    if (added.stream().anyMatch(peer -> peer.getId() == 0)) {
       return null;
     }
     List<OperatorStep> steps = new ArrayList<>();
+    List<Long> leaders = leaders();
+    OperatorStep.MoveLeader transfer =
+        leaders.getFirst() == region.leaderStoreId()
+            ? null
+            : new OperatorStep.MoveLeader(
+                region.leaderStoreId(),
+                leaders.getFirst(),
+                List.copyOf(leaders.subList(1, leaders.size())));
+    if (transfer != null && evictsLeader && isSettledVoter(transfer.toStore())) {
+      steps.add(transfer);
+      transfer = null;
+    }
     for (Peer peer : added) {
       steps.add(new OperatorStep.AddLearner(peer.getStoreId(), peer.getId()));
     }
     if (joint && promoted.size() + demoted.size() > 1) {
-      changeJointly(steps, promoted, demoted, leader);
+      changeJointly(steps, promoted, demoted, transfer);
     } else {
-      changeSingly(steps, promoted, demoted, leader);
+      changeSingly(steps, promoted, demoted, transfer);
     }
     for (Peer peer : removed) {
       steps.add(new OperatorStep.RemovePeer(peer.getStoreId(), peer.getId()));
@@ -162,36 +198,34 @@ public final class OperatorBuilder {
   }
 
   /**
-   * The store that leads in the end, 0 for none: the wanted one, else the present one, else of the
-   * voters that are there already, or of the new ones, that with fewest leaders.
+   * The stores that may lead in the end, best first: the wanted one, else the present one, else the
+   * voters that are there already, else the new ones. The one with the fewest leaders is best.
    */
-  private long chooseLeader() {
+  private List<Long> leaders() {
     long present = region.leaderStoreId();
     if (targetLeader != 0) {
       boolean allowed = targetLeader == present || stores.mayLead(targetLeader);
-      return allowed && target.get(targetLeader) == PeerRole.Voter ? targetLeader : 0;
+      return allowed && target.get(targetLeader) == PeerRole.Voter
+          ? List.of(targetLeader)
+          : List.of();
     }
-    if (target.get(present) == PeerRole.Voter) {
-      return present;
+    if (target.get(present) == PeerRole.Voter && !evictsLeader) {
+      return List.of(present);
     }
-    long settled = 0;
-    long fresh = 0;
-    for (Map.Entry<Long, PeerRole> entry : target.entrySet()) {
-      long store = entry.getKey();
-      if (entry.getValue() != PeerRole.Voter || !mayLead.test(store) || !stores.mayLead(store)) {
-        continue;
+    List<Long> settled = new ArrayList<>();
+    List<Long> fresh = new ArrayList<>();
+    target.forEach((store, role) -> {
+      if (role == PeerRole.Voter
+          && store != present
+          && !isAiling(store)
+          && mayLead.test(store)
+          && stores.mayLead(store)) {
+        (isSettledVoter(store) ? settled : fresh).add(store);
       }
-      if (isSettledVoter(store)) {
-        settled = withFewerLeaders(settled, store);
-      } else if (!isAiling(store)) {
-        fresh = withFewerLeaders(fresh, store);
-      }
-    }
-    return settled == 0 ? fresh : settled;
-  }
-
-  private long withFewerLeaders(long best, long store) {
-    return best == 0 || stores.leaders(store) < stores.leaders(best) ? store : best;
+    });
+    List<Long> candidates = settled.isEmpty() ? fresh : settled;
+    candidates.sort(Comparator.comparingInt(stores::leaders));
+    return candidates;
   }
 
   private boolean isSettledVoter(long store) {
@@ -205,27 +239,32 @@ public final class OperatorBuilder {
   }
 
   private void changeJointly(
-      List<OperatorStep> steps, List<Peer> promoted, List<Peer> demoted, long leader) {
-    boolean moves = leader != region.leaderStoreId();
-    Peer present = region.peerOnStore(leader);
+      List<OperatorStep> steps,
+      List<Peer> promoted,
+      List<Peer> demoted,
+      OperatorStep.@Nullable MoveLeader transfer) {
+    Peer present = transfer == null ? null : region.peerOnStore(transfer.toStore());
     boolean votesAlready = present != null && !RegionInfo.isLearner(present);
-    if (moves && votesAlready) {
-      steps.add(new OperatorStep.MoveLeader(region.leaderStoreId(), leader));
+    if (transfer != null && votesAlready) {
+      steps.add(transfer);
     }
     steps.add(new OperatorStep.EnterJoint(List.copyOf(promoted), List.copyOf(demoted)));
-    if (moves && !votesAlready) {
-      steps.add(new OperatorStep.MoveLeader(region.leaderStoreId(), leader));
+    if (transfer != null && !votesAlready) {
+      steps.add(transfer);
     }
     steps.add(new OperatorStep.LeaveJoint(List.copyOf(promoted), List.copyOf(demoted)));
   }
 
   private void changeSingly(
-      List<OperatorStep> steps, List<Peer> promoted, List<Peer> demoted, long leader) {
+      List<OperatorStep> steps,
+      List<Peer> promoted,
+      List<Peer> demoted,
+      OperatorStep.@Nullable MoveLeader transfer) {
     for (Peer peer : promoted) {
       steps.add(new OperatorStep.PromoteLearner(peer.getStoreId(), peer.getId()));
     }
-    if (leader != region.leaderStoreId()) {
-      steps.add(new OperatorStep.MoveLeader(region.leaderStoreId(), leader));
+    if (transfer != null) {
+      steps.add(transfer);
     }
     if (!demoted.isEmpty()) {
       steps.add(new OperatorStep.EnterJoint(List.of(), List.copyOf(demoted)));

@@ -11,9 +11,11 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.OperatorStatus;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedMap;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -35,9 +37,12 @@ public final class OperatorController {
   private final OrderSender sender;
   private final OperatorJournal journal;
   private final StoreLimits limits = new StoreLimits();
+  private final Map<Long, Integer> incomingLeaders = new HashMap<>();
   private final TreeMap<Long, Operator> running = new TreeMap<>();
   private final Map<Long, Long> resendAtNanos = new TreeMap<>();
-  private final Map<Long, Operator> records =
+
+  /** In the order in which they ended. */
+  private final SequencedMap<Long, Operator> records =
       new LinkedHashMap<>() {
         @Override
         protected boolean removeEldestEntry(Map.Entry<Long, Operator> eldest) {
@@ -79,6 +84,20 @@ public final class OperatorController {
     return count;
   }
 
+  /** The net number of leaders that running operators bring to the store. */
+  public int incomingLeaders(long storeId) {
+    return incomingLeaders.getOrDefault(storeId, 0);
+  }
+
+  private void countTransfers(Operator operator, int sign) {
+    for (OperatorStep step : operator.steps()) {
+      if (step instanceof OperatorStep.MoveLeader move) {
+        incomingLeaders.merge(move.toStore(), sign, Integer::sum);
+        incomingLeaders.merge(move.fromStore(), -sign, Integer::sum);
+      }
+    }
+  }
+
   /** Whether another operator of that kind may start. */
   public boolean isAllowed(OperatorKind kind, ScheduleConfig config) {
     long limit =
@@ -94,8 +113,8 @@ public final class OperatorController {
   }
 
   /** Whether the store may gain (or lose) one more peer now. */
-  public boolean hasStoreLimit(StoreInfo store, boolean gains, long nowNanos) {
-    return limits.isAvailable(store, gains, nowNanos);
+  public boolean hasStoreLimit(StoreInfo store, boolean gains, ClusterImage image) {
+    return limits.isAvailable(store, gains, image);
   }
 
   /** Whether every store that gains or loses a peer by the operator may do so now. */
@@ -114,18 +133,7 @@ public final class OperatorController {
 
   private boolean allows(ClusterImage image, long storeId, boolean gains, Operator operator) {
     StoreInfo store = image.store(storeId);
-    return store == null
-        || limits.allows(store, gains, countedMib(image, store, gains, operator), image.nowNanos());
-  }
-
-  /** What a store loses that is down costs it no work: such a region counts as a small one. */
-  private static long countedMib(
-      ClusterImage image, StoreInfo store, boolean gains, Operator operator) {
-    long maxDown = image.config().schedule().maxStoreDownTime().duration().toNanos();
-    boolean isDown = store.silentNanos(image.nowNanos()) >= maxDown;
-    return isDown && !gains
-        ? Math.min(operator.sizeMib(), StoreLimits.SMALL_REGION_MIB)
-        : operator.sizeMib();
+    return store == null || limits.allows(store, gains, operator.sizeMib(), image);
   }
 
   /**
@@ -152,7 +160,8 @@ public final class OperatorController {
     return null;
   }
 
-  private @Nullable String refusal(ClusterImage image, Operator operator) {
+  /** Why the operator could not start now; null if it could. */
+  public @Nullable String refusal(ClusterImage image, Operator operator) {
     RegionInfo region = image.regions().region(operator.regionId());
     if (region == null) {
       return "region " + operator.regionId() + " not found";
@@ -198,6 +207,7 @@ public final class OperatorController {
     running.put(operator.regionId(), operator);
     operator.start(now);
     journal.started(operator);
+    countTransfers(operator, 1);
     splitKeys.charge(operator.splitKeyBytes());
     for (OperatorStep step : operator.steps()) {
       step.receivingStores().forEach(store -> take(image, store, true, operator));
@@ -212,7 +222,7 @@ public final class OperatorController {
   private void take(ClusterImage image, long storeId, boolean gains, Operator operator) {
     StoreInfo store = image.store(storeId);
     if (store != null) {
-      limits.take(store, gains, countedMib(image, store, gains, operator), image.nowNanos());
+      limits.take(store, gains, operator.sizeMib(), image);
     }
   }
 
@@ -237,7 +247,10 @@ public final class OperatorController {
       record(operator);
       return;
     }
-    RegionHeartbeatResponse.Builder order = step.order(region);
+    RegionHeartbeatResponse.Builder order =
+        operator.stepNanos(now) < RESEND_FAST_NANOS
+            ? step.order(region)
+            : step.repeatedOrder(region);
     if (order != null) {
       sender.send(region, order);
     }
@@ -279,6 +292,7 @@ public final class OperatorController {
 
   private void record(Operator operator) {
     journal.ended(operator);
+    countTransfers(operator, -1);
     splitKeys.release(operator.splitKeyBytes());
     operator.dropSplitKeys();
     records.remove(operator.regionId());
@@ -331,7 +345,9 @@ public final class OperatorController {
         end(id, OperatorStatus.CANCEL, "region no longer exists", now);
       }
     }
-    records.values().removeIf(operator -> now - operator.endNanos() > RECORD_NANOS);
+    while (!records.isEmpty() && now - records.firstEntry().getValue().endNanos() > RECORD_NANOS) {
+      records.pollFirstEntry();
+    }
   }
 
   /** Ends the region's operator; whether there was one. */

@@ -35,6 +35,11 @@ public sealed interface OperatorStep {
   /** The order to the leader; null when nothing has to be sent. */
   RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region);
 
+  /** The order when the first one has had no effect. */
+  default RegionHeartbeatResponse.@Nullable Builder repeatedOrder(RegionInfo region) {
+    return order(region);
+  }
+
   /** Whether the step moves data and so may take long. */
   default boolean isSlow() {
     return false;
@@ -67,11 +72,29 @@ public sealed interface OperatorStep {
     return peer != null && peer.getId() == peerId && peer.getRole() == PeerRole.Voter;
   }
 
-  /** Leadership moves to the peer on {@code toStore}. */
-  record MoveLeader(long fromStore, long toStore) implements OperatorStep {
+  /**
+   * Leadership moves to the peer on {@code toStore}. If that does not accept, the repeated order
+   * also names the peers on the {@code fallbacks}, and the first to accept gets it.
+   */
+  record MoveLeader(long fromStore, long toStore, List<Long> fallbacks) implements OperatorStep {
+    public MoveLeader(long fromStore, long toStore) {
+      this(fromStore, toStore, List.of());
+    }
+
     @Override
     public boolean isFinished(RegionInfo region) {
-      return region.leaderStoreId() == toStore;
+      return region.leaderStoreId() == toStore || fallbacks.contains(region.leaderStoreId());
+    }
+
+    @Override
+    public RegionHeartbeatResponse.@Nullable Builder repeatedOrder(RegionInfo region) {
+      RegionHeartbeatResponse.Builder order = order(region);
+      for (Peer peer : region.voters()) {
+        if (order != null && fallbacks.contains(peer.getStoreId())) {
+          order.getTransferLeaderBuilder().addPeers(peer);
+        }
+      }
+      return order;
     }
 
     @Override

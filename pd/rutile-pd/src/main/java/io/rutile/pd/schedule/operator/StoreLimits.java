@@ -1,74 +1,116 @@
 package io.rutile.pd.schedule.operator;
 
+import io.rutile.base.heartbeat.StoreConstraints;
+import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.StoreSettings;
 import java.util.HashMap;
 import java.util.Map;
+import org.jspecify.annotations.Nullable;
 
 /**
- * How many peers a store may gain and lose in a minute, so that moves come one after the other and
- * leave room for what clients do. Each store and direction has a bucket of tokens that fills at the
- * rate and holds what one region costs, or one second's worth if that is more. A small region costs
- * less and an empty one nothing, but none is begun before the bucket is full enough for any.
+ * How fast a store may gain and lose peers, so that moves are spread out and leave room for
+ * clients.
+ *
+ * <p>An explicit limit counts peers, as in TiKV. Without one, a store moves as many bytes as its
+ * snapshot bandwidth allows, or TiKV's default number of peers if it reports no bandwidth. A store
+ * that is down or being removed then loses peers as fast as the others take them.
+ *
+ * <p>Each store and direction has a token bucket that holds one full region, or one second's worth
+ * if that is more. No move begins before it holds a full region's tokens.
  *
  * <p>Owned by: the cluster loop.
  */
-final class StoreLimits {
-  private static final double COST = 1000;
-  private static final double SMALL_COST = 200;
+public final class StoreLimits {
+  /** How TiKV's PD shows the absence of a limit. */
+  private static final double UNLIMITED = 1e8;
 
-  /** A region up to this size is a small one. */
-  static final long SMALL_REGION_MIB = 20;
-
+  private static final double SMALL_COST = 0.2;
+  private static final long SMALL_REGION_MIB = 20;
   private static final long EMPTY_REGION_MIB = 1;
+
+  /** A move takes about as much work as copying this, however small the region. */
+  private static final double LEAST_MIB = 8;
+
+  private static final double MIB = 1 << 20;
   private static final double SECONDS_PER_MINUTE = 60;
   private static final double NANOS_PER_SECOND = 1e9;
 
   private record Key(long store, boolean gains) {}
 
+  /** A token is one full region. */
   private static final class Bucket {
-    private double tokens;
+    private double tokens = Double.MAX_VALUE;
     private long filledNanos;
   }
 
   private final Map<Key, Bucket> buckets = new HashMap<>();
 
-  private static double rate(StoreInfo store, boolean gains) {
-    return gains ? store.settings().addPeerPerMinute() : store.settings().removePeerPerMinute();
+  StoreLimits() {}
+
+  /** The limit in force, in full regions per minute. */
+  public static double perMinute(StoreInfo store, boolean gains, ClusterImage image) {
+    Double explicit = store.settings().limit(gains);
+    if (explicit != null) {
+      return explicit;
+    }
+    if (!gains && isLeaving(store, image)) {
+      return UNLIMITED;
+    }
+    StoreConstraints constraints = store.constraints();
+    if (constraints == null) {
+      return StoreSettings.TIKV_LIMIT;
+    }
+    double mibPerMinute = constraints.snapshotBytesPerSecond() / MIB * SECONDS_PER_MINUTE;
+    return Math.min(UNLIMITED, mibPerMinute / fullRegionMib(constraints));
+  }
+
+  private static boolean isLeaving(StoreInfo store, ClusterImage image) {
+    return !store.isUp() || image.isDown(store);
+  }
+
+  private static double fullRegionMib(StoreConstraints constraints) {
+    return Math.max(LEAST_MIB, constraints.regionSizes().splitBytes() / MIB);
   }
 
   /** Whether the store can gain, or lose, one more now. */
-  boolean isAvailable(StoreInfo store, boolean gains, long nowNanos) {
-    return fill(store, gains, nowNanos).tokens >= COST;
+  boolean isAvailable(StoreInfo store, boolean gains, ClusterImage image) {
+    return fill(store, gains, image).tokens >= 1;
   }
 
   /** Whether a region of that size can come, or go, now. */
-  boolean allows(StoreInfo store, boolean gains, long sizeMib, long nowNanos) {
-    return fill(store, gains, nowNanos).tokens >= cost(sizeMib);
+  boolean allows(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
+    return fill(store, gains, image).tokens >= Math.min(1, cost(store, gains, sizeMib, image));
   }
 
-  void take(StoreInfo store, boolean gains, long sizeMib, long nowNanos) {
-    fill(store, gains, nowNanos).tokens -= cost(sizeMib);
+  void take(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
+    fill(store, gains, image).tokens -= cost(store, gains, sizeMib, image);
   }
 
-  private static double cost(long sizeMib) {
-    return sizeMib <= EMPTY_REGION_MIB ? 0 : sizeMib <= SMALL_REGION_MIB ? SMALL_COST : COST;
+  private static double cost(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
+    if (sizeMib <= EMPTY_REGION_MIB) {
+      return 0;
+    }
+    StoreConstraints constraints = pacedBy(store, gains);
+    if (constraints != null) {
+      return Math.max(LEAST_MIB, sizeMib) / fullRegionMib(constraints);
+    }
+    // Losing a peer is no work for a store that is down.
+    return sizeMib <= SMALL_REGION_MIB || (!gains && image.isDown(store)) ? SMALL_COST : 1;
   }
 
-  private Bucket fill(StoreInfo store, boolean gains, long nowNanos) {
-    double perSecond = rate(store, gains) / SECONDS_PER_MINUTE * COST;
-    double capacity = Math.max(COST, perSecond);
-    Bucket bucket =
-        buckets.computeIfAbsent(
-            new Key(store.id(), gains),
-            key -> {
-              Bucket fresh = new Bucket();
-              fresh.tokens = capacity;
-              fresh.filledNanos = nowNanos;
-              return fresh;
-            });
-    double added = (nowNanos - bucket.filledNanos) / NANOS_PER_SECOND * perSecond;
-    bucket.tokens = Math.min(capacity, bucket.tokens + added);
-    bucket.filledNanos = nowNanos;
+  private static @Nullable StoreConstraints pacedBy(StoreInfo store, boolean gains) {
+    return store.settings().limit(gains) == null ? store.constraints() : null;
+  }
+
+  private Bucket fill(StoreInfo store, boolean gains, ClusterImage image) {
+    double perSecond = perMinute(store, gains, image) / SECONDS_PER_MINUTE;
+    // A second of slack keeps the bandwidth in use although the next move is planned a little late.
+    double capacity = pacedBy(store, gains) == null ? Math.max(1, perSecond) : 1 + perSecond;
+    Bucket bucket = buckets.computeIfAbsent(new Key(store.id(), gains), _ -> new Bucket());
+    double seconds = Math.max(0, image.nowNanos() - bucket.filledNanos) / NANOS_PER_SECOND;
+    bucket.tokens = Math.min(capacity, bucket.tokens + seconds * perSecond);
+    bucket.filledNanos = image.nowNanos();
     return bucket;
   }
 }

@@ -57,6 +57,20 @@ public final class Locations {
                     .anyMatch(label -> !other.label(label).equalsIgnoreCase(store.label(label))));
   }
 
+  /** Whether all of the region's stores differ at the widest label, which no move can improve. */
+  public static boolean isSpreadOut(List<String> labels, ClusterImage image, RegionInfo region) {
+    List<StoreInfo> stores = storesOf(image, region, 0);
+    List<String> widest = labels.subList(0, 1);
+    for (int i = 0; i < stores.size(); i++) {
+      for (int j = 0; j < i; j++) {
+        if (distance(widest, stores.get(i), stores.get(j)) == 0) {
+          return false;
+        }
+      }
+    }
+    return true;
+  }
+
   /** Stores of the region's peers, without the one on {@code except}. */
   public static List<StoreInfo> storesOf(ClusterImage image, RegionInfo region, long except) {
     List<StoreInfo> stores = new ArrayList<>();

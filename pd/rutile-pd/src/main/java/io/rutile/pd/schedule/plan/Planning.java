@@ -17,7 +17,9 @@ import io.rutile.pd.schedule.placement.RuleSet;
 import java.util.List;
 import java.util.Set;
 import java.util.function.LongSupplier;
+import java.util.function.Predicate;
 import java.util.random.RandomGenerator;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What a decision is made from.
@@ -31,6 +33,7 @@ import java.util.random.RandomGenerator;
  * @param rules where peers belong, when placement rules are enabled
  * @param labels what was said about key ranges
  * @param hot traffic; only read here
+ * @param dryRun the only stores that may get a peer, if this is a {@linkplain #asDryRun dry run}
  */
 public record Planning(
     ClusterImage image,
@@ -41,7 +44,27 @@ public record Planning(
     Set<Long> keeping,
     RuleSet rules,
     RegionLabels labels,
-    HotPeers hot) {
+    HotPeers hot,
+    @Nullable Predicate<StoreInfo> dryRun) {
+  /**
+   * For asking what the replica checkers would do once stores are no longer busy or at their limit.
+   * It uses up no IDs, and reads nothing that the cluster loop changes, so any thread may run it.
+   * Its operators must not be started.
+   */
+  public Planning asDryRun(Predicate<StoreInfo> targets) {
+    return new Planning(
+        image,
+        operators,
+        () -> Long.MAX_VALUE,
+        random,
+        shunned,
+        keeping,
+        rules,
+        labels,
+        hot,
+        targets);
+  }
+
   public ScheduleConfig schedule() {
     return image.config().schedule();
   }
@@ -107,7 +130,8 @@ public record Planning(
 
     @Override
     public int leaders(long store) {
-      return planning.image.regions().onStore(store).leaderCount();
+      int incoming = planning.dryRun == null ? planning.operators.incomingLeaders(store) : 0;
+      return planning.image.regions().onStore(store).leaderCount() + incoming;
     }
   }
 }

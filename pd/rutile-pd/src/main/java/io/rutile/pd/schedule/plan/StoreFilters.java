@@ -11,9 +11,11 @@ public final class StoreFilters {
 
   /** For a new peer. */
   public static @Nullable String peerTarget(Planning planning, StoreInfo store) {
+    if (planning.dryRun() != null) {
+      return lastingPeerTarget(planning, store);
+    }
     String reason = peerTargetBeyondLimit(planning, store);
-    return reason != null
-            || planning.operators().hasStoreLimit(store, true, planning.image().nowNanos())
+    return reason != null || planning.operators().hasStoreLimit(store, true, planning.image())
         ? reason
         : "add-peer store limit exceeded";
   }
@@ -36,6 +38,9 @@ public final class StoreFilters {
     if (store.silentNanos(planning.image().nowNanos())
         > config.maxStoreDownTime().duration().toNanos()) {
       return "store is down";
+    }
+    if (store.refusesSnapshots()) {
+      return "store is full";
     }
     StoreRegions held = planning.image().regions().onStore(store.id());
     return store.isLowSpace(config.lowSpaceRatio(), held) ? "store is low on space" : null;
@@ -77,7 +82,7 @@ public final class StoreFilters {
     if (hasManySnapshots(planning, store)) {
       return "store has too many snapshots";
     }
-    return planning.operators().hasStoreLimit(store, false, planning.image().nowNanos())
+    return planning.operators().hasStoreLimit(store, false, planning.image())
         ? null
         : "remove-peer store limit exceeded";
   }
@@ -101,6 +106,9 @@ public final class StoreFilters {
     }
     if (store.stats().getIsStopping()) {
       return "store is stopping";
+    }
+    if (store.refusesLeaders()) {
+      return "store is almost full";
     }
     if (planning.shunned().contains(store.id())) {
       return "store rejects or evicts leaders";

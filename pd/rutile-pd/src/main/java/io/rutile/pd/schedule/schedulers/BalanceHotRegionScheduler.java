@@ -116,6 +116,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   @Override
+  public boolean balances() {
+    return true;
+  }
+
+  @Override
   public Map<String, Object> settings() {
     return settings.toJson();
   }

@@ -21,7 +21,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Evens out leaders: from the store with most to the follower's store with fewest, a few in a
- * round, of which each counts the ones before it as done.
+ * round, of which each counts the ones before it as done. Under an even load every region counts as
+ * hot, so a hot leader moves too, but only where that does not unbalance the traffic.
  */
 public final class BalanceLeaderScheduler implements Scheduler {
   static final String NAME = "balance-leader-scheduler";
@@ -47,6 +48,11 @@ public final class BalanceLeaderScheduler implements Scheduler {
   @Override
   public String name() {
     return NAME;
+  }
+
+  @Override
+  public boolean balances() {
+    return true;
   }
 
   @Override
@@ -103,7 +109,6 @@ public final class BalanceLeaderScheduler implements Scheduler {
         RandomRegion.of(planning, ranges, image.regions().onStore(source.id()).leaders());
     if (region == null
         || planning.operators().operator(region.id()) != null
-        || planning.isHot(region)
         || planning.labels().denies(region, RegionLabels.SCHEDULE)) {
       return null;
     }
@@ -115,8 +120,9 @@ public final class BalanceLeaderScheduler implements Scheduler {
           || store.id() == source.id()
           || region.isPending(peer.getId())
           || region.isDown(peer.getId())
-          || StoreFilters.leaderTarget(planning, store) != null
-          || !safeguard.admitsLeader(store.id())) {
+          || !planning.mayLead(region, store.id())
+          || !safeguard.admitsLeader(store.id())
+          || (planning.isHot(region) && !keepsLoadEven(planning, influence, region, store))) {
         continue;
       }
       if (best == null
@@ -129,5 +135,14 @@ public final class BalanceLeaderScheduler implements Scheduler {
       return null;
     }
     return planning.plan("balance-leader", OperatorKind.LEADER, region).leader(best.id()).build();
+  }
+
+  /** The stores' load does not include transfers in flight, so hot leaders move one at a time. */
+  private static boolean keepsLoadEven(
+      Planning planning, Influence influence, RegionInfo region, StoreInfo target) {
+    long source = region.leaderStoreId();
+    return influence.of(source).leaders() == 0
+        && influence.of(target.id()).leaders() == 0
+        && planning.hot().transferKeepsBalance(region.id(), source, target.id());
   }
 }

@@ -30,7 +30,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Owned by: the cluster loop.
  */
 public final class BalanceRegionScheduler implements Scheduler {
-  static final String NAME = "balance-region-scheduler";
+  public static final String NAME = "balance-region-scheduler";
 
   private static final int TRIES = 10;
 
@@ -52,6 +52,11 @@ public final class BalanceRegionScheduler implements Scheduler {
   @Override
   public String name() {
     return NAME;
+  }
+
+  @Override
+  public boolean balances() {
+    return true;
   }
 
   @Override
@@ -141,8 +146,8 @@ public final class BalanceRegionScheduler implements Scheduler {
       if (operator != null) {
         recent.add(
             region.id(), source.id(), target.id(), region.sizeMib(), planning.image().nowNanos());
+        return operator;
       }
-      return operator;
     }
     return null;
   }

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
@@ -16,6 +17,11 @@ public final class EvictLeaderScheduler extends NamedStoresScheduler {
   @Override
   public boolean shuns(StoreInfo store) {
     return stores.contains(store.id());
+  }
+
+  @Override
+  public boolean evicts(StoreInfo store, RegionInfo region) {
+    return shuns(store) && stores.of(store.id()).covers(region);
   }
 
   @Override

@@ -8,14 +8,11 @@ import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
-import io.rutile.pd.schedule.plan.StoreFilters;
-import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
-import org.jspecify.annotations.Nullable;
 
 /** Moves leaders away from stores, some of each in a round. Stateless. */
 final class LeaderEviction {
@@ -74,27 +71,15 @@ final class LeaderEviction {
       if (region == null || planning.operators().operator(region.id()) != null) {
         continue;
       }
-      Operator operator = moveAway(planning, description, store, region);
+      Operator operator =
+          planning
+              .plan(description, OperatorKind.ADMIN, region)
+              .mayLead(Safeguard.of(planning, region)::admitsLeader)
+              .evictLeader()
+              .build();
       if (operator != null && into.stream().noneMatch(other -> other.regionId() == region.id())) {
         into.add(operator);
       }
     }
-  }
-
-  private static @Nullable Operator moveAway(
-      Planning planning, String description, StoreInfo store, RegionInfo region) {
-    Safeguard safeguard = Safeguard.of(planning, region);
-    for (Peer peer : region.voters()) {
-      StoreInfo target = planning.image().store(peer.getStoreId());
-      if (target != null
-          && target.id() != store.id()
-          && !region.isPending(peer.getId())
-          && !region.isDown(peer.getId())
-          && StoreFilters.leaderTarget(planning, target) == null
-          && safeguard.admitsLeader(target.id())) {
-        return planning.plan(description, OperatorKind.ADMIN, region).leader(target.id()).build();
-      }
-    }
-    return null;
   }
 }

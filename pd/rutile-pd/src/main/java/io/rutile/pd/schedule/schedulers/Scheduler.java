@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
@@ -12,6 +13,16 @@ public interface Scheduler {
   String name();
 
   Proposal propose(Planning planning);
+
+  /** Whether it moves the region's leader away from the store. */
+  default boolean evicts(StoreInfo store, RegionInfo region) {
+    return shuns(store);
+  }
+
+  /** Whether it compares stores, which is misleading until every region has reported. */
+  default boolean balances() {
+    return false;
+  }
 
   /** What an administrator set, in PD's JSON; empty when there is nothing to set. */
   default Map<String, Object> settings() {

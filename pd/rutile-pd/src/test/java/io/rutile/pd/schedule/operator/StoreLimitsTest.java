@@ -2,11 +2,18 @@ package io.rutile.pd.schedule.operator;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.LongTree;
+import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.StoreSettings;
 import io.rutile.proto.metapb.Store;
 import org.junit.jupiter.api.Test;
 
-/** How many moves a minute come out of PD's own limit, which is 15. */
+/**
+ * How many moves a minute come out of the limit of a store that reports no bandwidth, which is 15.
+ */
 class StoreLimitsTest {
   private static final long TICK_NANOS = 10_000_000L;
   private static final long MINUTE_NANOS = 60_000_000_000L;
@@ -14,11 +21,15 @@ class StoreLimitsTest {
   private final StoreLimits limits = new StoreLimits();
   private final StoreInfo store = StoreInfo.of(Store.newBuilder().setId(1).build(), 0, 0);
 
+  private static ClusterImage at(long nanos) {
+    return new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), RegionImage.EMPTY, nanos);
+  }
+
   private int movesInAMinute(long sizeMib) {
     int moves = 0;
     for (long now = 0; now < MINUTE_NANOS; now += TICK_NANOS) {
-      if (limits.isAvailable(store, true, now)) {
-        limits.take(store, true, sizeMib, now);
+      if (limits.isAvailable(store, true, at(now))) {
+        limits.take(store, true, sizeMib, at(now));
         moves++;
       }
     }
@@ -36,14 +47,21 @@ class StoreLimitsTest {
   }
 
   @Test
+  void anUnsetLimitIsStoredSoThatEarlierReleasesReadTheirDefault() {
+    StoreSettings settings = StoreSettings.DEFAULT.withLimits(15.0, null);
+    assertThat(settings.storedLimits()).isEqualTo("15.0 15");
+    assertThat(StoreSettings.DEFAULT.withStoredLimits("15.0 15")).isEqualTo(settings);
+  }
+
+  @Test
   void emptyRegionsAreNotHeldUp() {
     assertThat(movesInAMinute(1)).isEqualTo((int) (MINUTE_NANOS / TICK_NANOS));
   }
 
   @Test
   void whatWasNotUsedIsNotMadeUpForAtOnce() {
-    assertThat(limits.isAvailable(store, true, 0)).isTrue();
-    long later = 10 * MINUTE_NANOS;
+    assertThat(limits.isAvailable(store, true, at(0))).isTrue();
+    ClusterImage later = at(10 * MINUTE_NANOS);
     limits.take(store, true, 96, later);
     assertThat(limits.isAvailable(store, true, later)).isFalse();
     assertThat(limits.isAvailable(store, false, later)).as("of losing peers").isTrue();

@@ -1,0 +1,65 @@
+package io.rutile.pd.monitor;
+
+import io.rutile.base.text.Texts;
+import io.rutile.pd.cluster.StoreProgress.Progress;
+import io.rutile.pd.monitor.Finding.Kind;
+import io.rutile.pd.monitor.Finding.Severity;
+import io.rutile.pd.schedule.Stalls.Stall;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+
+/** Describes removals, repairs and other long work on stores: the time left, or the obstacle. */
+final class SchedulingFindings {
+  private SchedulingFindings() {}
+
+  static List<Finding> of(List<Stall> stalls, Map<Long, Progress> progress) {
+    List<Finding> findings = new ArrayList<>();
+    stalls.forEach(stall -> findings.add(stalled(stall)));
+    progress.forEach((storeId, one) -> {
+      if (one.mibPerSecond() > 0
+          && stalls.stream().noneMatch(stall -> stall.storeId() == storeId)) {
+        findings.add(moving(storeId, one));
+      }
+    });
+    return findings;
+  }
+
+  private static Finding stalled(Stall stall) {
+    String work =
+        switch (stall.work()) {
+          case REMOVAL -> "Removing store ";
+          case REPAIR -> "Replacing the replicas of store ";
+          case EVICTION -> "Evicting the leaders of store ";
+          case FILLING -> "Filling store ";
+        };
+    return Finding.of(
+            Kind.SCHEDULING_STALLED,
+            Severity.WARNING,
+            stall.storeId() + "/" + stall.work().name().toLowerCase(Locale.ROOT),
+            work + stall.storeId() + " makes no progress",
+            "PD continues once the obstacle is gone. Fix it, or add a store.")
+        .withDetails(List.of(stall.obstacle()));
+  }
+
+  private static Finding moving(long storeId, Progress progress) {
+    String work =
+        switch (progress.action()) {
+          case PREPARING -> "is being filled";
+          case REMOVING -> "is being removed";
+          case REPAIRING -> "is having its replicas replaced";
+        };
+    return Finding.of(
+        Kind.DATA_MOVING,
+        Severity.NOTICE,
+        storeId,
+        Texts.format(
+            "Store %d %s: %d%% done, about %s left",
+            storeId,
+            work,
+            (int) (progress.done() * 100),
+            Words.duration((long) (progress.leftSeconds() * 1000))),
+        "");
+  }
+}

@@ -1,0 +1,229 @@
+package io.rutile.pd.schedule;
+
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.StoreRegions;
+import io.rutile.pd.schedule.checker.CheckerKind;
+import io.rutile.pd.schedule.checker.ReplicaChecker;
+import io.rutile.pd.schedule.checker.RuleChecker;
+import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.plan.Planning;
+import io.rutile.pd.schedule.plan.Proposal;
+import io.rutile.pd.schedule.plan.StoreFilters;
+import io.rutile.pd.schedule.schedulers.BalanceRegionScheduler;
+import io.rutile.proto.metapb.Peer;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Notices work on a store that makes no progress, and finds the obstacle by asking the checker or
+ * the running operator about one of the remaining regions.
+ *
+ * <p>Owned by: the cluster loop. Any thread may read {@link #current}.
+ */
+public final class Stalls {
+  private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(3);
+
+  /** What is being done to a store. */
+  public enum Work {
+    REMOVAL,
+    REPAIR,
+    EVICTION,
+    FILLING
+  }
+
+  /** Work that has not advanced for some minutes. */
+  public record Stall(Work work, long storeId, String obstacle) {}
+
+  private record Key(Work work, long storeId) {}
+
+  private record Sample(long remaining, long advancedNanos) {}
+
+  private final SchedulingCoordinator coordinator;
+  private Map<Key, Sample> samples = Map.of();
+  private long sampledNanos;
+  private volatile List<Stall> current = List.of();
+
+  Stalls(SchedulingCoordinator coordinator, long nowNanos) {
+    this.coordinator = coordinator;
+    this.sampledNanos = nowNanos;
+  }
+
+  public List<Stall> current() {
+    return current;
+  }
+
+  void tick(ClusterImage image) {
+    if (image.nowNanos() - sampledNanos < SAMPLE_NANOS) {
+      return;
+    }
+    sampledNanos = image.nowNanos();
+    Round round = new Round(coordinator.planning(image));
+    image.liveStores().forEach(round::examine);
+    samples = round.next;
+    current = List.copyOf(round.stalls);
+  }
+
+  /** One look at all stores. */
+  private final class Round {
+    private final Planning planning;
+    private final ClusterImage image;
+    private final Map<Key, Sample> next = new HashMap<>();
+    private final List<Stall> stalls = new ArrayList<>();
+
+    Round(Planning planning) {
+      this.planning = planning;
+      this.image = planning.image();
+    }
+
+    void examine(StoreInfo store) {
+      StoreRegions held = image.regions().onStore(store.id());
+      if (store.isRemoving() || image.isDown(store)) {
+        if (held.regionCount() > 0) {
+          Work work = store.isRemoving() ? Work.REMOVAL : Work.REPAIR;
+          track(work, store, held.regionCount(), () -> replicaObstacle(store, anyRegion(held)));
+        }
+        return;
+      }
+      if (store.isPreparing()) {
+        track(Work.FILLING, store, -held.regionCount(), () -> fillingObstacle(store));
+      }
+      List<RegionInfo> leaders = leadersToEvict(store, held);
+      if (!leaders.isEmpty()) {
+        track(
+            Work.EVICTION, store, leaders.size(), () -> leaderObstacle(store, leaders.getFirst()));
+      }
+    }
+
+    private void track(
+        Work work, StoreInfo store, long remaining, Supplier<@Nullable String> obstacle) {
+      Key key = new Key(work, store.id());
+      Sample last = samples.get(key);
+      long advanced =
+          last == null || remaining < last.remaining ? sampledNanos : last.advancedNanos;
+      next.put(key, new Sample(remaining, advanced));
+      if (sampledNanos - advanced >= STALL_NANOS) {
+        String found = coordinator.isHalted(image) ? "scheduling is halted" : obstacle.get();
+        if (found != null) {
+          stalls.add(new Stall(work, store.id(), found));
+        }
+      }
+    }
+
+    private RegionInfo anyRegion(StoreRegions held) {
+      long id =
+          Stream.of(held.followers(), held.leaders(), held.learners())
+              .filter(ids -> ids.size() > 0)
+              .findFirst()
+              .orElseThrow()
+              .keyAt(0);
+      return Objects.requireNonNull(image.regions().region(id));
+    }
+
+    private List<RegionInfo> leadersToEvict(StoreInfo store, StoreRegions held) {
+      List<RegionInfo> leaders = new ArrayList<>();
+      if (planning.shunned().contains(store.id()) && !store.isDisconnected(image.nowNanos())) {
+        List<SchedulerRun> runs = coordinator.runs();
+        held.leaders()
+            .forEach((id, _) -> {
+              RegionInfo region = Objects.requireNonNull(image.regions().region(id));
+              if (runs.stream().anyMatch(run -> run.scheduler().evicts(store, region))) {
+                leaders.add(region);
+              }
+            });
+      }
+      return leaders;
+    }
+
+    private String replicaObstacle(StoreInfo store, RegionInfo region) {
+      Peer leader = region.leader();
+      if (leader == null || image.isLost(region, leader)) {
+        return about(region, "it has no leader, and may have lost its majority");
+      }
+      Operator running = planning.operators().operator(region.id());
+      if (running != null) {
+        return waiting(region, running);
+      }
+      if (coordinator.isPaused(planning.byRules() ? CheckerKind.RULE : CheckerKind.REPLICA)) {
+        return "the " + (planning.byRules() ? "rule" : "replica") + " checker is paused";
+      }
+      Proposal proposal =
+          planning.byRules()
+              ? RuleChecker.check(planning, region)
+              : ReplicaChecker.check(planning, region);
+      if (proposal.blocked()) {
+        return about(region, proposal.reason());
+      }
+      if (!proposal.isEmpty()) {
+        String refusal =
+            planning.operators().refusal(image, proposal.groups().getFirst().getFirst());
+        return about(region, refusal == null ? "its operators keep failing" : refusal);
+      }
+      if (store.isRemoving() && !planning.schedule().enableReplaceOfflineReplica()) {
+        return "enable-replace-offline-replica is off";
+      }
+      if (!store.isRemoving()) {
+        return planning.schedule().enableRemoveDownReplica()
+            ? about(region, "its leader does not report the peer as down yet")
+            : "enable-remove-down-replica is off";
+      }
+      return about(region, "its extra peer is kept until all others are healthy");
+    }
+
+    private String leaderObstacle(StoreInfo store, RegionInfo region) {
+      Operator running = planning.operators().operator(region.id());
+      if (running != null) {
+        return waiting(region, running);
+      }
+      for (SchedulerRun run : coordinator.runs()) {
+        if (run.scheduler().evicts(store, region) && run.isPaused(image.nowNanos())) {
+          return run.name() + " is paused";
+        }
+      }
+      List<String> reasons = new ArrayList<>();
+      for (Peer voter : region.voters()) {
+        StoreInfo other = image.store(voter.getStoreId());
+        if (other != null && other.id() != store.id()) {
+          String unfit = StoreFilters.leaderTarget(planning, other);
+          reasons.add(
+              "store "
+                  + other.id()
+                  + " cannot lead: "
+                  + (unfit == null ? "its peer lags, is corrupt or is barred by a rule" : unfit));
+        }
+      }
+      return about(
+          region, reasons.isEmpty() ? "it has no other voter" : String.join("; ", reasons));
+    }
+
+    /**
+     * Null if nothing is in the way: labels or weights may give a store less than an even share.
+     */
+    private @Nullable String fillingObstacle(StoreInfo store) {
+      SchedulerRun run = coordinator.run(BalanceRegionScheduler.NAME);
+      if (run == null || run.isPaused(image.nowNanos())) {
+        return BalanceRegionScheduler.NAME + (run == null ? " has been removed" : " is paused");
+      }
+      return planning.schedule().regionScheduleLimit() == 0
+          ? "region-schedule-limit is 0"
+          : StoreFilters.peerTargetBeyondLimit(planning, store);
+    }
+  }
+
+  private static String waiting(RegionInfo region, Operator operator) {
+    return about(region, "its operator is waiting to " + operator.currentStep());
+  }
+
+  private static String about(RegionInfo region, String obstacle) {
+    return "region " + region.id() + ": " + obstacle;
+  }
+}

@@ -1,0 +1,47 @@
+package io.rutile.pd.schedule.checker;
+
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.placement.PlacementRule;
+import io.rutile.pd.schedule.plan.Planning;
+import io.rutile.pd.schedule.plan.Proposal;
+import io.rutile.proto.metapb.Peer;
+import java.util.List;
+import java.util.function.Predicate;
+
+/** Asks the checker in force what it would add to a region that lacked some peers. Stateless. */
+final class DryRun {
+  private DryRun() {}
+
+  /**
+   * Empty and not blocked if nothing would be missing.
+   *
+   * @param targets the stores that may get the new peer
+   * @param rules the placement rules of interest
+   */
+  static Proposal without(
+      Planning planning,
+      RegionInfo region,
+      Predicate<Peer> gone,
+      Predicate<StoreInfo> targets,
+      Predicate<PlacementRule> rules) {
+    List<Peer> peers = region.peers().stream().filter(gone.negate()).toList();
+    Peer leader =
+        peers.contains(region.leaderHint())
+            ? region.leaderHint()
+            : peers.stream().filter(peer -> !RegionInfo.isLearner(peer)).findFirst().orElse(null);
+    RegionInfo reduced =
+        new RegionInfo(
+            region.meta().toBuilder().clearPeers().addAllPeers(peers).build(),
+            leader,
+            region.term(),
+            region.downPeers(),
+            region.pendingPeers(),
+            region.flow(),
+            region.replicationStatus());
+    Planning dryRun = planning.asDryRun(targets);
+    return planning.byRules()
+        ? RuleChecker.checkMissing(dryRun, reduced, rules)
+        : ReplicaChecker.checkMissing(dryRun, reduced);
+  }
+}

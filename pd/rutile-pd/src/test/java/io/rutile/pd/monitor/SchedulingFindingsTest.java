@@ -1,0 +1,33 @@
+package io.rutile.pd.monitor;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.cluster.StoreProgress.Action;
+import io.rutile.pd.cluster.StoreProgress.Progress;
+import io.rutile.pd.schedule.Stalls.Stall;
+import io.rutile.pd.schedule.Stalls.Work;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Test;
+
+class SchedulingFindingsTest {
+  private static final Map<Long, Progress> REMOVING =
+      Map.of(4L, new Progress(Action.REMOVING, 0.43, 100, 720));
+
+  @Test
+  void aRemovalShowsItsTimeLeft() {
+    assertThat(SchedulingFindings.of(List.of(), REMOVING))
+        .extracting(Finding::summary)
+        .containsExactly("Store 4 is being removed: 43% done, about 12 min left");
+  }
+
+  @Test
+  void aStalledOneShowsItsObstacleInstead() {
+    assertThat(SchedulingFindings.of(List.of(new Stall(Work.REMOVAL, 4, "no room")), REMOVING))
+        .singleElement()
+        .satisfies(finding -> {
+          assertThat(finding.summary()).isEqualTo("Removing store 4 makes no progress");
+          assertThat(finding.details()).containsExactly("no room");
+        });
+  }
+}

@@ -1,0 +1,345 @@
+package io.rutile.pd.schedule;
+
+import io.rutile.proto.eraftpb.ConfState;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.core.RaftRole;
+import io.rutile.raft.core.RaftStatus;
+import io.rutile.raft.tracker.ProgressState;
+import io.rutile.store.pd.RegionReporter;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionLoad;
+import io.rutile.store.region.SplitScan;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+
+/**
+ * The regions' side of a {@link PdSim}: sizes, traffic, elections and snapshots. Each leader builds
+ * its heartbeats with a real {@link RegionReporter}.
+ */
+final class SimReplicas {
+  private static final int NOISE_SECONDS = 10;
+  private static final int LEAST_COPY_SECONDS = 3;
+  private static final long BYTES_PER_KEY = 105;
+  private static final long TRUNCATED_INDEX = 5;
+
+  /** A leadership. */
+  private static final class Leader {
+    private final long store;
+    private final long term;
+    private final RegionHandle handle;
+    private final RegionReporter reporter;
+
+    /** Its next report still has the size from before, or none. */
+    private boolean unmeasured;
+
+    /** Whether its next periodic report would differ from the last one. */
+    private boolean hasNews;
+
+    private Leader(long store, long term, RegionHandle handle, RegionReporter reporter) {
+      this.store = store;
+      this.term = term;
+      this.handle = handle;
+      this.reporter = reporter;
+    }
+  }
+
+  /** A snapshot on its way. */
+  private static final class Copy {
+    private final long regionId;
+    private final Peer peer;
+    private long leftBytes;
+    private int seconds;
+
+    private Copy(long regionId, Peer peer, long bytes) {
+      this.regionId = regionId;
+      this.peer = peer;
+      this.leftBytes = bytes;
+    }
+  }
+
+  /** How a region counts toward its stores' totals. */
+  private record Counted(Region region, long bytes) {}
+
+  long copiedBytes;
+
+  private final PdSim sim;
+  private final SplittableRandom random;
+  private final Map<Long, Leader> leaders = new HashMap<>();
+  private final Map<Long, Long> sizes = new HashMap<>();
+  private final Map<Long, Counted> counted = new HashMap<>();
+  private final Map<Long, Copy> copies = new LinkedHashMap<>();
+  private final Map<Long, Double> noise = new HashMap<>();
+  private final Set<Long> changed = new TreeSet<>();
+
+  SimReplicas(PdSim sim, long seed) {
+    this.sim = sim;
+    this.random = new SplittableRandom(seed);
+  }
+
+  long bytes(long regionId) {
+    return sizes.getOrDefault(regionId, sim.regionMib << 20);
+  }
+
+  /** Gives the region a size of its own, which splits and merges then respect. */
+  void resize(long regionId, long bytes) {
+    sizes.put(regionId, bytes);
+    Leader leader = leaders.get(regionId);
+    if (leader != null) {
+      leader.hasNews = true;
+    }
+  }
+
+  void onChanged(long regionId) {
+    changed.add(regionId);
+  }
+
+  void onSplit(List<Long> parts) {
+    Long bytes = sizes.get(parts.getFirst());
+    if (bytes != null) {
+      parts.forEach(id -> sizes.put(id, bytes / parts.size()));
+    }
+    changed.addAll(parts);
+  }
+
+  void onMerged(long source, long target) {
+    if (sizes.containsKey(source)) {
+      sizes.put(target, bytes(target) + sizes.remove(source));
+    }
+    count(counted.remove(source), -1);
+    leaders.remove(source);
+    sim.traffic.remove(source);
+    leaders.get(target).unmeasured = true;
+    changed.add(target);
+  }
+
+  void beginCopy(long regionId, Peer peer) {
+    copies.put(peer.getId(), new Copy(regionId, peer, bytes(regionId)));
+  }
+
+  /** A second of snapshots. Those of one sender, or of one receiver, use its bandwidth in order. */
+  void copy() {
+    copies.values().removeIf(copy -> !isMember(copy));
+    Map<Long, Long> sent = new HashMap<>();
+    Map<Long, Long> received = new HashMap<>();
+    for (Copy copy : List.copyOf(copies.values())) {
+      SimStore from = sim.store(sim.leaders.get(copy.regionId));
+      SimStore to = sim.store(copy.peer.getStoreId());
+      if (!from.isAlive() || !to.acceptsSnapshots()) {
+        continue;
+      }
+      long bandwidth =
+          Math.min(
+              from.snapshotBytesPerSecond() - sent.getOrDefault(from.id, 0L),
+              to.snapshotBytesPerSecond() - received.getOrDefault(to.id, 0L));
+      long bytes = Math.min(copy.leftBytes, bandwidth);
+      sent.merge(from.id, bytes, Long::sum);
+      received.merge(to.id, bytes, Long::sum);
+      copy.leftBytes -= bytes;
+      copiedBytes += bytes;
+      if (++copy.seconds >= LEAST_COPY_SECONDS && copy.leftBytes == 0) {
+        copies.remove(copy.peer.getId());
+        changed.add(copy.regionId);
+      }
+    }
+  }
+
+  private boolean isMember(Copy copy) {
+    Region region = sim.regions.get(copy.regionId);
+    return region != null
+        && region.getPeersList().stream().anyMatch(peer -> peer.getId() == copy.peer.getId());
+  }
+
+  /** A second of requests. */
+  void serve() {
+    if (sim.second() % NOISE_SECONDS == 0) {
+      noise.clear();
+    }
+    sim.traffic.forEach((id, mean) -> {
+      Leader leader = leaders.get(id);
+      if (leader == null || sim.dead.contains(leader.store)) {
+        return;
+      }
+      PdSim.Traffic load =
+          mean.times(noise.computeIfAbsent(id, _ -> sim.trafficNoise.getAsDouble()));
+      for (RegionLoad counters :
+          List.of(leader.handle.load(), sim.store(leader.store).loadOf(id))) {
+        counters.onGets(load.gets(), load.keysRead(), load.bytesRead());
+      }
+      leader.handle.load().onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
+      for (Peer peer : sim.regions.get(id).getPeersList()) {
+        if (!sim.dead.contains(peer.getStoreId())) {
+          sim.store(peer.getStoreId())
+              .loadOf(id)
+              .onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
+        }
+      }
+      leader.hasNews = true;
+    });
+  }
+
+  /** Regions whose leader has died elect any live voter. */
+  void elect() {
+    for (Region region : sim.regions.values()) {
+      if (sim.dead.contains(sim.leaders.get(region.getId()))) {
+        List<Peer> voters =
+            region.getPeersList().stream()
+                .filter(peer ->
+                    peer.getRole() != PeerRole.Learner && !sim.dead.contains(peer.getStoreId()))
+                .toList();
+        if (!voters.isEmpty()) {
+          sim.leaders.put(region.getId(), voters.get(random.nextInt(voters.size())).getStoreId());
+          changed.add(region.getId());
+        }
+      }
+    }
+  }
+
+  /** The periodic heartbeats. One that would repeat the last may be left out, to save time. */
+  void heartbeat() {
+    for (Region region : sim.regions.values()) {
+      Leader leader = leaders.get(region.getId());
+      if (!sim.skipsIdleReports || leader == null || leader.hasNews || hasDeadPeer(region)) {
+        changed.add(region.getId());
+      }
+    }
+  }
+
+  private boolean hasDeadPeer(Region region) {
+    return !sim.dead.isEmpty()
+        && region.getPeersList().stream().anyMatch(peer -> sim.dead.contains(peer.getStoreId()));
+  }
+
+  /** The store has a new stream to PD. */
+  void reportAllOf(long store) {
+    sim.leaders.forEach((id, leader) -> {
+      if (leader == store) {
+        changed.add(id);
+      }
+    });
+  }
+
+  void reportChanged() {
+    List<Long> due = List.copyOf(changed);
+    changed.clear();
+    for (long id : due) {
+      Region region = sim.regions.get(id);
+      if (region != null) {
+        report(region);
+      }
+    }
+  }
+
+  private void report(Region region) {
+    long id = region.getId();
+    Counted now = new Counted(region, bytes(id));
+    count(counted.put(id, now), -1);
+    count(now, 1);
+    SimStore store = sim.store(sim.leaders.get(id));
+    if (!store.isAlive()) {
+      return;
+    }
+    Leader leader = leader(region, store);
+    leader.hasNews = leader.unmeasured || hasDeadPeer(region);
+    if (!leader.unmeasured) {
+      leader.reporter.onMeasured(now.bytes, now.bytes / BYTES_PER_KEY);
+    }
+    leader.unmeasured = false;
+    Peer self =
+        region.getPeersList().stream()
+            .filter(peer -> peer.getStoreId() == store.id)
+            .findFirst()
+            .orElseThrow();
+    leader.reporter.report(
+        region, self, status(region, self, leader.term), TRUNCATED_INDEX, sim.clock.wallMillis());
+    if (sizes.containsKey(id)
+        && SplitScan.sizes(store.config.split())
+            .isOversized(now.bytes, now.bytes / BYTES_PER_KEY)) {
+      sim.splitInHalf(region);
+    }
+  }
+
+  private void count(Counted region, int sign) {
+    if (region != null) {
+      for (Peer peer : region.region.getPeersList()) {
+        SimStore store = sim.store(peer.getStoreId());
+        store.regionCount += sign;
+        store.regionBytes += sign * region.bytes;
+      }
+    }
+  }
+
+  private Leader leader(Region region, SimStore store) {
+    Leader last = leaders.get(region.getId());
+    if (last != null && last.store == store.id) {
+      return last;
+    }
+    RegionHandle handle = new RegionHandle(region.getId(), 0, 0);
+    RegionReporter reporter =
+        new RegionReporter(
+            sim::send, handle, Duration.ofSeconds(1), () -> sim.peerDownAfter, this::downFor);
+    reporter.onLeading(sim.clock.wallMillis());
+    Leader next = new Leader(store.id, last == null ? 6 : last.term + 1, handle, reporter);
+    next.unmeasured = last != null;
+    leaders.put(region.getId(), next);
+    return next;
+  }
+
+  private Duration downFor(long storeId) {
+    long since = sim.store(storeId).deadSinceSecond;
+    return since < 0 || !sim.missesPeers
+        ? Duration.ZERO
+        : Duration.ofSeconds(1 + sim.second() - since);
+  }
+
+  private RaftStatus status(Region region, Peer self, long term) {
+    List<PeerProgress> progress = new ArrayList<>();
+    for (Peer peer : region.getPeersList()) {
+      boolean learner = peer.getRole() == PeerRole.Learner;
+      boolean lags =
+          copies.containsKey(peer.getId())
+              || sim.staleDamaged
+                  .getOrDefault(peer.getStoreId(), List.of())
+                  .contains(region.getId())
+              || (learner && sim.damaged.containsKey(peer.getId()));
+      long match = lags ? 0 : TRUNCATED_INDEX;
+      progress.add(
+          new PeerProgress(
+              peer.getId(),
+              match,
+              match + 1,
+              ProgressState.REPLICATE,
+              match,
+              0,
+              true,
+              0,
+              0,
+              0,
+              learner));
+    }
+    long index = TRUNCATED_INDEX;
+    return new RaftStatus(
+        self.getId(),
+        RaftRole.LEADER,
+        term,
+        self.getId(),
+        self.getId(),
+        index,
+        index,
+        index,
+        index,
+        0,
+        0,
+        ConfState.getDefaultInstance(),
+        progress);
+  }
+}

@@ -1,0 +1,132 @@
+package io.rutile.pd.schedule;
+
+import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.proto.pdpb.TimeInterval;
+import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.pd.Admission;
+import io.rutile.store.pd.LoadReport;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionLoad;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/** One store of a {@link PdSim}. It reports and decides with the real store's classes. */
+final class SimStore implements DiskSpace {
+  /** The default of {@code storage.reserve-space}. */
+  private static final long RESERVE_BYTES = 5L << 30;
+
+  final long id;
+  RaftstoreConfig config = RaftstoreConfig.defaults();
+
+  /** Whether its heartbeat has the constraints, which TiKV's has not. */
+  boolean reportsConstraints = true;
+
+  int regionCount;
+  long regionBytes;
+
+  /** When it died, or -1. */
+  long deadSinceSecond = -1;
+
+  /** It has no heartbeat stream to PD before this. */
+  long connectsAtSecond;
+
+  private final PdSim sim;
+  private final LoadReport load = new LoadReport();
+
+  /** By region, the replicas that have had traffic. */
+  private final Map<Long, RegionHandle> active = new TreeMap<>();
+
+  private long reportedSeconds;
+
+  SimStore(PdSim sim, long id) {
+    this.sim = sim;
+    this.id = id;
+    this.reportedSeconds = sim.clock.wallMillis() / 1000;
+  }
+
+  @Override
+  public long capacityBytes() {
+    return sim.capacityBytes;
+  }
+
+  @Override
+  public long availableBytes() {
+    return sim.freeBytes.applyAsLong(id);
+  }
+
+  @Override
+  public long usedBytes() {
+    return regionBytes;
+  }
+
+  @Override
+  public Usage usage() {
+    long available = availableBytes();
+    return available <= RESERVE_BYTES / 2
+        ? Usage.ALREADY_FULL
+        : available <= RESERVE_BYTES ? Usage.ALMOST_FULL : Usage.NORMAL;
+  }
+
+  private Condition condition() {
+    return sim.busy.contains(id) ? Condition.RETURNING : Condition.FIT;
+  }
+
+  boolean isAlive() {
+    return !sim.dead.contains(id);
+  }
+
+  boolean acceptsLeaders() {
+    return isAlive() && Admission.acceptsLeaders(condition(), usage());
+  }
+
+  boolean acceptsSnapshots() {
+    return isAlive() && Admission.acceptsSnapshots(usage());
+  }
+
+  long snapshotBytesPerSecond() {
+    return config.snapshots().ioMaxBytesPerSecond();
+  }
+
+  RegionLoad loadOf(long regionId) {
+    return active.computeIfAbsent(regionId, _ -> new RegionHandle(regionId, sim.newId(), 0)).load();
+  }
+
+  StoreStats stats() {
+    if (sim.rebuilding.contains(id)) {
+      return withReplicas(StoreStats.newBuilder().setStoreId(id).setIsBusy(true));
+    }
+    long nowSeconds = sim.clock.wallMillis() / 1000;
+    StoreStats.Builder stats =
+        StoreStats.newBuilder()
+            .setStoreId(id)
+            .setSlowScore(sim.slowScores.getOrDefault(id, 1L))
+            .setIsStopping(sim.stopping.contains(id))
+            .setInterval(
+                TimeInterval.newBuilder()
+                    .setStartTimestamp(reportedSeconds)
+                    .setEndTimestamp(nowSeconds));
+    Admission.describe(stats, this, condition(), config);
+    if (!reportsConstraints) {
+      stats.clearOpLatencies();
+    }
+    load.fill(stats, active.values(), nowSeconds - reportedSeconds);
+    active.keySet().retainAll(sim.traffic.keySet());
+    reportedSeconds = nowSeconds;
+    return withReplicas(stats);
+  }
+
+  private StoreStats withReplicas(StoreStats.Builder stats) {
+    stats.setRegionCount(sim.regionCounts.getOrDefault(id, regionCount));
+    stats.addAllDamagedRegionsId(sim.staleDamaged.getOrDefault(id, List.of()));
+    sim.damaged.forEach((peerId, regionId) -> {
+      if (sim.regions.get(regionId).getPeersList().stream()
+          .anyMatch(peer -> peer.getId() == peerId && peer.getStoreId() == id)) {
+        stats.addDamagedRegionsId(regionId);
+      }
+    });
+    return stats.build();
+  }
+}
