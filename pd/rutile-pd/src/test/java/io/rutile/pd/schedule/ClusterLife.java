@@ -1,0 +1,310 @@
+package io.rutile.pd.schedule;
+
+import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.schedule.LifeGoals.Goal;
+import io.rutile.pd.schedule.schedulers.KeyRanges;
+import io.rutile.pd.schedule.schedulers.SchedulerFactory;
+import io.rutile.proto.metapb.StoreState;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.Random;
+import java.util.function.BooleanSupplier;
+import java.util.function.LongUnaryOperator;
+import java.util.function.Predicate;
+
+/**
+ * The life of a cluster in three zones, on default settings: every {@link Event} once, in an order
+ * and on stores drawn from a seed, with the quiet days between them skipped. {@link LifeGoals}
+ * judges it.
+ */
+final class ClusterLife {
+  private static final int ZONES = 3;
+  private static final long MIB = 1 << 20;
+  private static final int MINUTE = 60;
+  private static final int DAY = 86_400;
+
+  /** Longer than the hot region scheduler waits before it acts. */
+  private static final int QUIET_SECONDS = 7 * MINUTE;
+
+  private static final String EVICT = "evict-leader-scheduler";
+
+  enum Event {
+    GROWTH,
+    HOT_SPOT,
+    DROPPED_TABLE,
+    ROLLING_RESTART,
+    FULL_DISK,
+    DEAD_STORE,
+    LOST_ZONE,
+    SCALE_OUT,
+    SCALE_IN,
+    PD_FAILOVER
+  }
+
+  final LifeGoals goals;
+  private final PdSim sim;
+  private final Random random;
+
+  /** The stores in service. */
+  private final List<Long> stores = new ArrayList<>();
+
+  /** What other files take of each disk. */
+  private final Map<Long, Long> foreignBytes = new HashMap<>();
+
+  private long lastStore;
+
+  ClusterLife(long seed, int storeCount, int regionCount) {
+    random = new Random(seed);
+    sim =
+        new PdSim(
+            PdConfig.DEFAULT.with(Map.of("replication", Map.of("location-labels", "zone"))), seed);
+    goals = new LifeGoals(sim, stores);
+    sim.heartbeatSeconds = MINUTE;
+    sim.skipsIdleReports = true;
+    sim.peerDownAfter = Duration.ofMinutes(10);
+    sim.ticksPerSecond = storeCount < 20 ? 1 : 5;
+    sim.quietTickSeconds = regionCount < 2000 ? 10 : 1;
+    sim.trafficNoise = () -> 0.9 + 0.2 * random.nextDouble();
+    sim.capacityBytes = Math.max(1L << 40, 2000 * MIB * regionCount / storeCount);
+    sim.freeBytes =
+        id -> Math.max(0, sim.capacityBytes - sim.store(id).regionBytes - foreignBytes.get(id));
+    while (stores.size() < storeCount) {
+      addStore();
+    }
+    addRegions(regionCount);
+    moveTraffic(_ -> true);
+  }
+
+  static long zone(long store) {
+    return store % ZONES;
+  }
+
+  private List<Long> storesIn(long zone) {
+    return stores.stream().filter(store -> zone(store) == zone).toList();
+  }
+
+  private long addStore() {
+    long id = ++lastStore;
+    sim.addStore(id, "zone", "z" + zone(id));
+    foreignBytes.put(id, random.nextLong(sim.capacityBytes / 20));
+    stores.add(id);
+    return id;
+  }
+
+  private void addRegions(int count) {
+    List<List<Long>> decks = List.of(new ArrayList<>(), new ArrayList<>(), new ArrayList<>());
+    for (int id = 1; id <= count; id++) {
+      long[] placed = new long[ZONES];
+      for (int zone = 0; zone < ZONES; zone++) {
+        List<Long> deck = decks.get(zone);
+        if (deck.isEmpty()) {
+          deck.addAll(storesIn(zone));
+          Collections.shuffle(deck, random);
+        }
+        placed[(zone + id) % ZONES] = deck.removeLast();
+      }
+      sim.addRegions(1, id, placed);
+      sim.replicas.resize(id, random.nextLong(192, 380) * MIB);
+    }
+  }
+
+  void live() {
+    settle();
+    List<Event> events = new ArrayList<>(List.of(Event.values()));
+    Collections.shuffle(events, random);
+    for (Event event : events) {
+      sim.skipSeconds(3 * DAY);
+      settle();
+      goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+      happen(event);
+      settle();
+      goals.checkSettled();
+    }
+  }
+
+  private void happen(Event event) {
+    switch (event) {
+      case GROWTH -> resizeTable(bytes -> bytes * 3 / 2);
+      case HOT_SPOT -> {
+        long zone = random.nextInt(ZONES);
+        moveTraffic(id -> zone(sim.leaders.get(id)) == zone);
+        rebalance();
+      }
+      case DROPPED_TABLE -> resizeTable(_ -> 0);
+      case ROLLING_RESTART -> {
+        for (long zone = 0; zone < ZONES; zone++) {
+          restart(any(storesIn(zone)));
+        }
+        rebalance();
+      }
+      case FULL_DISK -> fillDisk();
+      case DEAD_STORE -> {
+        long store = spareStore();
+        sim.dead.add(store);
+        stores.remove(store);
+        runUntil(
+            "the store is down", 40 * MINUTE, () -> sim.image().isDown(sim.image().store(store)));
+        empty(store, Goal.REPAIR_TIME);
+      }
+      case LOST_ZONE -> {
+        sim.dead.addAll(storesIn(random.nextInt(ZONES)));
+        run(15 * MINUTE);
+        sim.dead.removeAll(stores);
+        rebalance();
+      }
+      case SCALE_OUT -> scaleOut();
+      case SCALE_IN -> {
+        long store = spareStore();
+        sim.setOffline(store);
+        stores.remove(store);
+        empty(store, Goal.REMOVAL_TIME);
+      }
+      case PD_FAILOVER -> {
+        int before = sim.orders;
+        sim.failOver();
+        run(10 * MINUTE);
+        goals.record(Goal.ORDERS_AFTER_FAILOVER, sim.orders - before);
+      }
+    }
+  }
+
+  private long any(List<Long> ids) {
+    return ids.get(random.nextInt(ids.size()));
+  }
+
+  /** One whose zone has others to take over. */
+  private long spareStore() {
+    return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
+  }
+
+  /** A table is a run of a twentieth of the regions. */
+  private void resizeTable(LongUnaryOperator change) {
+    int count = sim.regions.size() / 20;
+    int first = random.nextInt(sim.regions.size() - count);
+    for (int i = first; i < first + count; i++) {
+      long id = sim.image().regions().tree().at(i).id();
+      sim.replicas.resize(id, change.applyAsLong(sim.replicas.bytes(id)));
+      if (sim.replicas.bytes(id) == 0) {
+        sim.traffic.remove(id);
+      }
+    }
+  }
+
+  /** Twelve regions for each store take all the requests. */
+  private void moveTraffic(Predicate<Long> among) {
+    List<Long> ids = new ArrayList<>(sim.regions.keySet());
+    ids.removeIf(among.negate());
+    Collections.shuffle(ids, random);
+    sim.traffic.clear();
+    for (long id : ids.subList(0, 12 * stores.size())) {
+      sim.traffic.put(
+          id, new PdSim.Traffic(MIB, 1000, 1000, MIB / 4, 250).times(0.5 + random.nextDouble()));
+    }
+    goals.onTrafficMoved();
+  }
+
+  private void restart(long store) {
+    sim.scheduling.install(
+        SchedulerFactory.create(EVICT, SchedulerFactory.withStore(Map.of(), store, KeyRanges.ALL)));
+    runUntil(
+        "the leaders have left store " + store,
+        5 * MINUTE,
+        () -> sim.image().regions().onStore(store).leaderCount() == 0);
+    sim.dead.add(store);
+    run(MINUTE);
+    sim.dead.remove(store);
+    sim.scheduling.uninstall(EVICT);
+  }
+
+  /** Other files leave one store 4 GiB for some minutes, while maintenance continues elsewhere. */
+  private void fillDisk() {
+    long full = any(stores);
+    LongUnaryOperator free = sim.freeBytes;
+    sim.freeBytes = id -> id == full ? 4L << 30 : free.applyAsLong(id);
+    run(MINUTE);
+    restart(any(storesIn((zone(full) + 1) % ZONES)));
+    sim.freeBytes = free;
+  }
+
+  private void rebalance() {
+    run(10 * MINUTE);
+    goals.checkBalance();
+  }
+
+  private void empty(long store, Goal time) {
+    long bytes = sim.store(store).regionBytes;
+    double least =
+        (double) bytes / storesIn(zone(store)).size() / sim.store(store).snapshotBytesPerSecond();
+    long copied = sim.replicas.copiedBytes;
+    long began = sim.second();
+    runUntil(
+        "store " + store + " is empty",
+        (long) (10 * least),
+        () -> sim.store(store).regionCount == 0);
+    goals.recordTime(time, sim.second() - began, least, bytes);
+    sim.setState(store, StoreState.Tombstone);
+    sim.dead.add(store);
+    rebalance();
+    settle();
+    goals.record(Goal.BYTES_MOVED, (double) (sim.replicas.copiedBytes - copied) / bytes);
+  }
+
+  /** Timed until the store has nine tenths of its final size, which is when PD lets it serve. */
+  private void scaleOut() {
+    long copied = sim.replicas.copiedBytes;
+    SimStore store = sim.store(addStore());
+    List<Long> sizes = new ArrayList<>();
+    BooleanSupplier quiet = quiet();
+    runUntil(
+        "the new store is filled", DAY, () -> sizes.add(store.regionBytes) && quiet.getAsBoolean());
+    long bytes = store.regionBytes * 9 / 10;
+    goals.recordTime(
+        Goal.FILL_TIME,
+        sizes.stream().filter(size -> size < bytes).count(),
+        (double) bytes / store.snapshotBytesPerSecond(),
+        bytes);
+    goals.record(
+        Goal.BYTES_MOVED, (double) (sim.replicas.copiedBytes - copied) / store.regionBytes);
+    goals.checkBalance();
+  }
+
+  private void settle() {
+    runUntil("the cluster settles", DAY, quiet());
+  }
+
+  private BooleanSupplier quiet() {
+    long[] last = {sim.orders, sim.second()};
+    return () -> {
+      if (sim.orders != last[0] || !sim.scheduling.operators().all().isEmpty()) {
+        last[0] = sim.orders;
+        last[1] = sim.second();
+      }
+      return sim.second() - last[1] >= QUIET_SECONDS;
+    };
+  }
+
+  private void runUntil(String what, long maxSeconds, BooleanSupplier done) {
+    for (long second = 0; !done.getAsBoolean(); second++) {
+      if (second > maxSeconds) {
+        throw new AssertionError(
+            "%s: waited %d s until %s; %s"
+                .formatted(goals.event(), maxSeconds, what, sim.scheduling.stalls()));
+      }
+      run(1);
+    }
+  }
+
+  private void run(int seconds) {
+    for (int second = 0; second < seconds; second++) {
+      sim.runSeconds(1);
+      if (sim.second() % MINUTE == 0) {
+        goals.everyMinute();
+      }
+    }
+  }
+}

@@ -1,0 +1,152 @@
+package io.rutile.pd.schedule;
+
+import static io.rutile.base.mutant.Mutations.dropAssignment;
+import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceBody;
+import static io.rutile.base.mutant.Mutations.returnBoolean;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import io.rutile.base.mutant.Mutant;
+import io.rutile.base.mutant.MutantLoader;
+import io.rutile.base.testing.FirstSeed;
+import java.io.IOException;
+import java.io.InputStream;
+import java.lang.classfile.CodeBuilder;
+import java.lang.constant.ClassDesc;
+import java.lang.constant.MethodTypeDesc;
+import java.lang.reflect.Constructor;
+import java.lang.reflect.Method;
+import java.util.List;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+
+/**
+ * An ordinary {@link ClusterLife} notices each of these faults of release 0.4.0 when it is put
+ * back.
+ */
+@Tag("night")
+class ClusterLifeMutantTest {
+  private static final String PD = "io.rutile.pd.";
+  private static final String OPERATOR = PD + "schedule.operator.";
+  private static final String REPORTER = "io.rutile.store.pd.RegionReporter";
+
+  @Test
+  void fifteenReplicasAMinute() {
+    assertNoticed(
+        "(?s).*(REPAIR|REMOVAL|FILL)_TIME.*",
+        new Mutant(
+            "a fixed limit",
+            OPERATOR + "StoreLimits",
+            "perMinute",
+            replaceBody(code -> code.loadConstant(15.0).dreturn())));
+  }
+
+  @Test
+  void evictionToTheFirstVoterOnly() {
+    assertNoticed(
+        "(?s).*until the leaders have left.*",
+        new Mutant(
+            "no refusals are known", PD + "core.StoreInfo", "refusesLeaders", returnBoolean(false)),
+        new Mutant(
+            "the first voter",
+            OPERATOR + "OperatorBuilder",
+            "leaders",
+            insteadOfCall("List", "sort", CodeBuilder::pop2)),
+        new Mutant(
+            "no fallback",
+            OPERATOR + "OperatorStep$MoveLeader",
+            "repeatedOrder",
+            insteadOfCall("List", "contains", code -> code.pop2().iconst_0())));
+  }
+
+  @Test
+  void aFirstReportThatBeginsIn1970() {
+    assertNoticed(
+        "(?s).*UNSEEN_LOAD.*",
+        new Mutant(
+            "no interval begins", REPORTER, "onLeading", dropAssignment("lastReportSeconds")),
+        new Mutant(
+            "every interval counts",
+            PD + "cluster.RegionReports",
+            "intervalSeconds",
+            replaceBody(ClusterLifeMutantTest::reportedInterval)));
+  }
+
+  private static void reportedInterval(CodeBuilder code) {
+    ClassDesc request = ClassDesc.of("io.rutile.proto.pdpb.RegionHeartbeatRequest");
+    ClassDesc interval = ClassDesc.of("io.rutile.proto.pdpb.TimeInterval");
+    for (String bound : List.of("getEndTimestamp", "getStartTimestamp")) {
+      code.aload(0)
+          .invokevirtual(request, "getInterval", MethodTypeDesc.of(interval))
+          .invokevirtual(interval, bound, MethodTypeDesc.ofDescriptor("()J"));
+    }
+    code.lsub().lreturn();
+  }
+
+  @Test
+  void anEmptyRegionReportsNoSize() {
+    assertNoticed(
+        "(?s).*WRONG_SIZES.*",
+        new Mutant(
+            "zero bytes",
+            REPORTER,
+            "withSize",
+            insteadOfCall("Math", "max", code -> code.dup2_x2().pop2().pop2())));
+  }
+
+  /** A fault may depend on which stores an event hits, so it gets several lives. */
+  private static void assertNoticed(String message, Mutant... mutants) {
+    assertThatThrownBy(
+            () -> {
+              Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLife.class.getName());
+              Constructor<?> constructor =
+                  life.getDeclaredConstructor(long.class, int.class, int.class);
+              Method live = life.getDeclaredMethod("live");
+              constructor.setAccessible(true);
+              live.setAccessible(true);
+              for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
+                live.invoke(
+                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS));
+              }
+            })
+        .cause()
+        .isInstanceOf(AssertionError.class)
+        .hasMessageMatching(message);
+  }
+
+  /** As {@link MutantLoader}, for a fault that spans several classes. */
+  private static final class Loader extends ClassLoader {
+    private final List<Mutant> mutants;
+
+    Loader(List<Mutant> mutants) {
+      super(Loader.class.getClassLoader());
+      this.mutants = mutants;
+    }
+
+    @Override
+    protected Class<?> loadClass(String name, boolean resolve) throws ClassNotFoundException {
+      if (!name.startsWith(PD) && !name.startsWith("io.rutile.store.")) {
+        return super.loadClass(name, resolve);
+      }
+      Class<?> loaded = findLoadedClass(name);
+      if (loaded != null) {
+        return loaded;
+      }
+      byte[] code = code(name);
+      return defineClass(name, code, 0, code.length);
+    }
+
+    private byte[] code(String name) throws ClassNotFoundException {
+      for (Mutant mutant : mutants) {
+        if (mutant.className().equals(name)) {
+          return MutantLoader.classFile(mutant);
+        }
+      }
+      try (InputStream in = getParent().getResourceAsStream(name.replace('.', '/') + ".class")) {
+        return in.readAllBytes();
+      } catch (IOException e) {
+        throw new ClassNotFoundException(name, e);
+      }
+    }
+  }
+}

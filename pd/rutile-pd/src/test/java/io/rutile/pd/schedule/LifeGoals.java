@@ -1,0 +1,176 @@
+package io.rutile.pd.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.schedule.hot.HotKind;
+import io.rutile.pd.schedule.hot.HotPeer;
+import io.rutile.proto.metapb.Peer;
+import java.util.ArrayList;
+import java.util.EnumMap;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.ToDoubleFunction;
+import java.util.stream.Collectors;
+
+/** Measures a {@link ClusterLife}, and fails as soon as it misses a goal. */
+final class LifeGoals {
+  /** Each has the highest value that passes. */
+  enum Goal {
+    /** These three are multiples of what the receivers' snapshot bandwidth allows. */
+    REPAIR_TIME(1.5),
+    REMOVAL_TIME(1.5),
+    FILL_TIME(1.5),
+    /** A multiple of what the event needs. */
+    BYTES_MOVED(1.2),
+    ORDERS_AFTER_FAILOVER(0),
+    /** These three compare the busiest store with the mean, ten minutes after a change. */
+    LEADERS(1.1),
+    READ_LOAD(1.25),
+    WRITE_LOAD(1.25),
+    /** Regions of a settled cluster whose size PD has wrong. */
+    WRONG_SIZES(0),
+    /** Empty regions of a settled cluster. */
+    EMPTY_REGIONS(0),
+    /** Steadily written regions of which PD sees less than half the load. */
+    UNSEEN_LOAD(0),
+    /** Work that PD reports as stalled. */
+    STALLS(0);
+
+    private final double limit;
+
+    Goal(double limit) {
+      this.limit = limit;
+    }
+  }
+
+  /** The window of five heartbeats, and one more. */
+  private static final int STEADY_MINUTES = 6;
+
+  final LifeChart chart = new LifeChart();
+  private final PdSim sim;
+  private final List<Long> stores;
+  private final Map<Goal, Double> worst = new EnumMap<>(Goal.class);
+  private final List<String> times = new ArrayList<>();
+  private String event = "start";
+  private int steadyMinutes;
+  private long lastSecond;
+  private long copiedBytes;
+
+  /**
+   * @param stores those in service, at any time
+   */
+  LifeGoals(PdSim sim, List<Long> stores) {
+    this.sim = sim;
+    this.stores = stores;
+  }
+
+  String event() {
+    return event;
+  }
+
+  void begin(String name) {
+    event = name;
+    chart.mark(name);
+  }
+
+  void onTrafficMoved() {
+    steadyMinutes = 0;
+  }
+
+  void record(Goal goal, double value) {
+    worst.merge(goal, value, Math::max);
+    if (Boolean.getBoolean("soft")) {
+      if (value > goal.limit)
+        System.out.println("MISS " + event + " " + goal + " " + value + " " + sim.second());
+      return;
+    }
+    assertThat(value).as("%s: %s", event, goal).isLessThanOrEqualTo(goal.limit);
+  }
+
+  void recordTime(Goal goal, long seconds, double leastSeconds, long bytes) {
+    times.add("%s: %d GiB in %d min".formatted(event, bytes >> 30, Math.round(seconds / 60.0)));
+    record(goal, seconds / leastSeconds);
+  }
+
+  void everyMinute() {
+    steadyMinutes = sim.second() - lastSecond > 60 ? 0 : steadyMinutes + 1;
+    lastSecond = sim.second();
+    record(Goal.STALLS, sim.scheduling.stalls().size());
+    if (steadyMinutes > STEADY_MINUTES) {
+      record(Goal.UNSEEN_LOAD, sim.traffic.keySet().stream().filter(this::isUnseen).count());
+    }
+    chart.add("Busiest store's leaders, of the mean", leaders());
+    chart.add("Busiest store's reads, of the mean", load(true));
+    chart.add("Busiest store's writes, of the mean", load(false));
+    chart.add(
+        "Snapshots, GiB a minute", (double) (sim.replicas.copiedBytes - copiedBytes) / (1 << 30));
+    chart.add("Regions", sim.regions.size());
+    copiedBytes = sim.replicas.copiedBytes;
+  }
+
+  private boolean isUnseen(long regionId) {
+    HotPeer seen = sim.scheduling.hot().peer(HotKind.WRITE, sim.leaders.get(regionId), regionId);
+    return seen != null && seen.load().bytes() < sim.traffic.get(regionId).bytesWritten() / 2.0;
+  }
+
+  void checkBalance() {
+    record(Goal.LEADERS, leaders());
+    record(Goal.READ_LOAD, load(true));
+    record(Goal.WRITE_LOAD, load(false));
+  }
+
+  void checkSettled() {
+    int wrong = 0;
+    int empty = 0;
+    for (long id : sim.regions.keySet()) {
+      RegionInfo known = sim.image().regions().region(id);
+      long bytes = sim.replicas.bytes(id);
+      wrong += known.sizeMib() == Math.max(1, bytes >> 20) ? 0 : 1;
+      empty += bytes == 0 ? 1 : 0;
+    }
+    record(Goal.WRONG_SIZES, wrong);
+    record(Goal.EMPTY_REGIONS, empty);
+  }
+
+  private double leaders() {
+    return busiest(stores, store -> sim.image().regions().onStore(store).leaderCount());
+  }
+
+  /** Every zone takes every write, so writes are compared within each zone. */
+  private double load(boolean reads) {
+    Map<Long, Double> loads = new HashMap<>();
+    sim.traffic.forEach((id, traffic) -> {
+      if (reads) {
+        loads.merge(sim.leaders.get(id), (double) traffic.bytesRead(), Double::sum);
+      } else {
+        for (Peer peer : sim.regions.get(id).getPeersList()) {
+          loads.merge(peer.getStoreId(), (double) traffic.bytesWritten(), Double::sum);
+        }
+      }
+    });
+    return stores.stream()
+        .collect(Collectors.groupingBy(store -> reads ? 0 : ClusterLife.zone(store)))
+        .values()
+        .stream()
+        .mapToDouble(group -> busiest(group, store -> loads.getOrDefault(store, 0.0)))
+        .max()
+        .orElseThrow();
+  }
+
+  private static double busiest(List<Long> group, ToDoubleFunction<Long> measure) {
+    var statistics = group.stream().mapToDouble(measure).summaryStatistics();
+    return statistics.getMax() / statistics.getAverage();
+  }
+
+  @Override
+  public String toString() {
+    return worst.entrySet().stream()
+            .map(one -> "%s=%.2f".formatted(one.getKey(), one.getValue()).toLowerCase(Locale.ROOT))
+            .collect(Collectors.joining(" "))
+        + " "
+        + times;
+  }
+}
