@@ -77,9 +77,10 @@ final class RegionReports {
     if (known.hasSameRange(region) || !region.encloses(known.startKey(), known.endKey())) {
       return region;
     }
-    long mib = 0;
-    long keys = 0;
-    for (RegionInfo part : regions.tree().overlaps(region.startKey(), region.endKey())) {
+    // TiKV's report may include the others already.
+    long mib = Math.min(region.sizeMib(), known.sizeMib());
+    long keys = Math.min(region.flow().keys(), known.flow().keys());
+    for (RegionInfo part : regions.displacedBy(region)) {
       // An empty region counts as 1 MiB, and many of them are still empty.
       mib += part.sizeMib() > 1 ? part.sizeMib() : 0;
       keys += part.flow().keys();

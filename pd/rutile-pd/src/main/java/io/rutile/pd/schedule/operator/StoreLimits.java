@@ -13,8 +13,8 @@ import org.jspecify.annotations.Nullable;
  * clients.
  *
  * <p>An explicit limit counts peers, as in TiKV. Without one, a store moves as many bytes as its
- * snapshot bandwidth allows, or TiKV's default number of peers if it reports no bandwidth. A store
- * that is down or being removed then loses peers as fast as the others take them.
+ * snapshot bandwidth allows, and at least TiKV's default number of peers. A store that is down or
+ * being removed then loses peers as fast as the others take them.
  *
  * <p>Each store and direction has a token bucket that holds one full region, or one second's worth
  * if that is more. No move begins before it holds a full region's tokens.
@@ -62,7 +62,8 @@ public final class StoreLimits {
       return StoreSettings.TIKV_LIMIT;
     }
     double mibPerMinute = constraints.snapshotBytesPerSecond() / MIB * SECONDS_PER_MINUTE;
-    return Math.min(UNLIMITED, mibPerMinute / fullRegionMib(constraints));
+    return Math.clamp(
+        mibPerMinute / fullRegionMib(constraints), StoreSettings.TIKV_LIMIT, UNLIMITED);
   }
 
   private static boolean isLeaving(StoreInfo store, ClusterImage image) {
