@@ -1,14 +1,11 @@
 package io.rutile.store;
 
-import io.rutile.base.heartbeat.StoreConstraints;
-import io.rutile.base.heartbeat.RegionSizes;
-import io.rutile.store.disk.DiskSpace;
-import java.util.HashMap;
-import java.util.Map;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.heartbeat.RegionSizes;
+import io.rutile.base.heartbeat.StoreConstraints;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -18,11 +15,14 @@ import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.region.WriteBatchData;
+import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;

@@ -18,7 +18,7 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * The life of a cluster in three zones, on default settings: every {@link Event} once, in an order
+ * The life of a cluster in three zones, on default settings: each {@link Event} once, in an order
  * and on stores drawn from a seed, with the quiet days between them skipped. {@link LifeGoals}
  * judges it.
  */
@@ -113,10 +113,10 @@ final class ClusterLife {
     }
   }
 
-  void live() {
-    settle();
-    List<Event> events = new ArrayList<>(List.of(Event.values()));
+  void live(List<Event> kinds) {
+    List<Event> events = new ArrayList<>(kinds);
     Collections.shuffle(events, random);
+    run(MINUTE);
     for (Event event : events) {
       sim.skipSeconds(3 * DAY);
       settle();

@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.MutantLoader;
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.pd.schedule.ClusterLife.Event;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.CodeBuilder;
@@ -21,8 +22,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * An ordinary {@link ClusterLife} notices each of these faults of release 0.4.0 when it is put
- * back.
+ * An ordinary event of a {@link ClusterLife} exposes each of these faults of release 0.4.0 when it
+ * is put back.
  */
 @Tag("night")
 class ClusterLifeMutantTest {
@@ -33,7 +34,8 @@ class ClusterLifeMutantTest {
   @Test
   void fifteenReplicasAMinute() {
     assertNoticed(
-        "(?s).*(REPAIR|REMOVAL|FILL)_TIME.*",
+        Event.SCALE_IN,
+        "(?s).*REMOVAL_TIME.*",
         new Mutant(
             "a fixed limit",
             OPERATOR + "StoreLimits",
@@ -44,6 +46,7 @@ class ClusterLifeMutantTest {
   @Test
   void evictionToTheFirstVoterOnly() {
     assertNoticed(
+        Event.FULL_DISK,
         "(?s).*until the leaders have left.*",
         new Mutant(
             "no refusals are known", PD + "core.StoreInfo", "refusesLeaders", returnBoolean(false)),
@@ -62,6 +65,7 @@ class ClusterLifeMutantTest {
   @Test
   void aFirstReportThatBeginsIn1970() {
     assertNoticed(
+        Event.HOT_SPOT,
         "(?s).*UNSEEN_LOAD.*",
         new Mutant(
             "no interval begins", REPORTER, "onLeading", dropAssignment("lastReportSeconds")),
@@ -86,6 +90,7 @@ class ClusterLifeMutantTest {
   @Test
   void anEmptyRegionReportsNoSize() {
     assertNoticed(
+        Event.DROPPED_TABLE,
         "(?s).*WRONG_SIZES.*",
         new Mutant(
             "zero bytes",
@@ -95,18 +100,23 @@ class ClusterLifeMutantTest {
   }
 
   /** A fault may depend on which stores an event hits, so it gets several lives. */
-  private static void assertNoticed(String message, Mutant... mutants) {
+  private static void assertNoticed(Event event, String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
               Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLife.class.getName());
               Constructor<?> constructor =
                   life.getDeclaredConstructor(long.class, int.class, int.class);
-              Method live = life.getDeclaredMethod("live");
+              Method live = life.getDeclaredMethod("live", List.class);
+              Object kind =
+                  life.getClassLoader()
+                      .loadClass(Event.class.getName())
+                      .getEnumConstants()[event.ordinal()];
               constructor.setAccessible(true);
               live.setAccessible(true);
               for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
                 live.invoke(
-                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS));
+                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS),
+                    List.of(kind));
               }
             })
         .cause()

@@ -82,11 +82,7 @@ final class LifeGoals {
 
   void record(Goal goal, double value) {
     worst.merge(goal, value, Math::max);
-    if (Boolean.getBoolean("soft")) {
-      if (value > goal.limit)
-        System.out.println("MISS " + event + " " + goal + " " + value + " " + sim.second());
-      return;
-    }
+
     assertThat(value).as("%s: %s", event, goal).isLessThanOrEqualTo(goal.limit);
   }
 

@@ -105,6 +105,9 @@ final class PdSim {
 
   int orders;
 
+  /** The stores that orders have named as a new leader, whether or not they accepted. */
+  final Set<Long> offeredLeaders = new HashSet<>();
+
   /** Splits that the stores made for size. */
   int splits;
 

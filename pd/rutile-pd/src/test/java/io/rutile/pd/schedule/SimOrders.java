@@ -59,6 +59,7 @@ final class SimOrders {
 
   /** The leader offers the region to all named peers, and the first one to accept gets it. */
   private void transfer(Region region, TransferLeader order) {
+    order.getPeersList().forEach(peer -> sim.offeredLeaders.add(peer.getStoreId()));
     for (Peer peer : region.getPeersList()) {
       if (order.getPeersList().contains(peer) && sim.store(peer.getStoreId()).acceptsLeaders()) {
         sim.leaders.put(region.getId(), peer.getStoreId());

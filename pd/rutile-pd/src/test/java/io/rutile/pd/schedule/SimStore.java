@@ -18,8 +18,10 @@ final class SimStore implements DiskSpace {
   /** The default of {@code storage.reserve-space}. */
   private static final long RESERVE_BYTES = 5L << 30;
 
+  private static final RaftstoreConfig DEFAULTS = RaftstoreConfig.defaults();
+
   final long id;
-  RaftstoreConfig config = RaftstoreConfig.defaults();
+  RaftstoreConfig config = DEFAULTS;
 
   /** Whether its heartbeat has the constraints, which TiKV's has not. */
   boolean reportsConstraints = true;

@@ -108,14 +108,13 @@ class StoreStatesTest {
   /** Store 2 leaves, and store 3, which leads nothing, would be the first to get its leaders. */
   private static void assertNoLeaderComesIn(Consumer<PdSim> trouble) {
     PdSim sim = mergingSim(200);
+    sim.store(3).reportsConstraints = false; // as TiKV
     sim.runSeconds(1);
     trouble.accept(sim);
     sim.runSeconds(10);
     sim.setOffline(2);
-    for (int second = 0; second < 30; second++) {
-      sim.runSeconds(1);
-      assertThat(sim.leaders).doesNotContainValue(3L);
-    }
+    sim.runSeconds(30);
+    assertThat(sim.offeredLeaders).doesNotContain(3L);
     assertThat(sim.leaders).containsValue(4L).containsValue(5L);
   }
 
