@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.checker.CheckerKind;
+import io.rutile.pd.schedule.placement.RuleRole;
+import io.rutile.pd.schedule.placement.SimRules;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
@@ -249,6 +251,48 @@ class DamagedPeersTest {
 
     start(3, rules);
     sim.setOffline(2);
+    assertKept();
+  }
+
+  /** Without the peer, another takes over its rule, and it is the second rule that lacks one. */
+  @Test
+  void aPeerOfOverlappingRulesIsKeptUntilItWouldBeAddedBack() {
+    start(3, true);
+    sim.rules = SimRules.votersAndOneInZone(2, RuleRole.VOTER, "a");
+    sim.freeBytes = id -> id == 2 ? 1L << 30 : sim.capacityBytes;
+    assertKept();
+
+    sim.freeBytes = _ -> sim.capacityBytes;
+    sim.runSeconds(120);
+    assertRepaired();
+  }
+
+  /** Moving a peer of the first rule to store 4 would free a store that is low on space too. */
+  @Test
+  void aSwapBetweenRulesIsNoPromiseOfANewPeer() {
+    start(3, true);
+    sim.rules = SimRules.votersAndOneInZone(2, RuleRole.VOTER, "a");
+    sim.addStore(4, "zone", "b");
+    sim.freeBytes = id -> id == 4 ? sim.capacityBytes : 6L << 30;
+    sim.runSeconds(20);
+    var before = Map.copyOf(sim.regions);
+    damage(3, 1, 2, 3);
+    sim.runSeconds(120);
+    assertThat(sim.regions).isEqualTo(before);
+  }
+
+  @Test
+  void aLearnerOnADeadStoreDoesNotMakeAVoterSurplus() {
+    start(4, true);
+    sim.scheduling.pause(CheckerKind.RULE, 3600);
+    sim.dead.add(4L);
+    sim.regions.replaceAll((_, region) -> {
+      Region.Builder changed = region.toBuilder();
+      changed.addPeersBuilder().setId(sim.newId()).setStoreId(4).setRole(PeerRole.Learner);
+      changed.getRegionEpochBuilder().setConfVer(2);
+      return changed.build();
+    });
+    sim.runSeconds(30);
     assertKept();
   }
 

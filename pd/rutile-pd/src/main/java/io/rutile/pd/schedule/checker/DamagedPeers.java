@@ -21,6 +21,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -133,12 +134,11 @@ public final class DamagedPeers {
           + store.id()
           + "`";
     }
-    RuleFit served = planning.byRules() ? planning.fit(region).of(damaged.peer().getId()) : null;
-    boolean orphan = planning.byRules() && served == null;
+    boolean orphan = planning.byRules() && planning.fit(region).of(damaged.peer().getId()) == null;
     if (orphan && RegionInfo.isLearner(damaged.peer())) {
       return null;
     }
-    Proposal refill = refill(damaged, served);
+    Proposal refill = refill(damaged, orphan);
     if (planning.byRules() && planning.rules().of(region).isEmpty()) {
       return "the region spans a placement rule boundary";
     }
@@ -159,15 +159,32 @@ public final class DamagedPeers {
         : "too many of the remaining voters are low on space";
   }
 
-  /** What the checker would do once the peer is gone. Other corrupt stores may take no snapshot. */
-  private Proposal refill(Damaged damaged, @Nullable RuleFit served) {
+  /**
+   * What the checker would do once the peer is gone. Other corrupt stores may take no snapshot.
+   *
+   * <p>Where rules overlap, the remaining peers are fitted anew, so the rule that loses a peer need
+   * not be the one that this peer serves. Orphans do not fill the gap: one that could is a spare.
+   */
+  private Proposal refill(Damaged damaged, boolean orphan) {
+    RegionInfo region = damaged.region();
     Peer peer = damaged.peer();
+    Predicate<StoreInfo> targets =
+        store ->
+            store.id() == peer.getStoreId()
+                || (store.damagedRegions().isEmpty() && region.peerOnStore(store.id()) == null);
+    if (!planning.byRules() || orphan) {
+      return DryRun.without(planning, region, peer::equals, targets, _ -> true);
+    }
+    RegionFit before = planning.fit(region);
     return DryRun.without(
         planning,
-        damaged.region(),
-        peer::equals,
-        store -> store.id() == peer.getStoreId() || store.damagedRegions().isEmpty(),
-        rule -> served == null || rule == served.rule());
+        region,
+        one -> one.equals(peer) || before.orphans().contains(one),
+        targets,
+        after ->
+            before.ruleFits().stream()
+                .anyMatch(
+                    fit -> fit.rule() == after.rule() && fit.peers().size() > after.peers().size()));
   }
 
   private boolean leavesQuorumWithSpace(Damaged damaged) {

@@ -2,7 +2,7 @@ package io.rutile.pd.schedule.checker;
 
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.placement.PlacementRule;
+import io.rutile.pd.schedule.placement.RuleFit;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.proto.metapb.Peer;
@@ -17,14 +17,14 @@ final class DryRun {
    * Empty and not blocked if nothing would be missing.
    *
    * @param targets the stores that may get the new peer
-   * @param rules the placement rules of interest
+   * @param rules the placement rules of interest, as the remaining peers fit them
    */
   static Proposal without(
       Planning planning,
       RegionInfo region,
       Predicate<Peer> gone,
       Predicate<StoreInfo> targets,
-      Predicate<PlacementRule> rules) {
+      Predicate<RuleFit> rules) {
     List<Peer> peers = region.peers().stream().filter(gone.negate()).toList();
     Peer leader =
         peers.contains(region.leaderHint())

@@ -69,7 +69,7 @@ public record MissingReplicas(int repairable, int withoutQuorum) {
             region,
             peer -> kept.stream().noneMatch(voter -> voter.id() == peer.getStoreId()),
             target -> target.id() == store.id(),
-            rule -> rule.role() != RuleRole.LEARNER)
+            fit -> fit.rule().role() != RuleRole.LEARNER)
         .isEmpty();
   }
 

@@ -56,11 +56,11 @@ public final class RuleChecker {
 
   /** Only the step that adds a missing peer, for some of the region's rules. */
   static Proposal checkMissing(
-      Planning planning, RegionInfo region, Predicate<PlacementRule> rules) {
+      Planning planning, RegionInfo region, Predicate<RuleFit> rules) {
     RuleChecker checker = new RuleChecker(planning, region);
     Proposal proposal = Proposal.nothing("no peer is missing");
     for (RuleFit ruleFit : checker.fit.ruleFits()) {
-      if (rules.test(ruleFit.rule()) && ruleFit.peers().size() < ruleFit.rule().count()) {
+      if (rules.test(ruleFit) && ruleFit.peers().size() < ruleFit.rule().count()) {
         proposal = proposal.or(() -> checker.checkRule(ruleFit));
       }
     }
@@ -125,7 +125,10 @@ public final class RuleChecker {
     StoreInfo target = place.store();
     if (target == null) {
       Proposal blocked = Proposal.blocked(place.obstacle());
-      return place.waits() ? blocked : blocked.or(() -> makeRoom(ruleFit.rule()));
+      // A dry run asks for the peer itself, and the store that a swap frees may be unfit for it.
+      return place.waits() || planning.dryRun() != null
+          ? blocked
+          : blocked.or(() -> makeRoom(ruleFit.rule()));
     }
     return of(
         put(plan("add-rule-peer"), ruleFit.rule().role(), target.id()).build(),
