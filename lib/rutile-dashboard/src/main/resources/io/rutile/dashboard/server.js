@@ -3,6 +3,8 @@
 const TIMEOUT_MILLIS = 60_000;
 /** Browsers open six connections to a server. Requests that wait for a frozen store must leave some to the health poll. */
 const CONCURRENT = 4;
+/** With this, a PD member lists the members even while there is no leader, and does not wait for an election. */
+const HEADERS = { 'PD-Allow-follower-handle': 'true' };
 
 const waiting = [];
 let running = 0;
@@ -14,7 +16,7 @@ async function ask(path, timeoutMillis) {
   let answer;
   let text;
   try {
-    answer = await fetch(path, { signal: AbortSignal.timeout(timeoutMillis) });
+    answer = await fetch(path, { headers: HEADERS, signal: AbortSignal.timeout(timeoutMillis) });
     text = await answer.text();
   } catch (cause) {
     throw new Failure(`No response from ${location.origin}${path.split('?')[0]}: is the server running?`, { cause });

@@ -389,7 +389,7 @@ public final class PdServer implements AutoCloseable {
         () -> barrier.state() == Future.State.SUCCESS && store.isVoter(memberId);
     new MemberRoutes(
             cycle, members, redirect::answers, caughtUp, metrics, clock.wallMillis() / 1000)
-        .addTo(router);
+        .addTo(router, leading);
     new LeadershipRoutes(leading).addTo(router);
     new StoreRoutes(leading).addTo(router);
     new RegionRoutes(leading).addTo(router);

@@ -59,11 +59,11 @@ public final class ClusterRoutes {
         .put(KEYSPACES + "/{name}/state", leading.handler(ClusterRoutes::keyspaceState));
   }
 
+  /** Needs no store: TiDB Operator creates none until this succeeds. */
   private static HttpResponse describe(LeaderSession session, HttpRequest request) {
-    var cluster = session.cluster().description();
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("id", Json.id(cluster.getId()));
-    json.put("max_peer_count", cluster.getMaxPeerCount());
+    json.put("id", Json.id(session.clusterId()));
+    json.put("max_peer_count", session.config().current().replication().maxReplicas());
     return HttpResponse.json(json);
   }
 

@@ -97,6 +97,15 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
+  /** PD's Go client looks for a new leader when it gets this status or the words "no leader". */
+  static HttpException noLeader() {
+    return new HttpException(503, "[PD:apiutil:ErrRedirectNoLeader]redirect finds no leader");
+  }
+
+  boolean knowsLeader() {
+    return members.leader() != null;
+  }
+
   /** Whether this member is the one that requests are forwarded to. */
   boolean isLeader() {
     Member leader = members.leader();
@@ -117,10 +126,10 @@ public final class LeaderRedirect implements AutoCloseable {
   HttpResponse forward(HttpRequest request, Duration timeout) throws InterruptedException {
     Member leader = members.leader();
     if (leader == null || leader.getMemberId() == members.selfId()) {
-      throw new HttpException(503, "no leader");
+      throw noLeader();
     }
     if (request.header(REDIRECTED) != null) {
-      throw new HttpException(500, "redirect to not leader");
+      throw new HttpException(500, "[PD:apiutil:ErrRedirectToNotLeader]redirect to not leader");
     }
     String target = request.header(HttpRequest.TARGET);
     String url = leader.getClientUrls(0) + (target == null ? request.path() : target);

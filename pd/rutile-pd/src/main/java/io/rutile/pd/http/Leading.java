@@ -1,17 +1,22 @@
 package io.rutile.pd.http;
 
+import static java.nio.charset.StandardCharsets.UTF_8;
+
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.config.ConfigException;
+import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.member.LeaderCycle;
+import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import java.time.Duration;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,8 +25,13 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Leading {
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
-  private static final int SESSION_POLLS = 100;
-  private static final long SESSION_POLL_NANOS = 20_000_000L;
+  private static final Duration ELECTION_WAIT = Duration.ofSeconds(3);
+  private static final long POLL_NANOS = 20_000_000L;
+  private static final String ALLOW_FOLLOWER = "pd-allow-follower-handle";
+
+  /** TiDB Operator matches the end of this body, including the quote and the newline. */
+  private static final String NOT_BOOTSTRAPPED =
+      "\"[PD:cluster:ErrNotBootstrapped]TiKV cluster not bootstrapped, please start TiKV first\"\n";
 
   private final LeaderCycle cycle;
   private final LeaderRedirect redirect;
@@ -54,7 +64,7 @@ public final class Leading {
   HttpHandler handler(Call call, Duration timeout) {
     return request -> {
       redirect.checkReceiver(request);
-      LeaderSession session = awaitSession();
+      LeaderSession session = awaitElection(request);
       if (session == null) {
         return redirect.forward(request, timeout);
       }
@@ -63,6 +73,10 @@ public final class Leading {
       } catch (HttpException e) {
         throw e;
       } catch (RutileException e) {
+        if (e instanceof ClusterException refusal && refusal.type() == ErrorType.NOT_BOOTSTRAPPED) {
+          return HttpResponse.bytes(
+              500, "application/json; charset=utf-8", NOT_BOOTSTRAPPED.getBytes(UTF_8));
+        }
         String message = e.getMessage() == null ? e.toString() : e.getMessage();
         throw new HttpException(status(e, message), message);
       }
@@ -70,13 +84,32 @@ public final class Leading {
   }
 
   /**
-   * A newly elected member is named as the leader before it has loaded its state. TiUP sends its
-   * next request as soon as it sees the name and aborts on an error, so that request waits.
+   * For a page that any member can build, but whose callers take a 200 for the leader's view. As in
+   * PD, a header asks for this member's own view, which needs no leader.
    */
-  private @Nullable LeaderSession awaitSession() {
+  HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> page) {
+    HttpHandler ofLeader = handler((_, request) -> page.apply(request));
+    return request -> allowsFollower(request) ? page.apply(request) : ofLeader.handle(request);
+  }
+
+  static boolean allowsFollower(HttpRequest request) {
+    return request.header(ALLOW_FOLLOWER) != null;
+  }
+
+  /**
+   * Waits out an election as PD does, because TiUP aborts on an error. That includes the time in
+   * which the winner, already named as the leader, loads its state. The dashboard allows followers,
+   * and learns at once that there is no leader.
+   *
+   * @return null unless this member is the leader
+   */
+  @Nullable LeaderSession awaitElection(HttpRequest request) {
+    long deadline = clock.monotonicNanos() + ELECTION_WAIT.toNanos();
     LeaderSession session = cycle.session();
-    for (int poll = 0; session == null && poll < SESSION_POLLS && redirect.isLeader(); poll++) {
-      clock.awaitMonotonic(clock.monotonicNanos() + SESSION_POLL_NANOS);
+    while (session == null
+        && (redirect.isLeader() || (!redirect.knowsLeader() && !allowsFollower(request)))
+        && clock.monotonicNanos() < deadline
+        && clock.awaitMonotonic(clock.monotonicNanos() + POLL_NANOS)) {
       session = cycle.session();
     }
     return session;

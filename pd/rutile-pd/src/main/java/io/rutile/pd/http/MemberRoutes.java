@@ -8,6 +8,7 @@ import io.rutile.pd.member.MemberDirectory;
 import io.rutile.proto.pdpb.Member;
 import io.rutile.rpc.access.Right;
 import io.rutile.rpc.http.HttpException;
+import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
@@ -18,7 +19,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Pages that every member answers: who is there, is it well, what version. */
+/** Pages about PD's members: the list, their health, readiness and version. */
 public final class MemberRoutes {
   private static final String V1 = "/pd/api/v1";
 
@@ -49,17 +50,18 @@ public final class MemberRoutes {
     this.startSeconds = startSeconds;
   }
 
-  public void addTo(Router router) {
+  public void addTo(Router router, Leading leading) {
+    HttpHandler health = leading.unlessFollowerAllowed(this::health);
     router
         .get(V1 + "/version", request -> HttpResponse.json(Map.of("version", version())))
         .get(V1 + "/status", this::status)
         .get(V1 + "/ping", request -> HttpResponse.text(200, ""))
-        .get("/pd/ping", request -> HttpResponse.text(200, ""))
-        .get(V1 + "/health", this::health)
-        .get("/pd/health", this::health)
+        .get("/pd/ping", request -> ping(leading, request))
+        .get(V1 + "/health", health)
+        .get("/pd/health", health)
         .get("/health", request -> HttpResponse.json(Map.of("health", "true")))
-        .get(V1 + "/members", this::members)
-        .get(V1 + "/leader", this::leader)
+        .get(V1 + "/members", leading.unlessFollowerAllowed(this::members))
+        .get(V1 + "/leader", request -> HttpResponse.json(Json.member(leader(leading, request))))
         .get("/pd/api/v2/ready", this::ready)
         .get("/pd/api/v2/readyz", this::ready)
         .post(V1 + "/admin/log", MemberRoutes::setLogLevel)
@@ -126,15 +128,25 @@ public final class MemberRoutes {
     if (leader != null) {
       json.put("leader", Json.member(leader));
       json.put("etcd_leader", Json.member(leader));
+    } else if (!Leading.allowsFollower(request)) {
+      // Leadership was lost just now. TiDB Operator 2 crashes on a list without a leader.
+      throw LeaderRedirect.noLeader();
     }
     return HttpResponse.json(json);
   }
 
-  private HttpResponse leader(HttpRequest request) {
+  /** TiUP restarts the next member once this succeeds. */
+  private HttpResponse ping(Leading leading, HttpRequest request) {
+    leader(leading, request);
+    return HttpResponse.text(200, "");
+  }
+
+  private Member leader(Leading leading, HttpRequest request) {
+    leading.awaitElection(request);
     Member leader = members.leader();
     if (leader == null) {
-      throw new HttpException(503, "no leader");
+      throw LeaderRedirect.noLeader();
     }
-    return HttpResponse.json(Json.member(leader));
+    return leader;
   }
 }

@@ -24,9 +24,13 @@ final class ClusterVerbs {
             "",
             "show the cluster status",
             (pd, a) -> pd.get(V1 + "/cluster/status"))
-        .add("health", "", "show the health of all PD members", (pd, a) -> pd.get(V1 + "/health"))
+        .add(
+            "health",
+            "",
+            "show the health of all PD members",
+            (pd, a) -> pd.getFromMember(V1 + "/health"))
         .add("ping", "", "measure the round-trip time to PD", (pd, a) -> ping(pd))
-        .add("member", "", "show all PD members", (pd, a) -> pd.get(V1 + "/members"))
+        .add("member", "", "show all PD members", (pd, a) -> pd.getFromMember(V1 + "/members"))
         .add("member leader show", "", "show the PD leader", (pd, a) -> pd.get(V1 + "/leader"))
         .add(
             "member leader resign",

@@ -25,10 +25,16 @@ record HttpCall(int status, String body) {
   private static final int ANSWER_MILLIS = 30_000;
 
   /**
+   * @param allowFollower asks a PD member to answer by itself, even if there is no leader
    * @param tls what to show and whom to trust, for https
    * @throws IOException when the server cannot be reached, or its answer is none or is cut off
    */
-  static HttpCall send(String method, URI url, @Nullable String json, @Nullable SSLContext tls)
+  static HttpCall send(
+      String method,
+      URI url,
+      @Nullable String json,
+      boolean allowFollower,
+      @Nullable SSLContext tls)
       throws IOException {
     try (Socket socket = connected(url, tls)) {
       socket.setSoTimeout(ANSWER_MILLIS);
@@ -41,6 +47,7 @@ record HttpCall(int status, String body) {
               + query
               + " HTTP/1.0\r\nHost: "
               + url.getRawAuthority()
+              + (allowFollower ? "\r\nPD-Allow-follower-handle: true" : "")
               + "\r\nContent-Type: application/json\r\nContent-Length: "
               + body.length
               + "\r\n\r\n";

@@ -51,6 +51,11 @@ public final class PdHttp implements AutoCloseable {
     return indented(send("GET", path, null));
   }
 
+  /** The page as the member itself sees it, so that it works while PD has no leader. */
+  String getFromMember(String path) {
+    return indented(exchange("GET", path, null, true));
+  }
+
   /** The page as data. */
   public JsonNode json(String path) {
     return JsonMapper.shared().readTree(send("GET", path, null));
@@ -71,7 +76,7 @@ public final class PdHttp implements AutoCloseable {
    */
   public String send(String method, String path, @Nullable Object body) {
     return exchange(
-        method, path, body == null ? null : JsonMapper.shared().writeValueAsString(body));
+        method, path, body == null ? null : JsonMapper.shared().writeValueAsString(body), false);
   }
 
   public String delete(String path) {
@@ -99,12 +104,13 @@ public final class PdHttp implements AutoCloseable {
     }
   }
 
-  private String exchange(String method, String path, @Nullable String body) {
+  private String exchange(
+      String method, String path, @Nullable String body, boolean allowFollower) {
     SSLContext context = identity == null ? null : identity.httpClientContext();
     String failure = "no PD address given";
     for (String address : addresses) {
       try {
-        HttpCall call = HttpCall.send(method, url(address, path), body, context);
+        HttpCall call = HttpCall.send(method, url(address, path), body, allowFollower, context);
         if (call.status() == OK) {
           return call.body();
         }

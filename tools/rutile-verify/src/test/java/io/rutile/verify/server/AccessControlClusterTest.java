@@ -89,7 +89,7 @@ class AccessControlClusterTest {
 
   private void aMemberWithoutQuorumEnforcesFromItsStart() throws Exception {
     try (PdServer alone = PdServer.start(configs.getFirst())) {
-      String page = "GET /pd/api/v1/members";
+      String page = "GET /pd/api/v1/status";
       assertThat(cluster.as("stranger").send(alone.clientUrl(), page).statusCode()).isEqualTo(403);
       assertThat(cluster.as("root").send(alone.clientUrl(), page).statusCode()).isEqualTo(200);
     }

@@ -1,0 +1,201 @@
+package io.rutile.pd;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.BootstrapRequest;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.pdpb.PutStoreRequest;
+import java.net.URI;
+import java.net.http.HttpClient;
+import java.net.http.HttpRequest;
+import java.net.http.HttpRequest.BodyPublishers;
+import java.net.http.HttpResponse;
+import java.net.http.HttpResponse.BodyHandlers;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AutoClose;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import tools.jackson.databind.JsonNode;
+import tools.jackson.databind.json.JsonMapper;
+
+/**
+ * The HTTP calls of TiDB Operator 1.6.6 and 2.0.1 and of TiUP, and those that TiDB and BR make at
+ * startup, with the parts of PD 8.5's answers that they depend on. A Service may send each call to
+ * any member, so all go to a follower.
+ */
+class DeploymentToolCallsTest {
+  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final String V1 = "/pd/api/v1/";
+  private static final String[] ALLOW_FOLLOWER = {"PD-Allow-follower-handle", "true"};
+  private static final String EVICT = "evict-leader-scheduler";
+
+  private static final List<String> NEED_A_LEADER =
+      List.of(
+          "members",
+          "health",
+          "leader",
+          "cluster",
+          "cluster/status",
+          "config",
+          "config/schedule",
+          "config/replicate",
+          "config/replication-mode",
+          "config/cluster-version",
+          "gc/safepoint",
+          "admin/cluster/markers/snapshot-recovering");
+
+  private static final List<String> NEED_A_STORE =
+      List.of(
+          "stores",
+          "stores?state=2",
+          "store/1",
+          "schedulers",
+          "config/rules",
+          "config/placement-rule",
+          "config/region-label/rules",
+          "regions/check/miss-peer",
+          "stats/region",
+          "min-resolved-ts");
+
+  @TempDir Path directory;
+  @AutoClose private final HttpClient http = HttpClient.newHttpClient();
+  @AutoClose private PdGroup group;
+  private PdServer follower;
+
+  @Test
+  void fromTheFirstMemberToALostMajority() {
+    group = PdGroup.start(directory, 3);
+    follower = group.follower();
+    beforeTheFirstStore();
+    addStores();
+    restartAStore();
+    removeAStore();
+    duringAnElection();
+    withoutAMajority();
+  }
+
+  private void beforeTheFirstStore() {
+    NEED_A_LEADER.forEach(this::get);
+    assertThat(get("cluster").get("id").asLong()).isEqualTo(group.leader().clusterId());
+    expect(200, "POST", "config/replicate", "{\"max-replicas\":1,\"location-labels\":\"zone\"}");
+    assertThat(get("cluster").get("max_peer_count").asInt()).isOne();
+    assertThat(get("health").findValuesAsString("health")).containsExactly("true", "true", "true");
+    for (String page : NEED_A_STORE) {
+      assertThat(expect(500, "GET", page, ""))
+          .as(page)
+          .endsWith("TiKV cluster not bootstrapped, please start TiKV first\"\n");
+    }
+  }
+
+  private void addStores() {
+    var stub = PDGrpc.newBlockingStub(group.channel(group.leader()));
+    stub.bootstrap(
+        BootstrapRequest.newBuilder()
+            .setHeader(group.header())
+            .setStore(store(1))
+            .setRegion(PdHarness.region(2, "", "", 1, 1))
+            .build());
+    stub.putStore(
+        PutStoreRequest.newBuilder().setHeader(group.header()).setStore(store(3)).build());
+    NEED_A_STORE.forEach(this::get);
+    expect(200, "POST", "store/1/label", "{\"topology.kubernetes.io/zone\":\"a\"}");
+    assertThat(get("store/1").at("/store/labels/0/value").asString()).isEqualTo("a");
+  }
+
+  private static Store store(long id) {
+    return Store.newBuilder().setId(id).setAddress("127.0.0.1:" + id).setVersion("8.5.0").build();
+  }
+
+  private void restartAStore() {
+    for (int repeat = 0; repeat < 2; repeat++) {
+      expect(200, "POST", "schedulers", "{\"name\":\"" + EVICT + "\",\"store_id\":1}");
+    }
+    assertThat(get("schedulers").valueStream().map(JsonNode::asString)).contains(EVICT);
+    assertThat(get("scheduler-config/" + EVICT + "/list").get("store-id-ranges").propertyNames())
+        .containsExactly("1");
+    expect(200, "DELETE", "schedulers/" + EVICT + "-1", "");
+    expect(404, "DELETE", "schedulers/" + EVICT + "-1", "");
+  }
+
+  private void removeAStore() {
+    expect(404, "DELETE", "store/99", "");
+    expect(404, "POST", "store/99/state?state=Up", "");
+    expect(200, "POST", "store/3/state?state=Up", "");
+    expect(200, "DELETE", "store/3", "");
+    assertThat(get("store/3").at("/store/state_name").asString()).isIn("Offline", "Tombstone");
+    assertThat(expect(404, "DELETE", "members/name/gone", "")).contains("not found, pd");
+  }
+
+  /** Operator 2 dereferences both leaders of any list that it gets. */
+  private void duringAnElection() {
+    String old = group.leader().name();
+    group.stop(old);
+    await()
+        .atMost(PATIENCE)
+        .pollInterval(Duration.ofMillis(10))
+        .until(() -> {
+          HttpResponse<String> answer = send("GET", V1 + "members", "").join();
+          if (answer.statusCode() != 200) {
+            return false;
+          }
+          JsonNode list = JsonMapper.shared().readTree(answer.body());
+          assertThat(list.propertyNames()).contains("header", "leader", "etcd_leader");
+          return !list.at("/leader/name").asString().equals(old);
+        });
+    assertThat(get("health").findValuesAsString("health"))
+        .containsExactlyInAnyOrder("true", "true", "false");
+  }
+
+  private void withoutAMajority() {
+    follower = group.follower();
+    group.stop(group.leader().name());
+    await()
+        .atMost(PATIENCE)
+        .until(() ->
+            !send("GET", V1 + "members", "", ALLOW_FOLLOWER).join().body().contains("etcd_leader"));
+    // Each waits for an election, so they run at the same time.
+    Stream<String> pages = Stream.concat(NEED_A_LEADER.stream(), NEED_A_STORE.stream());
+    Stream.concat(pages.map(V1::concat), Stream.of("/pd/ping", "/pd/health"))
+        .map(path -> send("GET", path, ""))
+        .toList()
+        .forEach(call -> {
+          HttpResponse<String> answer = call.join();
+          assertThat(answer.statusCode()).as("%s", answer.uri()).isEqualTo(503);
+          assertThat(answer.body()).contains("no leader");
+        });
+    assertThat(send("GET", "/pd/api/v2/ready", "").join().statusCode()).isEqualTo(500);
+    for (String page : List.of("members", "health", "status", "hotspot/regions/history")) {
+      assertThat(send("GET", V1 + page, "", ALLOW_FOLLOWER).join().statusCode()).isEqualTo(200);
+    }
+    // Members of earlier releases probe each other with this, and send no header.
+    expect(200, "GET", "ping", "");
+  }
+
+  private JsonNode get(String page) {
+    return JsonMapper.shared().readTree(expect(200, "GET", page, ""));
+  }
+
+  private String expect(int status, String method, String page, String body) {
+    HttpResponse<String> answer = send(method, V1 + page, body).join();
+    assertThat(answer.statusCode()).as("%s %s: %s", method, page, answer.body()).isEqualTo(status);
+    return answer.body();
+  }
+
+  private CompletableFuture<HttpResponse<String>> send(
+      String method, String path, String body, String... headers) {
+    var request =
+        HttpRequest.newBuilder(URI.create(follower.clientUrl() + path))
+            .version(HttpClient.Version.HTTP_1_1)
+            .method(method, BodyPublishers.ofString(body));
+    if (headers.length > 0) {
+      request.headers(headers);
+    }
+    return http.sendAsync(request.build(), BodyHandlers.ofString());
+  }
+}
