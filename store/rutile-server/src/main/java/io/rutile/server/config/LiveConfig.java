@@ -102,21 +102,27 @@ public final class LiveConfig implements OnlineConfig {
     Map<String, String> items = withMaxima(before, asked);
     TikvConfig changed = mapper.change(before, items);
     publish(changed);
-    if (persist && file != null) {
-      Map<String, String> lines = new LinkedHashMap<>();
-      items.keySet().forEach(key -> lines.put(key, mapper.toml(changed, key)));
-      try {
-
-        ConfigFile.set(file, lines, this::requireLoadable);
-      } catch (ConfigException e) {
-        publish(before);
-        throw new ConfigException(
-            e.getMessage()
-                + "; nothing was changed. Use POST /config?persist=false to change it until the"
-                + " next restart");
+    boolean saved = false;
+    try {
+      if (persist && file != null) {
+        save(file, changed, items.keySet());
+        saved = true;
       }
+    } finally {
+      log(before, changed, saved);
     }
-    log(before, changed, persist);
+  }
+
+  /** As in TiKV, a change that cannot be saved stays: TiDB Operator mounts the file read-only. */
+  private void save(Path target, TikvConfig changed, Set<String> keys) {
+    Map<String, String> lines = new LinkedHashMap<>();
+    keys.forEach(key -> lines.put(key, mapper.toml(changed, key)));
+    try {
+      ConfigFile.set(target, lines, this::requireLoadable);
+    } catch (ConfigException e) {
+      throw new ConfigException(
+          e.getMessage() + "; the change is in effect, but only until the next restart");
+    }
   }
 
   /**
@@ -135,10 +141,9 @@ public final class LiveConfig implements OnlineConfig {
     return items;
   }
 
-  private void log(TikvConfig before, TikvConfig after, boolean persist) {
+  private void log(TikvConfig before, TikvConfig after, boolean lasts) {
     Map<String, @Nullable Object> old = mapper.values(before);
     Map<String, @Nullable Object> now = mapper.values(after);
-    boolean lasts = persist && file != null;
     for (String key : mapper.differences(before, after)) {
       LOG.atInfo()
           .addKeyValue("item", key)

@@ -114,16 +114,22 @@ class LiveConfigTest {
   }
 
   @Test
-  void whatCannotBeWrittenDownChangesOnlyWhenThatIsNotWanted() throws Exception {
+  void aChangeThatCannotBeSavedLastsUntilTheRestart() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "log = {level = \"info\"}\n");
     LiveConfig live = started(file);
     Files.writeString(file, "gc.batch-keys = 'many'\n");
     assertThatThrownBy(() -> live.change(Map.of("log.level", "debug"), true))
         .isInstanceOf(ConfigException.class)
-        .hasMessageContainingAll("gc.batch-keys", "persist=false");
-    assertThat(live.current().log().level()).isEqualTo("info");
-    live.change(Map.of("log.level", "debug"), false);
+        .hasMessageContainingAll("gc.batch-keys", "until the next restart");
     assertThat(live.current().log().level()).isEqualTo("debug");
+    assertThat(file).hasContent("gc.batch-keys = 'many'");
+
+    // Unlike a read-only file, a directory stops root too.
+    Files.delete(file);
+    Files.createDirectory(file);
+    assertThatThrownBy(() -> live.change(Map.of("log.level", "warn"), true))
+        .hasMessageContainingAll("cannot be written", "until the next restart");
+    assertThat(live.current().log().level()).isEqualTo("warn");
   }
 
   @Test
