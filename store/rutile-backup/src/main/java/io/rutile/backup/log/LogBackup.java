@@ -30,6 +30,9 @@ import org.jspecify.annotations.Nullable;
  * leadership with changes of session, and is never held during I/O. Safe for use by any thread.
  */
 public final class LogBackup implements RegionObserver, AutoCloseable {
+  /** The error of {@link #flushNow} when there is nothing to flush. */
+  public static final String NO_TASK = "no log backup task is running";
+
   /**
    * What log backup works with; all of it belongs to the caller.
    *

@@ -63,7 +63,7 @@ final class TaskWatcher {
       }
       CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
       if (request != null) {
-        request.complete("no log backup task is running");
+        request.complete(LogBackup.NO_TASK);
       }
     } while (!stopped
         && clock.awaitMonotonic(

@@ -105,18 +105,19 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     if (isRefused(call)) {
       return;
     }
-    String task = log.taskName();
     Async.thenAccept(
         log.flushNow(),
         error -> {
-          call.onNext(
-              FlushNowResponse.newBuilder()
-                  .addResults(
-                      FlushResult.newBuilder()
-                          .setTaskName(task)
-                          .setSuccess(error.isEmpty())
-                          .setErrorMessage(error))
-                  .build());
+          FlushNowResponse.Builder response = FlushNowResponse.newBuilder();
+          // There is a result for each task.
+          if (!error.equals(LogBackup.NO_TASK)) {
+            response.addResults(
+                FlushResult.newBuilder()
+                    .setTaskName(log.taskName())
+                    .setSuccess(error.isEmpty())
+                    .setErrorMessage(error));
+          }
+          call.onNext(response.build());
           call.onCompleted();
         });
   }

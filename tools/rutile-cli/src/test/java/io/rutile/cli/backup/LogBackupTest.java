@@ -190,6 +190,12 @@ class LogBackupTest {
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= meanwhile);
     assertThat(isDescribed("a", before)).isTrue();
     assertThat(isDescribed("b", meanwhile)).isTrue();
+
+    // TiDB Operator flushes every store that it restarts, and warns about each failed result.
+    assertThat(run("stop").err()).isEmpty();
+    await()
+        .atMost(PATIENCE)
+        .until(() -> store().flushNow(FlushNowRequest.getDefaultInstance()).getResultsCount() == 0);
   }
 
   @Test
