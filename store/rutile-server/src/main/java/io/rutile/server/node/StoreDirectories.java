@@ -1,6 +1,7 @@
 package io.rutile.server.node;
 
 import io.rutile.base.file.TempDirectory;
+import io.rutile.base.text.Causes;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
@@ -10,8 +11,11 @@ import io.rutile.store.Store;
 import io.rutile.store.StoreRefusedException;
 import java.io.IOException;
 import java.nio.file.Files;
+import java.nio.file.LinkOption;
 import java.nio.file.Path;
 import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Checks that a store's directories are all there before anything is written to them. They may be
@@ -19,6 +23,8 @@ import java.util.List;
  * would make a replica forget its data or its votes.
  */
 final class StoreDirectories {
+  private static final Logger LOG = LoggerFactory.getLogger(StoreDirectories.class);
+
   private StoreDirectories() {}
 
   /**
@@ -71,6 +77,24 @@ final class StoreDirectories {
               + " holds no Raft log, but "
               + config.engineDir()
               + " holds the data of a store");
+    }
+  }
+
+  /**
+   * TiDB Operator's log sidecar creates an empty {@code rocksdb.info}, where TiKV has the engine's
+   * log, and follows it by name. This replaces that file with a link to the log.
+   */
+  static void linkEngineLog(TikvConfig config) {
+    Path followed = Path.of(config.storage().dataDir(), "rocksdb.info");
+    try {
+      if (Files.isRegularFile(followed, LinkOption.NOFOLLOW_LINKS) && Files.size(followed) == 0) {
+        Files.delete(followed);
+        Files.createSymbolicLink(followed, config.engineDir().resolve("LOG").toAbsolutePath());
+      }
+    } catch (IOException e) {
+      LOG.atWarn()
+          .addKeyValue("error", Causes.describe(e))
+          .log("failed to link rocksdb.info to the engine's log");
     }
   }
 

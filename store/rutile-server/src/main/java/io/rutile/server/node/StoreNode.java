@@ -69,6 +69,7 @@ public final class StoreNode implements AutoCloseable {
         context.opened(
             PdSearch.untilFound(wire.channels(), endpoints, clock, PD_PATIENCE, LOG::warn));
     StoreData data = recovery.await();
+    StoreDirectories.linkEngineLog(config);
     var member = new ClusterMembership(context, wire, ports, pd, pdMemory, data);
     StoreReadings.register(
         metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()), context.memory());
@@ -78,6 +79,7 @@ public final class StoreNode implements AutoCloseable {
     ports.serve(layers, data);
     // First of all, while it still serves: the regions need a leader all the time.
     context.onStop(this::leaveLeadership);
+    context.onStop(ports::reportStopping);
     LOG.atInfo()
         .addKeyValue("cluster_id", pd.clusterId())
         .addKeyValue("status_addr", ports.statusAddress())

@@ -196,6 +196,11 @@ final class StorePorts {
     readiness.require("store_serving", () -> true);
   }
 
+  /** Fails {@code /ready}, so that no other store is stopped while this one hands over. */
+  void reportStopping() {
+    readiness.require("store_serving", () -> false);
+  }
+
   private StoreServices services(StoreLayers layers, StoreData data, SlowLog slowLog) {
     TikvConfig config = context.config();
     DataMovement movement = layers.movement();

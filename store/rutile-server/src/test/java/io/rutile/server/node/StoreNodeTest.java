@@ -48,6 +48,7 @@ import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
@@ -100,10 +101,13 @@ class StoreNodeTest {
           .contains("tikv_grpc_msg_duration_seconds_count{priority=\"medium\",type=\"raw_put\"} 1");
     }
     pd.regions.clear();
+    Path sidecarsFile = Files.createFile(directory.resolve("store/rocksdb.info"));
     try (StoreNode node = start(APIVersion.V1);
         Client client = new Client(node)) {
       assertThat(client.rawGet()).isEqualTo("value");
       assertThat(pd.stores).hasSize(1);
+      assertThat(sidecarsFile.toRealPath())
+          .isEqualTo(directory.resolve("store/db/LOG").toRealPath());
     }
   }
 
