@@ -63,6 +63,9 @@ final class ChartLifecycle {
 
   /** Returns the duration of the slowest transaction meanwhile, in milliseconds. */
   long upgrade() throws Exception {
+    String mistake = "store.config=storage.block-cache.capacity = 'lots'";
+    assertRefused(
+        Manifests.render(Manifests.CHART, mistake), "pre-upgrade", "store.config is invalid");
     int before = commitMillis().size();
     release.upgrade(chart(3, 3));
     awaitCommits();
@@ -109,18 +112,24 @@ final class ChartLifecycle {
     String command = "store delete " + lost + " --force";
     release.awaitLog("store", 1, "pd-ctl " + command);
     assertRefused(chart(3, 3), "pre-upgrade", "db-store-1 is not ready");
+    assertThat(release.askToStop("store", 0).output()).contains("although db-store-1 is not ready");
     pdCtl(command);
     awaitTombstone(lost);
     awaitReplicated();
     release.awaitReady();
+    assertThat(release.askToStop("store", 0)).isEqualTo(new Programs.Result(0, ""));
     awaitCommits();
   }
 
   void replaceTheFirstPdMember() throws Exception {
     release.loseVolumes("pd", 0);
     release.awaitLog("pd", 0, "missing data");
+    release.await(
+        "a second member must wait",
+        () -> release.askToStop("pd", 1).output().contains("although db-pd-0 is not ready"));
     pdCtl("member delete name db-pd-0");
     release.awaitReady();
+    assertThat(release.askToStop("pd", 1)).isEqualTo(new Programs.Result(0, ""));
     JsonNode members = release.pod("pd", 0).json("http://127.0.0.1:2379/pd/api/v1/members");
     assertThat(members.at("/header/cluster_id")).isEqualTo(clusterId);
     assertThat(members.get("members")).hasSize(3);

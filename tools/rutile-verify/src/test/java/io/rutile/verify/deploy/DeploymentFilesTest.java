@@ -8,16 +8,22 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.List;
+import java.util.Map;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import tools.jackson.databind.JsonNode;
 
 /** The files that ship beside the code agree with it, and pass their own linters. */
 class DeploymentFilesTest {
   private static final Path CHART = Manifests.CHART;
   private static final Path COMPOSE = PROJECT.resolve("deploy/compose.yaml");
   private static final Path LICENSES = DISTRIBUTION.resolve("licenses");
+  private static final String CONFIG = "/template/metadata/annotations/rutile~1config.toml";
 
   @Test
   void everyThirdPartyJarHasANoticeAndEveryLicenceItsText() throws IOException {
@@ -82,9 +88,95 @@ class DeploymentFilesTest {
     Programs.assumeInstalled("helm");
     Manifests chart =
         Manifests.render(CHART, "upgradeCheck=null,store.config=server.labels.rack = 'r1'");
-    assertThat(chart.statefulSet("store").toString()).doesNotContain("NODE_NAME");
-    assertThat(chart.get("ConfigMap", "db-pd").at("/data/config.toml").asString()).isEmpty();
+    JsonNode env = chart.statefulSet("store").at("/template/spec/containers/0/env");
+    assertThat(env.findValuesAsString("name")).containsExactly("PD_URL", "PEER_DOMAIN");
+    assertThat(chart.statefulSet("pd").requiredAt(CONFIG).asString()).isEmpty();
     assertThat(chart.hook("pre-upgrade")).isPresent();
+  }
+
+  /** --reuse-values replaces the chart's defaults with those of the installed chart. */
+  @Test
+  @Tag("night")
+  void theReleasedDefaultsGiveTheSamePods(@TempDir Path directory) throws Exception {
+    Programs.assumeInstalled("helm");
+    Programs.run("cp", "-R", CHART, directory);
+    Path reused = directory.resolve(CHART.getFileName());
+    Programs.run("cp", Manifests.RELEASED_CHART.resolve("values.yaml"), reused);
+    assertThat(Manifests.render(reused, "")).isEqualTo(Manifests.render(CHART, ""));
+  }
+
+  @ParameterizedTest
+  @Tag("night")
+  @CsvSource(
+      delimiter = '|',
+      textBlock =
+          """
+          db   | store.replica=5                  | replica
+          db   | tls.enabled=true                 | tls
+          db   | store.config.log.level=warn      | string
+          db   | store.config=[log                | store.config is not valid TOML
+          db   | pd.storage=10GB                  | storage
+          db   | pd.podLabels.rutile/revision=a   | pd.podLabels cannot set
+          db   | serviceAccount.annotations.a=b   | needs serviceAccount.create
+          1db  | pd.replicas=3                    | must begin with a letter
+          a-release-name-of-forty-seven-characters-in-all | pd.replicas=3 | at most 46
+          """)
+  void aMistakeIsRefused(String release, String value, String reason) throws Exception {
+    Programs.assumeInstalled("helm");
+    Programs.Result helm = Programs.attempt("helm", "template", release, CHART, "--set", value);
+    assertThat(helm.exitCode()).isOne();
+    assertThat(helm.output()).contains(reason);
+  }
+
+  @Test
+  @Tag("night")
+  void theBudgetsTellReplacedPodsFromOutdatedOnesButIgnoreScaling() throws Exception {
+    Programs.assumeInstalled("helm");
+    String installed = revision("");
+    assertThat(revision("store.replicas=5,pd.config=log.level = 'warn'")).isEqualTo(installed);
+    assertThat(revision("store.config=log.level = 'warn'")).isNotEqualTo(installed);
+    assertThat(revision("image.tag=next")).isNotEqualTo(installed);
+  }
+
+  private static String revision(String values) throws Exception {
+    Manifests chart = Manifests.render(CHART, values);
+    JsonNode revision = chart.statefulSet("store").at("/template/metadata/labels/rutile~1revision");
+    Map.of("db-store", "In", "db-store-outdated", "NotIn")
+        .forEach((budget, operator) -> {
+          JsonNode match =
+              chart.get("PodDisruptionBudget", budget).at("/spec/selector/matchExpressions/0");
+          assertThat(match.get("operator").asString()).isEqualTo(operator);
+          assertThat(match.get("values")).containsExactly(revision);
+        });
+    return revision.asString();
+  }
+
+  @Test
+  @Tag("night")
+  void theCommonValuesReachThePodsAndTheService() throws Exception {
+    Programs.assumeInstalled("helm");
+    Manifests chart =
+        Manifests.render(
+            CHART,
+            "serviceAccount.create=true,serviceAccount.annotations.role=r,priorityClassName=high,"
+                + "zoneSpread=required,pd.service.type=NodePort,store.podLabels.team=t,"
+                + "store.podAnnotations.note=n,store.extraVolumes[0].name=backup,"
+                + "store.extraVolumeMounts[0].name=backup,store.env[0].name=ZONE,store.env[0].value=z");
+    JsonNode pod = chart.statefulSet("store").get("template");
+    Map.of(
+            "/metadata/labels/team", "t",
+            "/metadata/annotations/note", "n",
+            "/spec/serviceAccountName", "db",
+            "/spec/priorityClassName", "high",
+            "/spec/topologySpreadConstraints/0/whenUnsatisfiable", "DoNotSchedule",
+            "/spec/volumes/2/name", "backup",
+            "/spec/containers/0/volumeMounts/3/name", "backup")
+        .forEach((field, value) -> assertThat(pod.at(field).asString()).as(field).isEqualTo(value));
+    assertThat(pod.at("/spec/containers/0/env").findValuesAsString("name"))
+        .containsOnlyOnce("ZONE");
+    assertThat(chart.get("Service", "db-pd").at("/spec/type").asString()).isEqualTo("NodePort");
+    assertThat(chart.get("ServiceAccount", "db").at("/metadata/annotations/role").asString())
+        .isEqualTo("r");
   }
 
   @Test

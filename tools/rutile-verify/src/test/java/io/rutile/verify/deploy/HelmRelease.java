@@ -68,6 +68,15 @@ final class HelmRelease {
     return new Programs.Result(job.process().waitFor(), Files.readString(job.log()));
   }
 
+  /** Runs a pod's preStop hook with no time to wait, and leaves the pod running. */
+  Programs.Result askToStop(String role, int ordinal) throws IOException, InterruptedException {
+    Replica replica = sets.get(role).get(ordinal);
+    JsonNode container = replica.template.at("/spec/containers/0");
+    List<String> command = Kubelet.command(container, "/lifecycle/preStop/exec/command", ordinal);
+    command.set(command.size() - 1, "0");
+    return replica.pod.exec(command);
+  }
+
   void upgrade(Manifests next) throws IOException, InterruptedException {
     assertThat(runHook(next, "pre-upgrade")).isEqualTo(new Programs.Result(0, ""));
     apply(next);

@@ -88,10 +88,11 @@ class ImageTest {
     first.curl(PD_API + "v2/ready");
     pods.name("db-pd", first.address());
     Pod second = operatorPod("pd", 1);
+    // The Operator creates no store until this succeeds.
+    long cluster = first.json(PD_API + "v1/cluster").get("id").asLong();
     Pod store = operatorPod("tikv", 0);
     second.curl(PD_API + "v2/ready");
     store.curl("http://127.0.0.1:20180/ready");
-    long cluster = first.json(PD_API + "v1/cluster").get("id").asLong();
 
     assertThat(store.status("Uid")).isEqualTo(1000);
     assertThat(store.exec(List.of("touch", "/tmp/x")).output()).contains("Read-only file system");
@@ -215,7 +216,9 @@ class ImageTest {
     assertThat(words(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
         .containsExactly("zone", "host");
     assertThat(release.pod("store", 0).log()).content().doesNotContain("UnknownHostException");
-    release.upgrade(chart);
+    assertThat(release.runHook(chart, "pre-install")).isEqualTo(new Programs.Result(0, ""));
+    assertThat(release.runHook(chart, "pre-rollback")).isEqualTo(new Programs.Result(0, ""));
+    assertThat(release.askToStop("store", 0)).isEqualTo(new Programs.Result(0, ""));
 
     release.loseVolumes("pd", 0, 1, 2);
     release.awaitLog("pd", 0, "already belongs to one");
