@@ -1,6 +1,7 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.error.Async;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -49,10 +50,14 @@ final class TaskWatcher {
     Clock clock = parts.clock();
     boolean warned = false;
     do {
+      // Only a poll that begins after a request can tell it that there is no task.
+      CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
+      String refusal = LogBackup.NO_TASK;
       try {
         poll();
         warned = false;
       } catch (RuntimeException e) {
+        refusal = "failed to sync log backup task with PD: " + e.getMessage();
         // Without a task there is nothing to say: the PD client reports an outage itself.
         if (!warned && !stopped && (session != null || e instanceof LogBackupException)) {
           LOG.atWarn()
@@ -61,9 +66,10 @@ final class TaskWatcher {
           warned = true;
         }
       }
-      CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
-      if (request != null) {
-        request.complete(LogBackup.NO_TASK);
+      if (request != null && session == null) {
+        request.complete(refusal);
+      } else if (request != null) {
+        Async.thenAccept(signals.request(), request::complete);
       }
     } while (!stopped
         && clock.awaitMonotonic(

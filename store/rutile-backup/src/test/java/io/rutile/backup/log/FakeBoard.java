@@ -10,11 +10,14 @@ import java.util.TreeMap;
 final class FakeBoard implements TaskBoard {
   final SortedMap<String, ByteString> pairs = new TreeMap<>();
   boolean down;
+  Runnable afterRead = () -> {};
 
   @Override
   public SortedMap<String, ByteString> get(String prefix) {
     requireUp();
-    return new TreeMap<>(under(prefix));
+    SortedMap<String, ByteString> read = new TreeMap<>(under(prefix));
+    afterRead.run();
+    return read;
   }
 
   @Override

@@ -424,6 +424,39 @@ class LogSessionTest {
   }
 
   @Test
+  void flushRequestIsToldOfNoTaskOnlyIfPdSaysSoAfterwards() {
+    store.admin.stop();
+    store.watch();
+    CompletableFuture<String> idle = store.log.flushNow();
+    store.watch();
+    assertThat(idle).isCompletedWithValue(LogBackup.NO_TASK);
+
+    List<CompletableFuture<String>> duringPoll = new ArrayList<>();
+    store.board.afterRead =
+        () -> {
+          store.board.afterRead = () -> {};
+          store.startTask();
+          duringPoll.add(store.log.flushNow());
+        };
+    store.watch();
+    assertThat(duringPoll.getFirst()).isNotDone();
+    store.watch();
+    store.flush();
+    assertThat(duringPoll.getFirst()).isCompletedWithValue("");
+  }
+
+  @Test
+  void flushRequestFailsIfPdCannotBeAskedForTheTask() {
+    store.admin.stop();
+    store.watch();
+    store.startTask();
+    store.board.down = true;
+    CompletableFuture<String> answer = store.log.flushNow();
+    store.watch();
+    assertThat(answer.getNow("")).contains("PD is down");
+  }
+
+  @Test
   void emptyMountPointIsNotTakenForTheLog() {
     store.round();
     Map<String, byte[]> volume = Map.copyOf(store.storage.objects);
