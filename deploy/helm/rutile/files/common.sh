@@ -18,9 +18,9 @@ get() {
   curl --silent --max-time 5 "${tls[@]}" "$@" | tr -d ' \n'
 }
 
-# hosts_in TEXT DOMAIN
+# hosts_in TEXT DOMAIN. A long here-string would need a temporary file, and the check's root is read-only.
 hosts_in() {
-  grep -oE "[a-z0-9-]+\.$2" <<<"$1" | sort -u || true
+  echo "$1" | grep -oE "[a-z0-9-]+\.$2" | sort -u || true
 }
 
 refuse() {

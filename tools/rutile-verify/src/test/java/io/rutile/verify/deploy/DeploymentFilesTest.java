@@ -94,6 +94,19 @@ class DeploymentFilesTest {
     assertThat(chart.hook("pre-upgrade")).isPresent();
   }
 
+  @Test
+  void theCheckFindsEveryStoreOfALargeClusterWithoutWritingAFile() throws Exception {
+    Programs.assumeInstalled("bash");
+    String script =
+        """
+        PD_URL=http://pd PEER_DOMAIN=peer; . "$0"; ulimit -f 0
+        hosts_in "$(printf '"db-store-%d.peer:20160"%900s' $(seq -f '%g x' 100))" peer
+        """;
+    assertThat(Programs.run("bash", "-c", script, CHART.resolve("files/common.sh")).lines())
+        .hasSize(100)
+        .contains("db-store-100.peer");
+  }
+
   /** --reuse-values replaces the chart's defaults with those of the installed chart. */
   @Test
   @Tag("night")
