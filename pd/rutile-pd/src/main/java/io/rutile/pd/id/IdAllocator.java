@@ -41,11 +41,12 @@ public final class IdAllocator {
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicLong floor = new AtomicLong();
 
+  private final AtomicLong lastGiven = new AtomicLong();
+
   // Written under the lock.
   private volatile long inheritedEnd;
   private volatile long skippedEnd;
-  private volatile long lastGiven;
-  private long durableEnd;
+  private volatile long durableEnd;
 
   public IdAllocator(MetaKv meta, String path) {
     this.meta = meta.exempt();
@@ -60,10 +61,10 @@ public final class IdAllocator {
   public void rebase(long downtimeMillis) {
     lock.lock();
     try {
-      durableEnd = stored();
-      inheritedEnd = durableEnd;
-      skippedEnd = durableEnd + downtimeMillis * IDS_PER_DOWNTIME_MILLI;
-      lastGiven = skippedEnd;
+      inheritedEnd = stored();
+      skippedEnd = inheritedEnd + downtimeMillis * IDS_PER_DOWNTIME_MILLI;
+      lastGiven.set(skippedEnd);
+      durableEnd = inheritedEnd;
     } finally {
       lock.unlock();
     }
@@ -71,7 +72,7 @@ public final class IdAllocator {
 
   /** Notes an ID that a store uses. Never blocks. */
   public void observe(long id) {
-    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastGiven);
+    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastGiven.get());
     if (given || id > MAX_CREDIBLE) {
       return;
     }
@@ -108,11 +109,6 @@ public final class IdAllocator {
     observe(highest);
   }
 
-  /** Whether an ID that was allocated in advance may turn out to be in use. */
-  public boolean isSuspect(long id) {
-    return id <= floor.get();
-  }
-
   private long stored() {
     byte[] saved = meta.get(path);
     return saved == null ? 0 : MetaKv.number(saved);
@@ -127,21 +123,44 @@ public final class IdAllocator {
     if (count <= 0) {
       throw new IllegalArgumentException("count must be positive, but is " + count);
     }
-    lock.lock();
-    try {
-      long last = Math.max(lastGiven, floor.get()) + count;
+    long last = tryAllocate(count);
+    while (last == 0) {
+      reserve(count);
+      last = tryAllocate(count);
+    }
+    return last;
+  }
+
+  /** Like {@link #allocate(long)}, but never blocks: returns 0 if too few IDs are reserved. */
+  public long tryAllocate(long count) {
+    while (true) {
+      long given = lastGiven.get();
+      long last = Math.max(given, floor.get()) + count;
       if (last > durableEnd) {
-        reserve(last + STEP - 1);
+        return 0;
       }
-      lastGiven = last;
-      return last;
-    } finally {
-      lock.unlock();
+      if (lastGiven.compareAndSet(given, last)) {
+        return last;
+      }
     }
   }
 
-  private void reserve(long end) {
-    meta.put(path, MetaKv.number(end));
-    durableEnd = end;
+  /** Whether the next {@code count} IDs can be allocated without a commit. */
+  public boolean hasReserved(long count) {
+    return Math.max(lastGiven.get(), floor.get()) + count <= durableEnd;
+  }
+
+  /** Makes the next {@code count} IDs durable, without allocating them. May block on a commit. */
+  public void reserve(long count) {
+    lock.lock();
+    try {
+      if (!hasReserved(count)) {
+        long end = Math.max(lastGiven.get(), floor.get()) + count + STEP - 1;
+        meta.put(path, MetaKv.number(end));
+        durableEnd = end;
+      }
+    } finally {
+      lock.unlock();
+    }
   }
 }

@@ -72,4 +72,16 @@ class IdAllocatorTest {
     ids.rebase(downtimeMillis);
     return ids;
   }
+
+  @Test
+  void aNewPeerGetsAHigherIdThanThePeersOfEarlierSplits() {
+    IdAllocator ids = leader(0);
+    PeerIds peers = new PeerIds(ids, Runnable::run);
+    for (int i = 0; i < IdAllocator.STEP; i++) {
+      long ofSplit = ids.allocate(4);
+      assertThat(peers.getAsLong()).isGreaterThan(ofSplit);
+    }
+    long highest = peers.getAsLong();
+    assertThat(leader(0).allocate()).isGreaterThan(highest);
+  }
 }

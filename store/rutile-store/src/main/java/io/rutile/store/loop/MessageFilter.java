@@ -24,8 +24,8 @@ import org.jspecify.annotations.Nullable;
  * for one that has to be created, for one that is gone. Owned by: its store loop.
  *
  * <p>A message for a lower peer ID than the one here is dropped, and one for a higher ID ends the
- * peer unless its epoch is older. PD reserves IDs in advance, so a successor can have the lower ID;
- * it then waits until the old peer learns of its removal in another way.
+ * peer unless its epoch is older. An older PD reserves IDs in advance, so a successor can have the
+ * lower ID; it then waits until the old peer learns of its removal in another way.
  */
 final class MessageFilter {
   /** Far above the parts of a split; over it the oldest goes, whose split may never come here. */
