@@ -104,6 +104,10 @@ final class RecoverySurvey {
     return peer.isInitialized() && !covers(peer.region());
   }
 
+  boolean hasUncoveredCopy() {
+    return peers.values().stream().flatMap(List::stream).anyMatch(this::holdsUncoveredKeys);
+  }
+
   private boolean covers(Region region) {
     byte[] at = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();

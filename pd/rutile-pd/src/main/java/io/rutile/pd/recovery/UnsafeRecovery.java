@@ -75,6 +75,9 @@ public final class UnsafeRecovery {
   private long deadlineNanos;
   private @Nullable String failure;
 
+  /** A recovery has stopped to save a last copy, which a new peer on its store would destroy. */
+  private boolean guardsLastCopy;
+
   /** Living stores that have reported in this step, and those that have not. */
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
@@ -114,7 +117,7 @@ public final class UnsafeRecovery {
    *
    * @param stores the lost stores; ignored with {@code detect}
    * @param timeoutSeconds time for the whole of it
-   * @param detect whether every store that PD does not know as living counts as lost
+   * @param detect whether the lost stores are those that are down or unknown to PD
    * @throws RecoveryException when one runs already, a named store is unknown or alive, or a store
    *     is rebuilding
    */
@@ -124,13 +127,13 @@ public final class UnsafeRecovery {
       if (stage.isRunning()) {
         throw RecoveryException.running();
       }
-      Set<Long> lost = detect ? Set.of() : Set.copyOf(stores);
       ClusterImage image = cluster.image();
       checkNoneRebuilding(image);
+      Set<Long> lost = detect ? downStores(image) : Set.copyOf(stores);
       if (!detect) {
         checkLost(lost, image);
-        lost.forEach(cluster::bury);
       }
+      lost.forEach(cluster::bury);
       reset();
       for (StoreInfo store : image.liveStores()) {
         if (!lost.contains(store.id()) && !store.meta().getPhysicallyDestroyed()) {
@@ -160,6 +163,26 @@ public final class UnsafeRecovery {
                 store.id()));
       }
     }
+  }
+
+  /** A store that is only disconnected may come back, so it is neither given up nor awaited. */
+  private static Set<Long> downStores(ClusterImage image) {
+    long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
+    Set<Long> down = new TreeSet<>();
+    for (StoreInfo store : image.liveStores()) {
+      if (!store.isDisconnected(image.nowNanos()) || store.meta().getPhysicallyDestroyed()) {
+        continue;
+      }
+      if (store.silentNanos(image.nowNanos()) <= maxDownNanos) {
+        throw RecoveryException.invalid(
+            Texts.format(
+                "store %d is disconnected, but not yet down (max-store-down-time); start it, or"
+                    + " list the failed stores instead of using auto-detect",
+                store.id()));
+      }
+      down.add(store.id());
+    }
+    return down;
   }
 
   private static void checkLost(Set<Long> stores, ClusterImage image) {
@@ -308,6 +331,7 @@ public final class UnsafeRecovery {
     } catch (RecoveryException e) {
       // All other regions are recovered by now, and the map would reject their older epochs.
       cluster.forgetRegions();
+      guardsLastCopy = survey.hasUncoveredCopy();
       throw e;
     }
   }
@@ -371,12 +395,16 @@ public final class UnsafeRecovery {
     if (how == RecoveryStage.FAILED && !silent.isEmpty()) {
       details.addAll(progress().details());
     }
+    guardsLastCopy &= how == RecoveryStage.FAILED;
+    if (guardsLastCopy) {
+      details.add("scheduling stays halted until a recovery finishes or PD's leader changes");
+    }
     stage = how;
     reports.clear();
     plans = Map.of();
     planExpiryNanos.clear();
     say(new RecoveryOutput(info, now(), Map.of(), details));
-    cluster.haltScheduling(false);
+    cluster.haltScheduling(guardsLastCopy);
   }
 
   private void enter(RecoveryStage next, Map<Long, RecoveryPlan> made) {
@@ -389,7 +417,7 @@ public final class UnsafeRecovery {
     List<String> details = new ArrayList<>();
     if (next == RecoveryStage.COLLECT_REPORT) {
       details.add(
-          autoDetect
+          failedStores.isEmpty()
               ? "auto detect mode with no specified failed stores"
               : "failed stores " + join(failedStores));
     }

@@ -359,4 +359,35 @@ class UnsafeRecoveryTest {
     assertThat(kept.getPeerReports(0).getRegionState())
         .isSameAs(kept.getPeerReports(1).getRegionState());
   }
+
+  @Test
+  void autoDetectGivesUpStoresThatAreDownAndRefusesWhileOneIsOnlyDisconnected() {
+    cluster.addLost(2, 3);
+    assertThatThrownBy(() -> cluster.recovery.begin(Set.of(), 600, true))
+        .hasMessageContaining("store 2 is disconnected");
+    assertThat(cluster.image().store(2).isRemoved()).isFalse();
+
+    cluster.clock.advanceNanos(1800 * SECONDS);
+    cluster.addLiving(1);
+    cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3));
+    cluster.recovery.begin(Set.of(), 600, true);
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
+    assertThat(cluster.image().store(2).isRemoved()).isTrue();
+  }
+
+  @Test
+  void schedulingStaysHaltedWhileAStalePeerHoldsALastCopy() {
+    cluster.addLiving(1, 4);
+    cluster.addLost(2, 3);
+    cluster.place(SimRecoveryCluster.voters(9, "", "", 3, 1, 2, 3));
+    cluster.place(SimRecoveryCluster.voters(10, "m", "", 4, 2, 3, 4));
+    cluster.recovery.begin(Set.of(2L, 3L), 600, false);
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FAILED);
+    assertThat(cluster.halted).isTrue();
+
+    cluster.stores.get(1L).clear();
+    cluster.recovery.begin(Set.of(2L, 3L), 600, false);
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
+    assertThat(cluster.halted).isFalse();
+  }
 }
