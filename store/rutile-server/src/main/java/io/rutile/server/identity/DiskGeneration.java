@@ -32,7 +32,7 @@ public final class DiskGeneration {
   private static final Duration ORIGINAL_SILENCE = INTERVAL.multipliedBy(2).plusSeconds(1);
   private static final Duration POLL = Duration.ofMillis(250);
 
-  /** Where the store keeps its count. Its {@code toString} names that for the operator. */
+  /** Where the store keeps its count. */
   public interface Disk {
     OptionalLong read() throws IOException;
 
@@ -160,11 +160,12 @@ public final class DiskGeneration {
         Texts.format(
             "the data directory is an old copy of store %d, such as a disk snapshot or a clone: it"
                 + " has generation %d, but the store reached %d at %s. It has lost writes and votes,"
-                + " so it must not rejoin. If you are restoring the whole cluster from snapshots, or the"
-                + " other replicas are lost too, keep the data: delete %s on every such store and start it"
-                + " again. Otherwise mount the original. Only if that is gone and the other stores are"
-                + " serving, run `pd-ctl store delete %d --force` and start with an empty data directory",
-            self.storeId, generation, last.generation, last.place, disk, self.storeId));
+                + " so it must not rejoin. Mount the original. If that is gone and the other stores are"
+                + " serving, run `pd-ctl store delete %d --force` and start with an empty data directory."
+                + " If all other stores are lost or old copies too, as after restoring a whole cluster from"
+                + " snapshots of different instants, restore a backup, or give them up with `pd-ctl unsafe"
+                + " remove-failed-stores` and then start only this one",
+            self.storeId, generation, last.generation, last.place, self.storeId));
   }
 
   private StoreRefusedException duplicate(Record other) {

@@ -54,8 +54,8 @@ public final class StartStamps {
             Texts.format(
                 "%s is not the directory that store %d last ran with: mount or restore the right one, and"
                     + " check raft-engine.dir. If it is lost and the other stores are serving, run `pd-ctl store"
-                    + " delete %d --force` and start with empty directories. If the other replicas are lost too,"
-                    + " delete %s to start with these files",
+                    + " delete %d --force` and start with empty directories. If all other stores are lost too,"
+                    + " first give them up with `pd-ctl unsafe remove-failed-stores`, and only then delete %s",
                 directory, storeId, storeId, dataDirectory.resolve(NAME)));
       }
     }

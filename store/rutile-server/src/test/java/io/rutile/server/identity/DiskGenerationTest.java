@@ -55,7 +55,8 @@ class DiskGenerationTest {
 
     assertThatThrownBy(() -> start(copy, "a"))
         .isInstanceOf(StoreRefusedException.class)
-        .hasMessageContainingAll("old copy of store 4", "whole cluster", "empty data directory");
+        .hasMessageContainingAll("old copy of store 4", "whole cluster", "empty data directory")
+        .hasMessageNotContaining(copy.resolve(GenerationFile.NAME).toString());
     assertThat(pd.values).isEqualTo(before);
     running.advance(true);
   }
