@@ -77,6 +77,15 @@ class SpecificationMutantTest {
             .contains(property));
   }
 
+  @Test
+  void rangeRecoveryNeedsEveryRule() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("RangeRecovery.tla"));
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .isNotEmpty()
+        .allSatisfy(rule ->
+            assertThat(withoutRule("RangeRecovery", rule)).as("without \"%s\"", rule).isNotNull());
+  }
+
   /** A specification says why each of its rules is there: without it some promise is broken. */
   @Test
   void everyRuleIsNeeded() throws IOException {

@@ -59,6 +59,12 @@ class SpecificationTest {
   }
 
   @Test
+  void rangeRecovery() {
+    boolean brief = Integer.getInteger("rutile.night.seconds", 1) == 0;
+    holds("RangeRecovery", brief ? "RangeRecovery.cfg" : "RangeRecoveryNight.cfg");
+  }
+
+  @Test
   void largerModels() {
     holds("Percolator", "PercolatorNight.cfg");
     holds("RegionMerge", "RegionMergeNight.cfg");
