@@ -16,6 +16,7 @@ import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.region.Remnants;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
 import io.rutile.store.snapshot.SnapshotRegistry;
@@ -83,6 +84,7 @@ public record StoreAssembly(
             workers,
             options.imports());
     PeerStarts starts = new PeerStarts(storeId, options.engine(), options.raftLog(), directory);
+    Remnants.reconcile(options.engine());
     PeerBurial.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
     StoreAgents agents =

@@ -25,11 +25,14 @@ public final class UnsafeRoutes {
 
   public void addTo(Router router) {
     router
-        .post(FAILED_STORES, leading.handler(UnsafeRoutes::begin))
+        .post(FAILED_STORES, leading.handler((session, request) -> begin(session, request, false)))
+        .post(
+            FAILED_STORES + "/dry-run",
+            leading.handler((session, request) -> begin(session, request, true)))
         .get(FAILED_STORES + "/show", leading.handler(UnsafeRoutes::show));
   }
 
-  private static HttpResponse begin(LeaderSession session, HttpRequest request) {
+  private static HttpResponse begin(LeaderSession session, HttpRequest request, boolean dryRun) {
     Map<String, Object> body = Body.object(request);
     boolean detect = "true".equals(String.valueOf(body.get("auto-detect")));
     Set<Long> stores = new TreeSet<>();
@@ -40,7 +43,11 @@ public final class UnsafeRoutes {
       ids.forEach(id -> stores.add(Body.number(Map.of("stores", id), "stores")));
     }
     long timeout = body.containsKey("timeout") ? Body.number(body, "timeout") : TIMEOUT_SECONDS;
-    session.cluster().recovery().begin(stores, timeout, detect);
+    if (dryRun) {
+      session.cluster().recovery().preview(stores, timeout, detect);
+    } else {
+      session.cluster().recovery().begin(stores, timeout, detect);
+    }
     return HttpResponse.json("Request has been accepted.");
   }
 

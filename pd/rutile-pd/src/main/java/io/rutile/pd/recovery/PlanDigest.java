@@ -1,6 +1,7 @@
 package io.rutile.pd.recovery;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -26,6 +27,26 @@ final class PlanDigest {
       }
     });
     return digest;
+  }
+
+  /** What a recovery with forced leaders is going to do. */
+  static List<String> ofMixed(RecoverySurvey survey) {
+    List<String> lines = new ArrayList<>();
+    KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
+    for (ReportedPeer peer : survey.newest()) {
+      KeyRange range = KeyRanges.of(peer.region());
+      holes.take(range);
+      if (!survey.canElect(peer.region())) {
+        ReportedPeer best = survey.bestPeer(peer.region());
+        RangeSource.Copy copy = new RangeSource.Copy(best.storeId(), best.asRemnant());
+        lines.add(new RangeSource(range, copy).describe());
+      }
+    }
+    RangeSource.choose(holes.all(), survey.remnants()).forEach(hole -> lines.add(hole.describe()));
+    if (survey.hasUncoveredCopy()) {
+      lines.add("stale peers hold the last copy of some keys, so the recovery will stop early");
+    }
+    return lines;
   }
 
   private static List<String> sentences(RecoveryPlan plan) {

@@ -1,14 +1,11 @@
 package io.rutile.pd.recovery;
 
-import com.google.protobuf.ByteString;
-import io.rutile.proto.metapb.Peer;
-import io.rutile.proto.metapb.PeerRole;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
-import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.DemoteFailedVoters;
 import io.rutile.proto.pdpb.ForceLeader;
 import io.rutile.proto.pdpb.RecoveryPlan;
-import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -138,59 +135,50 @@ final class RecoveryPlans {
   }
 
   /**
-   * Empty regions for the ranges that no region covers, each on the store of its left neighbour.
+   * Regions for the ranges that no region covers: on a remnant if there is one, and otherwise
+   * empty, on the store of a neighbor.
    *
+   * @param version of the regions on remnants
    * @param ids new ids; may block
    * @throws RecoveryException when a peer was reported within such a range, which would be lost
    */
   static Map<Long, RecoveryPlan> emptyRegions(
-      RecoverySurvey survey, AffectedRegions affected, LongSupplier ids) {
-    RecoveryPlans made = new RecoveryPlans(survey);
-    List<Region> created = new ArrayList<>();
-    ByteString end = ByteString.EMPTY;
-    long store = 0;
-    for (ReportedPeer peer : survey.newest()) {
-      Region region = peer.region();
-      if (!region.getStartKey().equals(end)) {
-        created.add(emptyRegion(survey, end, region.getStartKey(), peer.storeId(), ids));
-      }
-      end = region.getEndKey();
-      store = peer.storeId();
-    }
-    if (!end.isEmpty() || survey.newest().isEmpty()) {
-      created.add(emptyRegion(survey, end, ByteString.EMPTY, store, ids));
-    }
+      RecoverySurvey survey, AffectedRegions affected, long version, LongSupplier ids) {
     checkNobodyThere(survey);
-    for (Region region : created) {
+    RecoveryPlans made = new RecoveryPlans(survey);
+    KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
+    TreeMap<byte[], Long> storeByStart = new TreeMap<>(Bytes.ORDER);
+    for (ReportedPeer peer : survey.newest()) {
+      holes.take(KeyRanges.of(peer.region()));
+      storeByStart.put(peer.region().getStartKey().toByteArray(), peer.storeId());
+    }
+    long lastStore = storeByStart.isEmpty() ? 0 : storeByStart.lastEntry().getValue();
+    for (RangeSource source : RangeSource.choose(holes.all(), survey.remnants())) {
+      RangeSource.Copy copy = source.copy();
+      Region region;
+      if (copy == null) {
+        Map.Entry<byte[], Long> next = storeByStart.higherEntry(source.range().start());
+        region =
+            source.region(rowStore(survey, next == null ? lastStore : next.getValue()), 1, ids);
+        affected.addCreated(region);
+      } else {
+        region = source.region(copy.storeId(), version, ids);
+        affected.add(region);
+      }
       made.of(region.getPeers(0).getStoreId()).addCreates(region);
-      affected.addCreated(region);
     }
     return made.build();
   }
 
-  private static Region emptyRegion(
-      RecoverySurvey survey,
-      ByteString start,
-      ByteString end,
-      long preferredStore,
-      LongSupplier ids) {
-    long store = preferredStore;
-    if (store == 0 || survey.isColumnar(store)) {
-      store =
-          survey.stores().stream()
-              .filter(id -> !survey.isColumnar(id))
-              .findFirst()
-              .orElseThrow(() ->
-                  RecoveryException.stuck("no store is available to create an empty region on"));
+  private static long rowStore(RecoverySurvey survey, long preferred) {
+    if (preferred != 0 && !survey.isColumnar(preferred)) {
+      return preferred;
     }
-    return Region.newBuilder()
-        .setId(ids.getAsLong())
-        .setStartKey(start)
-        .setEndKey(end)
-        .setRegionEpoch(RegionEpoch.newBuilder().setConfVer(1).setVersion(1))
-        .addPeers(
-            Peer.newBuilder().setId(ids.getAsLong()).setStoreId(store).setRole(PeerRole.Voter))
-        .build();
+    return survey.stores().stream()
+        .filter(id -> !survey.isColumnar(id))
+        .findFirst()
+        .orElseThrow(
+            () -> RecoveryException.stuck("no store is available to create an empty region on"));
   }
 
   private static void checkNobodyThere(RecoverySurvey survey) {

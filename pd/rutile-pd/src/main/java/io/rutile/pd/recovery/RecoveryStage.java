@@ -1,14 +1,21 @@
 package io.rutile.pd.recovery;
 
 /**
- * How far a recovery is. Stages with plans come in this order; one without anything to do is passed
- * over, and after new facts an earlier one may come again.
+ * How far a recovery is. After the first reports it takes either the three stages of {@link
+ * RangeRecovery} or, in a mixed cluster, TiKV's stages that follow them. A stage without work is
+ * skipped, and after new facts an earlier one may come again.
  */
 public enum RecoveryStage {
   /** No recovery was asked for since this member leads. */
   IDLE("idle"),
   /** Every living store is asked for its peers. */
   COLLECT_REPORT("collect report"),
+  /** Regions that may still recover by themselves, or are changing, get time. */
+  WAIT_FOR_REGIONS("wait for regions"),
+  /** The peers in lost ranges stop, and leave their rows. */
+  STOP_PEERS("stop peers"),
+  /** Lost ranges get new regions on their newest rows. */
+  CREATE_REGION("create region"),
   /** Columnar learners that hold the newest data of a lost region are given up: they never lead. */
   TOMBSTONE_TIFLASH_LEARNER("tombstone TiFlash learner"),
   /**

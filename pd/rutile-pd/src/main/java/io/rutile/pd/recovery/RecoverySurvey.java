@@ -104,6 +104,10 @@ final class RecoverySurvey {
     return peer.isInitialized() && !covers(peer.region());
   }
 
+  List<RangeSource.Copy> remnants() {
+    return RangeSource.remnants(reports);
+  }
+
   boolean hasUncoveredCopy() {
     return peers.values().stream().flatMap(List::stream).anyMatch(this::holdsUncoveredKeys);
   }

@@ -5,6 +5,7 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.proto.raftserverpb.Remnant;
 
 /**
  * One peer as its store reported it.
@@ -23,6 +24,21 @@ record ReportedPeer(long storeId, PeerReport report) {
   /** Whether the peer knows its region yet; it does from its first snapshot on. */
   boolean isInitialized() {
     return region().getPeersCount() > 0;
+  }
+
+  /** Whether this is that member of its region, and not an earlier peer on the same store. */
+  boolean is(Peer member) {
+    return member.getStoreId() == storeId
+        && region().getPeersList().stream().anyMatch(own -> own.getId() == member.getId());
+  }
+
+  boolean isApplying() {
+    return report.getAppliedIndex() < commit();
+  }
+
+  /** What the peer would leave if it stopped now. */
+  Remnant asRemnant() {
+    return Remnant.newBuilder().setRegion(region()).setTerm(term()).setIndex(reach()).build();
   }
 
   /** Negative when this peer's epoch is older; the version counts before the conf version. */

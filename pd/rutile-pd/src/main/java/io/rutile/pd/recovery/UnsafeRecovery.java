@@ -10,6 +10,7 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.pdpb.RecoveryPlan;
+import io.rutile.proto.pdpb.ReleasedRemnants;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.proto.raftserverpb.RegionLocalState;
@@ -35,16 +36,13 @@ import org.slf4j.LoggerFactory;
  *
  * <p>It goes in steps. In each step every living store gets a plan with the answer to its
  * heartbeat, carries it out, and reports all of its peers with the number of the step. When all
- * have reported, {@link RecoveryPlans} looks at the picture and says what is next: remove learners
- * that can never lead, force leaders (first where a merge is committed but not yet done), demote
- * the lost voters, create empty regions where nothing is left, and let go of the forced
- * leaderships. A stage comes again while the reports still show work for it; when no stage has any,
- * the recovery is finished.
+ * have reported, {@link RangeRecovery} says what is next. If a store cannot recover by key range,
+ * {@link RecoveryPlans} does, with TiKV's protocol of forced leaders. Either way, the plan is shown
+ * before the first change.
  *
- * <p>While it runs, scheduling and splitting rest. An error or the end of the time leads through
- * one last step that lets go of forced leaderships to the failure. Nothing of it is kept over a
- * change of PD's leader: the administrator begins anew, and stores drop forced leadership by
- * themselves.
+ * <p>While it runs, scheduling and splitting rest. After an error or a timeout, forced leaders step
+ * down in one last step. Nothing survives a change of PD's leader: the administrator begins again,
+ * and stores drop forced leadership by themselves.
  *
  * <p>Guarded by its lock; callers are virtual threads, since giving out region ids may block.
  */
@@ -88,6 +86,12 @@ public final class UnsafeRecovery {
   private final List<RecoveryOutput> outputs = new ArrayList<>();
   private AffectedRegions affected = new AffectedRegions();
 
+  /** Null before the first reports, and in a mixed cluster. */
+  private @Nullable RangeRecovery ranges;
+
+  private boolean dryRun;
+  private boolean planShown;
+
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
     this.clock = clock;
     this.cluster = cluster;
@@ -122,19 +126,28 @@ public final class UnsafeRecovery {
    *     is rebuilding
    */
   public void begin(Set<Long> stores, long timeoutSeconds, boolean detect) {
+    begin(stores, timeoutSeconds, detect, false);
+  }
+
+  /** Like {@link #begin}, but ends after showing the plan, and changes nothing. */
+  public void preview(Set<Long> stores, long timeoutSeconds, boolean detect) {
+    begin(stores, timeoutSeconds, detect, true);
+  }
+
+  private void begin(Set<Long> stores, long timeoutSeconds, boolean detect, boolean onlyPlan) {
     lock.lock();
     try {
-      if (stage.isRunning()) {
+      if (stage.isRunning() && !dryRun) {
         throw RecoveryException.running();
       }
       ClusterImage image = cluster.image();
-      checkNoneRebuilding(image);
-      Set<Long> lost = detect ? downStores(image) : Set.copyOf(stores);
-      if (!detect) {
-        checkLost(lost, image);
+      Set<Long> lost = LostStores.of(image, stores, detect);
+      if (!onlyPlan) {
+        lost.forEach(cluster::bury);
+        cluster.haltScheduling(true);
       }
-      lost.forEach(cluster::bury);
       reset();
+      dryRun = onlyPlan;
       for (StoreInfo store : image.liveStores()) {
         if (!lost.contains(store.id()) && !store.meta().getPhysicallyDestroyed()) {
           silent.add(store.id());
@@ -143,60 +156,9 @@ public final class UnsafeRecovery {
       failedStores = lost;
       autoDetect = detect;
       deadlineNanos = clock.monotonicNanos() + timeoutSeconds * 1_000_000_000L;
-      cluster.haltScheduling(true);
       enter(RecoveryStage.COLLECT_REPORT, Map.of());
     } finally {
       lock.unlock();
-    }
-  }
-
-  /** Such a store never sends a report, and its heartbeat would end the recovery if it is named. */
-  private static void checkNoneRebuilding(ClusterImage image) {
-    for (StoreInfo store : image.liveStores()) {
-      if (store.isUp()
-          && store.isRebuilding()
-          && store.silentNanos(image.nowNanos()) <= StoreInfo.DISCONNECT_NANOS) {
-        throw RecoveryException.invalid(
-            Texts.format(
-                "store %d is waiting to be rebuilt; stop it, wait 20 seconds, and list it among"
-                    + " the failed stores",
-                store.id()));
-      }
-    }
-  }
-
-  /** A store that is only disconnected may come back, so it is neither given up nor awaited. */
-  private static Set<Long> downStores(ClusterImage image) {
-    long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
-    Set<Long> down = new TreeSet<>();
-    for (StoreInfo store : image.liveStores()) {
-      if (!store.isDisconnected(image.nowNanos()) || store.meta().getPhysicallyDestroyed()) {
-        continue;
-      }
-      if (store.silentNanos(image.nowNanos()) <= maxDownNanos) {
-        throw RecoveryException.invalid(
-            Texts.format(
-                "store %d is disconnected, but not yet down (max-store-down-time); start it, or"
-                    + " list the failed stores instead of using auto-detect",
-                store.id()));
-      }
-      down.add(store.id());
-    }
-    return down;
-  }
-
-  private static void checkLost(Set<Long> stores, ClusterImage image) {
-    if (stores.isEmpty()) {
-      throw RecoveryException.invalid("no store specified");
-    }
-    for (long id : stores) {
-      StoreInfo store = image.store(id);
-      if (store == null) {
-        throw RecoveryException.invalid(Texts.format("store %d doesn't exist", id));
-      }
-      if (store.isUp() && !store.isDisconnected(image.nowNanos())) {
-        throw RecoveryException.invalid(Texts.format("store %d is up and connected", id));
-      }
     }
   }
 
@@ -209,6 +171,8 @@ public final class UnsafeRecovery {
     planExpiryNanos.clear();
     outputs.clear();
     affected = new AffectedRegions();
+    ranges = null;
+    planShown = false;
   }
 
   /**
@@ -235,6 +199,13 @@ public final class UnsafeRecovery {
     } finally {
       lock.unlock();
     }
+  }
+
+  /** The remnants of a heartbeat that its store may delete; none while they may be needed. */
+  public ReleasedRemnants release(StoreHeartbeatRequest heartbeat) {
+    return heartbeat.getRemnantsCount() == 0 || isRunning()
+        ? ReleasedRemnants.getDefaultInstance()
+        : RemnantRelease.of(cluster.image(), heartbeat, clock.monotonicNanos());
   }
 
   /** Whether the report counts; one of an earlier step came too late. */
@@ -270,6 +241,46 @@ public final class UnsafeRecovery {
 
   /** All stores have reported: the next stage with something to do begins. */
   private void advance() {
+    if (stage == RecoveryStage.COLLECT_REPORT && RangeRecovery.isSupported(reports)) {
+      ranges = new RangeRecovery(cluster, affected);
+    }
+    if (ranges == null) {
+      advanceMixed();
+    } else if (RangeRecovery.isSupported(reports)) {
+      advance(ranges);
+    } else {
+      fail("a store was downgraded");
+    }
+  }
+
+  private void advance(RangeRecovery recovery) {
+    RangeSurvey survey = new RangeSurvey(reports);
+    if (recovery.isSettling(survey, clock.monotonicNanos())) {
+      enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
+      return;
+    }
+    if (!planShown) {
+      showPlan(RangeRecovery.preview(survey, reports));
+    }
+    if (dryRun || survey.gaps().isEmpty()) {
+      finish();
+    } else {
+      RangeRecovery.Step next = recovery.next(survey, reports);
+      enter(next.stage(), next.plans());
+    }
+  }
+
+  private void showPlan(List<String> lines) {
+    planShown = true;
+    List<String> details = new ArrayList<>(lines);
+    details.add(
+        lines.isEmpty()
+            ? "no region has lost its majority"
+            : "recent writes in these ranges may be lost, and transactions left incomplete");
+    say(new RecoveryOutput("Unsafe recovery plan", now(), Map.of(), details));
+  }
+
+  private void advanceMixed() {
     Set<Long> living = reports.keySet();
     ClusterImage image = cluster.image();
     RecoverySurvey survey =
@@ -280,9 +291,12 @@ public final class UnsafeRecovery {
               StoreInfo store = image.store(id);
               return store != null && store.isTiFlash();
             });
+    if (!planShown && failure == null) {
+      showPlan(PlanDigest.ofMixed(survey));
+    }
     try {
       int from = Math.max(0, PLANNED.indexOf(stage));
-      if (!enterNext(survey, from)) {
+      if (dryRun || !enterNext(survey, from)) {
         finish();
       }
     } catch (RecoveryException e) {
@@ -320,14 +334,15 @@ public final class UnsafeRecovery {
       case DEMOTE_FAILED_VOTER -> RecoveryPlans.demotions(survey, affected);
       case CREATE_EMPTY_REGION -> emptyRegions(survey);
       case EXIT_FORCE_LEADER -> RecoveryPlans.exits(survey);
-      case IDLE, COLLECT_REPORT, FINISHED, FAILED ->
+      case IDLE, COLLECT_REPORT, WAIT_FOR_REGIONS, STOP_PEERS, CREATE_REGION, FINISHED, FAILED ->
           throw new IllegalArgumentException("no plans in stage " + next);
     };
   }
 
   private Map<Long, RecoveryPlan> emptyRegions(RecoverySurvey survey) {
     try {
-      return RecoveryPlans.emptyRegions(survey, affected, cluster::newId);
+      return RecoveryPlans.emptyRegions(
+          survey, affected, RangeRecovery.newVersion(cluster, reports), cluster::newId);
     } catch (RecoveryException e) {
       // All other regions are recovered by now, and the map would reject their older epochs.
       cluster.forgetRegions();
@@ -371,7 +386,7 @@ public final class UnsafeRecovery {
     if (failure == null) {
       failure = why;
     }
-    if (stage == RecoveryStage.EXIT_FORCE_LEADER) {
+    if (stage == RecoveryStage.EXIT_FORCE_LEADER || ranges != null || dryRun) {
       end(RecoveryStage.FAILED, "Unsafe recovery failed: " + failure);
       return;
     }
@@ -384,18 +399,25 @@ public final class UnsafeRecovery {
       end(RecoveryStage.FAILED, "Unsafe recovery failed: " + failure);
       return;
     }
-    if (step > 1) {
+    if (dryRun) {
+      end(RecoveryStage.FINISHED, "Dry run finished, nothing was changed");
+      return;
+    }
+    if (step > 1 && ranges == null) {
       cluster.forgetRegions();
     }
     end(RecoveryStage.FINISHED, "Unsafe recovery finished");
   }
 
   private void end(RecoveryStage how, String info) {
-    List<String> details = new ArrayList<>(affected.describe());
+    List<String> details = new ArrayList<>(dryRun ? List.of() : affected.describe());
+    if (how == RecoveryStage.FAILED && ranges != null && !ranges.awaited().isEmpty()) {
+      details.add("regions that did not stop or catch up: " + join(ranges.awaited()));
+    }
     if (how == RecoveryStage.FAILED && !silent.isEmpty()) {
       details.addAll(progress().details());
     }
-    guardsLastCopy &= how == RecoveryStage.FAILED;
+    guardsLastCopy &= how == RecoveryStage.FAILED || dryRun;
     if (guardsLastCopy) {
       details.add("scheduling stays halted until a recovery finishes or PD's leader changes");
     }
@@ -408,12 +430,16 @@ public final class UnsafeRecovery {
   }
 
   private void enter(RecoveryStage next, Map<Long, RecoveryPlan> made) {
+    boolean stillWaiting = stage == next && next == RecoveryStage.WAIT_FOR_REGIONS;
     stage = next;
     plans = made;
     planExpiryNanos.clear();
     silent.addAll(reports.keySet());
     reports.clear();
     step++;
+    if (stillWaiting) {
+      return;
+    }
     List<String> details = new ArrayList<>();
     if (next == RecoveryStage.COLLECT_REPORT) {
       details.add(

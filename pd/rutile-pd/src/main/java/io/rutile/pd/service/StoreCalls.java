@@ -73,7 +73,8 @@ public final class StoreCalls {
             .setHeader(header(session))
             .setReplicationStatus(cluster.replicationMode().status())
             .setClusterVersion(cluster.version().toString())
-            .setState(store.meta().getNodeState());
+            .setState(store.meta().getNodeState())
+            .setReleased(cluster.recovery().release(request));
     RecoveryPlan plan = cluster.recovery().heard(request);
     return plan == null ? response.build() : response.setRecoveryPlan(plan).build();
   }

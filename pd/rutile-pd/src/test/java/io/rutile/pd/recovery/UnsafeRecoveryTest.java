@@ -39,7 +39,11 @@ class UnsafeRecoveryTest {
 
     assertThat(stages())
         .containsExactly(
-            "collect report", "force leader", "demote failed voter", "Unsafe recovery finished");
+            "collect report",
+            "Unsafe recovery plan",
+            "force leader",
+            "demote failed voter",
+            "Unsafe recovery finished");
     assertThat(cluster.sent)
         .anySatisfy(plan -> assertThat(plan).startsWith("2: [[force leader on regions: 10]]"))
         .noneSatisfy(plan -> assertThat(plan).contains("regions: 11"));
@@ -84,7 +88,11 @@ class UnsafeRecoveryTest {
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(stages())
         .startsWith(
-            "collect report", "tombstone TiFlash learner", "force leader", "demote failed voter");
+            "collect report",
+            "Unsafe recovery plan",
+            "tombstone TiFlash learner",
+            "force leader",
+            "demote failed voter");
     assertThat(cluster.stores.get(9L)).isEmpty();
     assertThat(cluster.at(1, 10).region.getPeersList())
         .filteredOn(peer -> peer.getStoreId() == 9)
@@ -121,7 +129,11 @@ class UnsafeRecoveryTest {
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(stages())
-        .containsExactly("collect report", "create empty region", "Unsafe recovery finished");
+        .containsExactly(
+            "collect report",
+            "Unsafe recovery plan",
+            "create empty region",
+            "Unsafe recovery finished");
     List<String> ranges =
         cluster.stores.values().stream()
             .flatMap(peers -> peers.values().stream())
@@ -201,7 +213,8 @@ class UnsafeRecoveryTest {
     cluster.place(1, SimRecoveryCluster.voters(11, "", "m", 4, 1, 2, 3));
     cluster.recovery.begin(Set.of(3L), 600, false);
     cluster.run();
-    assertThat(stages()).containsExactly("collect report", "Unsafe recovery finished");
+    assertThat(stages())
+        .containsExactly("collect report", "Unsafe recovery plan", "Unsafe recovery finished");
   }
 
   @Test

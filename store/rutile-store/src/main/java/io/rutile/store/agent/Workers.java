@@ -13,7 +13,7 @@ import java.util.concurrent.atomic.AtomicInteger;
  * few tasks for each peer and snapshot.
  */
 public final class Workers {
-  /** Installing is bound by the disk: a second thread would only share it. */
+  /** One thread, so that a snapshot and the deletion of a remnant under it never overlap. */
   private static final int INSTALLERS = 1;
 
   private static final int SCANNERS = 1;

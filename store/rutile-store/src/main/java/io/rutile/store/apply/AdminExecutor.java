@@ -20,11 +20,11 @@ import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
-import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.Remnants;
 import java.util.ArrayList;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -240,27 +240,15 @@ final class AdminExecutor {
   }
 
   /**
-   * Gives up a split region that gets no peer here. If its ID has a record, that is either a newer
-   * peer's or, after PD reused the ID, another region's. The two look alike, and in the second case
-   * no snapshot will bring the data back, so it stays. A snapshot clears its range in any case.
+   * Gives up a split region that gets no peer here. Its peer was removed or replaced, or PD reused
+   * its ID, in which case no snapshot will bring the rows back.
    */
   private void abandon(Region part) {
-    boolean recorded = context.engine().get(Cf.RAFT, LocalKeys.regionState(part.getId())) != null;
     LOG.atWarn()
         .addKeyValue("region_id", region.image().id())
         .addKeyValue("new_region_id", part.getId())
-        .log(
-            recorded
-                ? "split region not created: its ID is in use on this store; keeping its data"
-                : "split region not created: its peer was removed or replaced; deleting its data");
-    if (recorded) {
-      return;
-    }
-    byte[] start = DataKeys.of(part.getStartKey().toByteArray());
-    byte[] end = DataKeys.endOf(part.getEndKey().toByteArray());
-    for (Cf cf : Cf.data()) {
-      context.batch().deleteRange(cf, start, end);
-    }
+        .log("split region not created: its peer was removed, or its ID is in use on this store");
+    Remnants.keep(context.batch(), Remnants.of(part, 0, 0));
   }
 
   private AdminOutcome flashback(Entry entry, boolean begin, long startTs) {

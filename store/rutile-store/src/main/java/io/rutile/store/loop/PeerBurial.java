@@ -6,24 +6,46 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.store.apply.LogTail;
+import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.StoreContext;
-import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.Remnants;
+import java.util.function.Consumer;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Removes a peer's data and leaves a tombstone, which tells late messages from those for a peer
- * that was added anew. Durable before the peer's log goes, so that a crash in between finds either
- * the whole peer or the tombstone. It may wait for a flush, so it runs on a background worker. The
- * engine frees the space later. Stateless.
+ * Replaces a peer with a tombstone, which tells late messages from those for a peer that was added
+ * again. Its rows become one of the {@link Remnants}. Durable before the peer's log goes, so that a
+ * crash in between finds either the whole peer or the tombstone. It may wait for a flush, so it
+ * runs on a background worker. Stateless.
  */
 public final class PeerBurial {
   private static final Logger LOG = LoggerFactory.getLogger(PeerBurial.class);
 
+  /** What becomes of the peer's rows. */
+  enum Rows {
+    KEEP,
+    /** For unsafe recovery: kept, with the unapplied writes of the log. */
+    KEEP_WITH_LOG,
+    DELETE
+  }
+
   private PeerBurial() {}
+
+  /** A corrupt replica that a live leader has removed must not hold up the repair. */
+  static Rows rowsOf(StoreContext store, Peer peer) {
+    ReadView view = peer.handle().view();
+    boolean repaired =
+        view != null
+            && view.leaderId() != 0
+            && store.directory().isQuarantined(peer.image().start(), peer.image().end());
+    return repaired ? Rows.DELETE : Rows.KEEP;
+  }
 
   /**
    * Buries the peers that had applied their own removal when the store stopped. No other region can
@@ -43,32 +65,39 @@ public final class PeerBurial {
   }
 
   /** Reserves the peer's range at once; returns the task that buries it and frees the range. */
-  static Runnable prepare(StoreContext store, RegionImage image) {
+  static Runnable prepare(StoreContext store, RegionImage image, Rows rows) {
     if (!image.initialized()) {
       return () -> {};
     }
     store.directory().beginClearing(image);
     return () -> {
-      bury(store.engine(), image);
+      KvEngine engine = store.engine();
+      Region region = newest(engine, image);
+      bury(
+          engine,
+          region,
+          batch -> {
+            switch (rows) {
+              case KEEP -> Remnants.keep(batch, Remnants.of(engine, region));
+              case KEEP_WITH_LOG ->
+                  Remnants.keep(
+                      batch, LogTail.replay(store.raftLog(), Remnants.of(engine, region), batch));
+              case DELETE ->
+                  Remnants.deleteRows(
+                      batch, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+            }
+          });
       store.directory().endClearing(image);
     };
   }
 
-  /**
-   * @param image of the region as the loop knew it: a split may have been applied since, whose
-   *     other parts keep their data
-   */
-  static void bury(KvEngine engine, RegionImage image) {
-    bury(engine, newest(engine, image));
+  static void bury(KvEngine engine, Region region) {
+    bury(engine, region, batch -> Remnants.keep(batch, Remnants.of(engine, region)));
   }
 
-  static void bury(KvEngine engine, Region region) {
-    byte[] start = DataKeys.of(region.getStartKey().toByteArray());
-    byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
+  private static void bury(KvEngine engine, Region region, Consumer<WriteBatch> rows) {
     try (WriteBatch batch = engine.newWriteBatch()) {
-      for (Cf cf : Cf.data()) {
-        batch.deleteRange(cf, start, end);
-      }
+      rows.accept(batch);
       batch.delete(Cf.RAFT, LocalKeys.applyState(region.getId()));
       batch.put(
           Cf.RAFT,
@@ -82,6 +111,9 @@ public final class PeerBurial {
     }
   }
 
+  /**
+   * A split may have been applied since the loop's image, and its other regions keep their rows.
+   */
   private static Region newest(KvEngine engine, RegionImage image) {
     RegionLocalState stored = LocalRecords.regionState(engine, image.id());
     if (stored == null) {

@@ -1,15 +1,27 @@
 package io.rutile.store.loop;
 
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.DemoteFailedVoters;
 import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.proto.pdpb.RangeReport;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreReport;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Mailbox;
+import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.Remnants;
 import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
@@ -29,6 +41,7 @@ import org.slf4j.LoggerFactory;
 final class RecoveryPlans {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlans.class);
 
+  private final StoreContext store;
   private final List<Mailbox<StoreCommand>> loops;
   private final LongFunction<Mailbox<StoreCommand>> loopOf;
   private final Consumer<StoreReport> report;
@@ -41,9 +54,11 @@ final class RecoveryPlans {
    * @param report takes each report, on any thread
    */
   RecoveryPlans(
+      StoreContext store,
       List<Mailbox<StoreCommand>> loops,
       LongFunction<Mailbox<StoreCommand>> loopOf,
       Consumer<StoreReport> report) {
+    this.store = store;
     this.loops = loops;
     this.loopOf = loopOf;
     this.report = report;
@@ -87,8 +102,8 @@ final class RecoveryPlans {
       parts.add(done -> offer(new PeerCommand.Bury(regionId, done)));
     }
     for (Region region : plan.getCreatesList()) {
-      parts.add(
-          done -> loopOf.apply(region.getId()).offer(new StoreCommand.FoundEmpty(region, done)));
+      parts.add(done ->
+          loopOf.apply(region.getId()).offer(new StoreCommand.FoundRecovered(region, done)));
     }
     return parts;
   }
@@ -100,18 +115,7 @@ final class RecoveryPlans {
   private void collect(RecoveryPlan plan, boolean resign) {
     List<PeerReport> peers = new ArrayList<>();
     Countdown all =
-        new Countdown(
-            loops.size(),
-            () -> {
-              synchronized (this) {
-                running = false;
-              }
-              report.accept(
-                  StoreReport.newBuilder()
-                      .setStep(plan.getStep())
-                      .addAllPeerReports(peers)
-                      .build());
-            });
+        new Countdown(loops.size(), () -> store.workers().install(() -> send(plan, peers)));
     for (Mailbox<StoreCommand> loop : loops) {
       loop.offer(
           new StoreCommand.ReportPeers(
@@ -122,6 +126,55 @@ final class RecoveryPlans {
                 }
                 all.done();
               }));
+    }
+  }
+
+  /** A loop's part of the report. Regions wake up, so that those with a quorum elect a leader. */
+  static void describe(Collection<Peer> peers, StoreCommand.ReportPeers query) {
+    List<PeerReport> reports = new ArrayList<>();
+    for (Peer peer : peers) {
+      if (query.resign()) {
+        peer.resignForced();
+      }
+      if (peer.image().initialized()) {
+        peer.awaken();
+        reports.add(peer.describe());
+      }
+    }
+    query.listener().accept(reports);
+  }
+
+  private void send(RecoveryPlan plan, List<PeerReport> peers) {
+    StoreReport.Builder whole =
+        StoreReport.newBuilder()
+            .setStep(plan.getStep())
+            .addAllPeerReports(peers)
+            .setRanges(ranges(peers));
+    synchronized (this) {
+      running = false;
+    }
+    report.accept(whole.build());
+  }
+
+  /** Reads one engine snapshot, so that rows which are changing hands are not missed. */
+  private RangeReport ranges(List<PeerReport> peers) {
+    Map<Long, Long> versions = new HashMap<>();
+    for (PeerReport peer : peers) {
+      Region region = peer.getRegionState().getRegion();
+      versions.put(region.getId(), region.getRegionEpoch().getVersion());
+    }
+    try (EngineSnapshot snapshot = store.engine().snapshot()) {
+      RangeReport.Builder ranges =
+          RangeReport.newBuilder()
+              .addAllRemnants(Remnants.overlapping(snapshot, Bytes.EMPTY, Bytes.EMPTY));
+      for (RegionLocalState state : LocalRecords.regionStates(snapshot)) {
+        Region region = state.getRegion();
+        if (state.getState() != PeerState.Tombstone
+            && versions.getOrDefault(region.getId(), 0L) != region.getRegionEpoch().getVersion()) {
+          ranges.addChanging(region);
+        }
+      }
+      return ranges.build();
     }
   }
 

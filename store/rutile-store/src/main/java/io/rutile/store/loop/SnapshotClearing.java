@@ -24,10 +24,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Such a region is asked to give way, on the loop that owns it: it does when it is known to have
  * been merged, and then stops without touching its data. Once all have, the snapshot is installed,
- * and the write that begins this makes tombstones of them and deletes their data, also what the
- * snapshot does not replace since the region was split after the merge. Until then the peer that
- * waits for the snapshot stands still, so that it cannot in the meantime come to need one of them
- * for a merge of its own.
+ * and the write that begins this makes tombstones of them. What the snapshot does not replace,
+ * since the region was split after the merge, becomes a remnant. Until then the peer that waits for
+ * the snapshot stands still, so that it cannot in the meantime come to need one of them for a merge
+ * of its own.
  */
 final class SnapshotClearing {
   /** One snapshot that waits. */

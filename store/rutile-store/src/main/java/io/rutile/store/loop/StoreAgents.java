@@ -96,7 +96,7 @@ public final class StoreAgents implements AutoCloseable {
             () -> toAllLoops(new StoreCommand.Awaken()),
             plan -> onPlan(plan),
             this::onReplication);
-    this.recovery = new RecoveryPlans(loopMailboxes, this::loopOf, reporter::onRecovered);
+    this.recovery = new RecoveryPlans(context, loopMailboxes, this::loopOf, reporter::onRecovered);
     ConsistencyRounds checks = new ConsistencyRounds(context, this::toLoop);
     LoopLinks links =
         new LoopLinks(

@@ -4,7 +4,6 @@ import io.rutile.base.clock.Ticker;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Region;
-import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.region.RegionErrors;
@@ -215,11 +214,11 @@ public final class StoreLoop implements Agent, PeerHost {
         }
       }
       case StoreCommand.Revive revive -> revive(revive);
-      case StoreCommand.ReportPeers query -> reportPeers(query);
-      case StoreCommand.FoundEmpty order -> {
+      case StoreCommand.ReportPeers query -> RecoveryPlans.describe(peers.values(), query);
+      case StoreCommand.FoundRecovered order -> {
         long id = order.region().getId();
         boolean free = !peers.containsKey(id) && !removing.contains(id);
-        EmptyRegions.found(store, order, free, mailbox);
+        RecoveredRegions.found(store, order, free, mailbox);
       }
       case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
       case StoreCommand.Sweep sweep -> sweep.done().accept(evacuation.sweep(peers.values()));
@@ -429,19 +428,6 @@ public final class StoreLoop implements Agent, PeerHost {
     }
   }
 
-  private void reportPeers(StoreCommand.ReportPeers query) {
-    List<PeerReport> reports = new ArrayList<>();
-    for (Peer peer : peers.values()) {
-      if (query.resign()) {
-        peer.resignForced();
-      }
-      if (peer.image().initialized()) {
-        reports.add(peer.describe());
-      }
-    }
-    query.listener().accept(reports);
-  }
-
   @Override
   public long turnNanos() {
     return turnNanos;
@@ -519,10 +505,20 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void destroy(Peer peer) {
-    if (peer.putOffRemoval()) {
-      return;
+    if (!peer.putOffRemoval()) {
+      forget(peer, PeerBurial.prepare(store, peer.image(), PeerBurial.rowsOf(store, peer)));
     }
-    forget(peer, PeerBurial.prepare(store, peer.image()));
+  }
+
+  @Override
+  public void salvage(Peer peer) {
+    if (!peer.putOffRemoval()) {
+      Runnable bury = PeerBurial.prepare(store, peer.image(), PeerBurial.Rows.KEEP_WITH_LOG);
+      // The burial reads the log, which must not change under it.
+      LogCommand barrier = new LogCommand.Barrier(inBackground(peer, bury));
+      log.forget(peer.regionId());
+      stop(peer, () -> links.logWriter().offer(barrier));
+    }
   }
 
   /** The log goes only when the write that gave the data to another region is on disk. */
@@ -536,14 +532,18 @@ public final class StoreLoop implements Agent, PeerHost {
    * all that it had committed is applied, and after it the peer's log goes.
    */
   private void forget(Peer peer, Runnable bury) {
+    log.forget(peer.regionId());
+    stop(peer, inBackground(peer, bury));
+  }
+
+  private Runnable inBackground(Peer peer, Runnable bury) {
     long regionId = peer.regionId();
-    log.forget(regionId);
     Runnable task =
         () -> {
           bury.run();
           dropLog(regionId);
         };
-    stop(peer, () -> store.workers().background(task));
+    return () -> store.workers().background(task);
   }
 
   @Override

@@ -53,7 +53,7 @@ final class Maintenance {
       }
       case PeerCommand.DataMissing _ -> resupply.want();
       case PeerCommand.Bury order -> {
-        replica.destroy();
+        replica.salvage();
         order.done().run();
       }
     }

@@ -36,7 +36,9 @@ final class MergeTarget {
 
   /** A source stands still and shows the end of its log: the leader proposes to take it in. */
   void propose(PeerCommand.CommitMerge request) {
+    long sourceId = request.command().getCommitMerge().getSource().getId();
     if (replica.node().isLeader()
+        && replica.store().directory().handle(sourceId) != null // a recovery may have stopped it
         && replica.appliedTerm() == replica.node().term()
         && request.epoch().equals(replica.image().epoch())
         && !LockHandover.delays(replica, request)) {

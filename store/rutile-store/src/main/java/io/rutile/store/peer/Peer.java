@@ -394,7 +394,7 @@ public final class Peer {
   /** What a recovery has to know of the peer. */
   public PeerReport describe() {
     readies.settle();
-    return PeerDescription.of(replica, forced.leads());
+    return PeerDescription.of(replica, forced.leads(), admin.epochChanging());
   }
 
   /** A recovery is over: a leader without a quorum gives up. */

@@ -248,7 +248,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Data that the log names is lost here. Never lost itself. */
   record DataMissing(long regionId) implements Maintenance {}
 
-  /** The peer here has no part in what the region becomes: it goes with its data. */
+  /** The peer here has no part in what the region becomes: it goes, and leaves a remnant. */
   record Bury(long regionId, Runnable done) implements Maintenance {
     @Override
     public void refuse(RegionErrorException reason) {

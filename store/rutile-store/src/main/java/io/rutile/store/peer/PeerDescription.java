@@ -10,6 +10,7 @@ import io.rutile.proto.eraftpb.HardState;
 import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.raft.core.RaftStatus;
@@ -37,8 +38,9 @@ final class PeerDescription {
    * last entry: the current one would favor a lagging peer that has only heard of a new leader.
    *
    * @param forced whether the peer leads without a majority
+   * @param changing whether it has proposed a change of the epoch that is not applied yet
    */
-  static PeerReport of(Replica replica, boolean forced) {
+  static PeerReport of(Replica replica, boolean forced, boolean changing) {
     RaftStatus status = replica.node().status();
     return PeerReport.newBuilder()
         .setRaftState(
@@ -53,9 +55,18 @@ final class PeerDescription {
                 .setState(replica.state())
                 .setRegion(replica.image().region()))
         .setIsForceLeader(forced)
+        .setIsServing(!changing && serves(replica))
         .setHasCommitMerge(hasCommitMerge(replica, status))
         .setAppliedIndex(replica.appliedIndex())
         .build();
+  }
+
+  private static boolean serves(Replica replica) {
+    return replica.node().isLeader()
+        && replica.appliedTerm() == replica.node().term()
+        && replica.state() == PeerState.Normal
+        && !replica.isRecovering()
+        && !replica.isDataMissing();
   }
 
   /** Whether the log holds a merge that is not applied: then its source must not be given up. */

@@ -60,6 +60,9 @@ public interface PeerHost {
   /** The log of a region whose peer is gone goes too. Any thread. */
   void dropLog(long regionId);
 
-  /** The peer is not a member any more, or its region is gone: it goes, with its data. */
+  /** The peer is not a member any more, or its region is gone: it goes, and leaves a remnant. */
   void destroy(Peer peer);
+
+  /** Like {@link #destroy}, for unsafe recovery: the remnant gets the unapplied writes too. */
+  void salvage(Peer peer);
 }

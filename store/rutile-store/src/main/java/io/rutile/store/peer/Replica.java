@@ -243,9 +243,13 @@ final class Replica {
     markDirty();
   }
 
-  /** Has the loop remove the peer with its data. */
+  /** Has the loop remove the peer. */
   void destroy() {
     host.destroy(peer);
+  }
+
+  void salvage() {
+    host.salvage(peer);
   }
 
   void giveWay(Runnable done) {

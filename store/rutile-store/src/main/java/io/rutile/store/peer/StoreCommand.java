@@ -25,7 +25,7 @@ public sealed interface StoreCommand
         StoreCommand.Revive,
         StoreCommand.Removed,
         StoreCommand.ReportPeers,
-        StoreCommand.FoundEmpty,
+        StoreCommand.FoundRecovered,
         StoreCommand.LeaveAll,
         StoreCommand.Sweep,
         StoreCommand.LivenessChanged,
@@ -124,11 +124,11 @@ public sealed interface StoreCommand
   record ReportPeers(boolean resign, Consumer<List<PeerReport>> listener) implements StoreCommand {}
 
   /**
-   * A recovery founds a region whose data is lost, empty.
+   * A recovery founds a region in place of a lost one.
    *
    * @param done runs when it is there, or when it cannot be
    */
-  record FoundEmpty(Region region, Runnable done) implements StoreCommand {}
+  record FoundRecovered(Region region, Runnable done) implements StoreCommand {}
 
   /**
    * The store stops: other stores are to lead its regions.

@@ -1,5 +1,6 @@
 package io.rutile.store.region;
 
+import io.rutile.base.bytes.Bytes;
 import java.nio.ByteBuffer;
 
 /**
@@ -34,6 +35,11 @@ public final class LocalKeys {
   /** Progress of the scrub. TiKV uses no key with this second byte. */
   public static byte[] scrub() {
     return new byte[] {LOCAL, 0x7b};
+  }
+
+  /** The record of a remnant with this start key. TiKV uses no key with this second byte. */
+  public static byte[] remnant(byte[] start) {
+    return Bytes.concat(new byte[] {LOCAL, 0x72}, start);
   }
 
   public static byte[] applyState(long regionId) {

@@ -86,6 +86,11 @@ public final class RegionDirectory {
     return true;
   }
 
+  /** Like {@link #claimForSplit}, for a recovered region, whose range must be free. */
+  public synchronized boolean claimForRecovery(RegionImage image) {
+    return isFree(image.start(), image.end()) && claimForSplit(image);
+  }
+
   /** The peer that a split founded is there. */
   public synchronized void releaseClaim(long regionId) {
     splitClaims.remove(regionId);

@@ -14,7 +14,7 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.loop.EmptyRegions;
+import io.rutile.store.loop.RecoveredRegions;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import java.util.ArrayList;
@@ -287,6 +287,6 @@ public final class StoreSurgery {
             "region " + other.getRegion().getId() + " on this store overlaps that range");
       }
     }
-    EmptyRegions.write(engine, region);
+    RecoveredRegions.writeEmpty(engine, region);
   }
 }

@@ -16,6 +16,8 @@ import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.Remnants;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -25,7 +27,8 @@ import java.util.Map;
  *
  * <p>First the state "applying" with the snapshot's index is made durable; from then on the region
  * can only go forward: after a crash at any later point the same steps are done again from the
- * files, which are removed last. Stateless.
+ * files, which are removed last. Rows that the snapshot leaves without an owner become {@link
+ * Remnants}. Stateless.
  */
 public final class SnapshotInstaller {
   private static final int COPIED_KEYS = 1024;
@@ -47,7 +50,7 @@ public final class SnapshotInstaller {
    * Does all of it; blocks on the disk. A snapshot that is not whole changes nothing.
    *
    * @param gone regions with keys of this one that were merged, which their peers here missed; the
-   *     write that marks the region makes tombstones of them and deletes their data
+   *     write that marks the region makes tombstones of them
    */
   public static void install(
       KvEngine engine, Path directory, Snapshot snapshot, List<RegionLocalState> gone) {
@@ -60,10 +63,16 @@ public final class SnapshotInstaller {
         SnapshotFiles.key(region.getId(), term, index),
         SnapshotFiles.dataOf(snapshot));
     try (WriteBatch batch = engine.newWriteBatch()) {
+      Remnants.cutOut(engine, batch, region);
+      RegionLocalState before = LocalRecords.regionState(engine, region.getId());
+      if (before != null && before.getState() != PeerState.Tombstone) {
+        Remnants.keepOutside(batch, Remnants.of(engine, before.getRegion()), region);
+      }
       putState(batch, region, PeerState.Applying);
       batch.put(
           Cf.RAFT, LocalKeys.applyState(region.getId()), applyState(index, term).toByteArray());
       for (RegionLocalState merged : gone) {
+        Remnants.keepOutside(batch, Remnants.of(engine, merged.getRegion()), region);
         putMerged(batch, merged.getRegion(), region);
       }
       engine.write(batch, true);
@@ -159,11 +168,6 @@ public final class SnapshotInstaller {
             .build()
             .toByteArray());
     batch.delete(Cf.RAFT, LocalKeys.applyState(merged.getId()));
-    byte[] start = DataKeys.of(merged.getStartKey().toByteArray());
-    byte[] end = DataKeys.endOf(merged.getEndKey().toByteArray());
-    for (Cf cf : Cf.data()) {
-      batch.deleteRange(cf, start, end);
-    }
   }
 
   private static void putState(WriteBatch batch, Region region, PeerState state) {

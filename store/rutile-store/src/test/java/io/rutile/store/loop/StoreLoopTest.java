@@ -146,7 +146,7 @@ class StoreLoopTest {
             .build();
     turn(loop, new StoreCommand.Messages(List.of(heartbeat)));
     StoreCommand early = written();
-    EmptyRegions.write(engine, REGION);
+    RecoveredRegions.writeEmpty(engine, REGION);
     turn(loop, new StoreCommand.Found(REGION, true));
     StoreCommand vote = written();
     turn(loop, early);
@@ -164,7 +164,7 @@ class StoreLoopTest {
     StoreLoop loop = loop();
     Peer other = Peer.newBuilder().setId(11).setStoreId(STORE + 1).build();
     Region region = REGION.toBuilder().addPeers(other).build();
-    EmptyRegions.write(engine, region);
+    RecoveredRegions.writeEmpty(engine, region);
     RaftMessage vote =
         RaftMessage.newBuilder()
             .setRegionId(region.getId())
@@ -207,7 +207,7 @@ class StoreLoopTest {
                 .setRightDerive(true)
                 .build());
     Region part = plan.regions().getFirst();
-    plan.regions().forEach(region -> EmptyRegions.write(engine, region));
+    plan.regions().forEach(region -> RecoveredRegions.writeEmpty(engine, region));
     byte[] kept = DataKeys.of("a".getBytes(StandardCharsets.UTF_8));
     byte[] gone = DataKeys.of("z".getBytes(StandardCharsets.UTF_8));
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -216,7 +216,7 @@ class StoreLoopTest {
       engine.write(batch, false);
     }
 
-    PeerBurial.bury(engine, before);
+    PeerBurial.prepare(store(), before, PeerBurial.Rows.DELETE).run();
     assertThat(engine.get(Cf.DEFAULT, kept)).isNotNull();
     assertThat(engine.get(Cf.DEFAULT, gone)).isNull();
 
@@ -251,7 +251,7 @@ class StoreLoopTest {
     RegionImage incoming =
         new RegionImage(REGION.toBuilder().setId(REGION.getId() + 1).build(), SELF);
 
-    Runnable burial = PeerBurial.prepare(store, removed);
+    Runnable burial = PeerBurial.prepare(store, removed, PeerBurial.Rows.KEEP);
     assertThat(regions.claimRange(incoming, List.of())).isFalse();
 
     burial.run();

@@ -16,7 +16,7 @@ final class UnsafeVerbs {
     table
         .add(
             "unsafe remove-failed-stores",
-            "<id>[,<id>...] | --auto-detect [--timeout=SECONDS]",
+            "<id>[,<id>...] | --auto-detect [--dry-run] [--timeout=SECONDS]",
             "recover regions that lost their quorum on the given stores; may lose data",
             UnsafeVerbs::begin)
         .add(
@@ -38,6 +38,7 @@ final class UnsafeVerbs {
       }
       body.put("stores", stores);
     }
-    return pd.post(FAILED_STORES, body);
+    // A path of its own, which an older PD refuses instead of starting a recovery.
+    return pd.post(arguments.flag("dry-run") ? FAILED_STORES + "/dry-run" : FAILED_STORES, body);
   }
 }

@@ -108,7 +108,12 @@ class UnsafeRecoveryProcessTest {
       ClusterProcesses cluster = loss.cluster;
       long from = System.nanoTime();
       PdCtlRun ctl = new PdCtlRun(directory, cluster.pdEndpoints());
-      ctl.run("unsafe", "remove-failed-stores", loss.lost.get(0) + "," + loss.lost.get(1));
+      String lost = loss.lost.get(0) + "," + loss.lost.get(1);
+      ctl.run("unsafe", "remove-failed-stores", lost, "--dry-run");
+      cluster.await("the plan", () -> stage(ctl).contains("Dry run finished"));
+      assertThat(stage(ctl)).contains("comes from region").doesNotContain("comes back empty");
+      assertThat(loss.lost).noneMatch(store -> cluster.stateInPd(store).equals("Tombstone"));
+      ctl.run("unsafe", "remove-failed-stores", lost);
       cluster.await("the recovery ends", () -> stage(ctl).contains("Unsafe recovery f"));
       assertThat(stage(ctl)).contains("Unsafe recovery finished");
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);

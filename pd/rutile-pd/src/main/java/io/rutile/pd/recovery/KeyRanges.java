@@ -1,0 +1,62 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.proto.metapb.Region;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.TreeMap;
+
+/** Disjoint key ranges, from which parts can be taken. Guarded by its owner. */
+final class KeyRanges {
+  private final TreeMap<byte[], KeyRange> byStart = new TreeMap<>(Bytes.ORDER);
+
+  KeyRanges(List<KeyRange> ranges) {
+    ranges.forEach(this::put);
+  }
+
+  static KeyRange of(Region region) {
+    return new KeyRange(region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+  }
+
+  private void put(KeyRange range) {
+    byStart.put(range.start(), range);
+  }
+
+  List<KeyRange> all() {
+    return List.copyOf(byStart.values());
+  }
+
+  boolean isEmpty() {
+    return byStart.isEmpty();
+  }
+
+  List<KeyRange> overlapping(KeyRange range) {
+    List<KeyRange> found = new ArrayList<>();
+    byte[] floor = byStart.floorKey(range.start());
+    for (KeyRange held : byStart.tailMap(floor == null ? range.start() : floor).values()) {
+      if (held.overlaps(range)) {
+        found.add(held);
+      } else if (Bytes.compare(held.start(), range.start()) > 0) {
+        break;
+      }
+    }
+    return found;
+  }
+
+  /** Removes the keys of a range, and returns those that were there. */
+  List<KeyRange> take(KeyRange range) {
+    List<KeyRange> taken = new ArrayList<>();
+    for (KeyRange held : overlapping(range)) {
+      byStart.remove(held.start());
+      if (Bytes.compare(held.start(), range.start()) < 0) {
+        put(new KeyRange(held.start(), range.start()));
+      }
+      if (range.end().length > 0 && Bytes.inRange(range.end(), held.start(), held.end())) {
+        put(new KeyRange(range.end(), held.end()));
+      }
+      taken.add(held.intersection(range));
+    }
+    return taken;
+  }
+}

@@ -1,0 +1,74 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.base.text.Texts;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.StoreInfo;
+import java.util.Set;
+import java.util.TreeSet;
+
+/** Decides which stores a recovery gives up. Stateless. */
+final class LostStores {
+  private LostStores() {}
+
+  /**
+   * @throws RecoveryException when the request is not safe to carry out
+   */
+  static Set<Long> of(ClusterImage image, Set<Long> named, boolean detect) {
+    checkNoneRebuilding(image);
+    if (detect) {
+      return downStores(image);
+    }
+    checkLost(named, image);
+    return Set.copyOf(named);
+  }
+
+  /** Such a store never sends a report, and its heartbeat would end the recovery if it is named. */
+  private static void checkNoneRebuilding(ClusterImage image) {
+    for (StoreInfo store : image.liveStores()) {
+      if (store.isUp()
+          && store.isRebuilding()
+          && store.silentNanos(image.nowNanos()) <= StoreInfo.DISCONNECT_NANOS) {
+        throw RecoveryException.invalid(
+            Texts.format(
+                "store %d is waiting to be rebuilt; stop it, wait 20 seconds, and list it among"
+                    + " the failed stores",
+                store.id()));
+      }
+    }
+  }
+
+  /** A store that is only disconnected may come back, so it is neither given up nor awaited. */
+  private static Set<Long> downStores(ClusterImage image) {
+    long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
+    Set<Long> down = new TreeSet<>();
+    for (StoreInfo store : image.liveStores()) {
+      if (!store.isDisconnected(image.nowNanos()) || store.meta().getPhysicallyDestroyed()) {
+        continue;
+      }
+      if (store.silentNanos(image.nowNanos()) <= maxDownNanos) {
+        throw RecoveryException.invalid(
+            Texts.format(
+                "store %d is disconnected, but not yet down (max-store-down-time); start it, or"
+                    + " list the failed stores instead of using auto-detect",
+                store.id()));
+      }
+      down.add(store.id());
+    }
+    return down;
+  }
+
+  private static void checkLost(Set<Long> stores, ClusterImage image) {
+    if (stores.isEmpty()) {
+      throw RecoveryException.invalid("no store specified");
+    }
+    for (long id : stores) {
+      StoreInfo store = image.store(id);
+      if (store == null) {
+        throw RecoveryException.invalid(Texts.format("store %d doesn't exist", id));
+      }
+      if (store.isUp() && !store.isDisconnected(image.nowNanos())) {
+        throw RecoveryException.invalid(Texts.format("store %d is up and connected", id));
+      }
+    }
+  }
+}

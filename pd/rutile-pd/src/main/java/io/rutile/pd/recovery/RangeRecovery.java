@@ -1,0 +1,147 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.RecoveryPlan;
+import io.rutile.proto.pdpb.StoreReport;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+
+/**
+ * Decides the steps of one recovery by key range. See {@code specs/RangeRecovery.tla}.
+ *
+ * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
+ * its log and keeps its rows as a remnant. Once a range has no peers left, each of its keys gets a
+ * new region on the store with the newest remnant. No step deletes rows, and each follows from the
+ * latest reports alone, so an interrupted recovery can simply be run again.
+ *
+ * <p>A region that has a quorum gets time to elect a leader or finish a merge. Replacing it after
+ * that is safe too, since the best log of a quorum has every acknowledged write.
+ *
+ * <p>Guarded by the lock of {@link UnsafeRecovery}.
+ */
+final class RangeRecovery {
+  /** Longer than the longest election timeout. */
+  private static final long GRACE_NANOS = 30_000_000_000L;
+
+  /** Bounds a heartbeat response, and the work that one step gives a store. */
+  private static final int ACTIONS_PER_STORE = 8192;
+
+  /** Clients may have cached versions that only the lost stores knew. */
+  private static final long VERSION_MARGIN = 1000;
+
+  /** What the stores do next; without plans, they only report again. */
+  record Step(RecoveryStage stage, Map<Long, RecoveryPlan> plans) {}
+
+  private static final Step WAIT = new Step(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
+
+  private final RecoveryCluster cluster;
+  private final AffectedRegions affected;
+  private final Map<Long, Long> hopefulSinceNanos = new HashMap<>();
+  private Set<Long> awaited = Set.of();
+  private boolean justStopped;
+
+  RangeRecovery(RecoveryCluster cluster, AffectedRegions affected) {
+    this.cluster = cluster;
+    this.affected = affected;
+  }
+
+  /** TiKV, TiFlash and earlier releases only know forced leaders. */
+  static boolean isSupported(Map<Long, StoreReport> reports) {
+    return reports.values().stream().allMatch(StoreReport::hasRanges);
+  }
+
+  /** The regions that were in the way at the last step. */
+  Set<Long> awaited() {
+    return awaited;
+  }
+
+  /** Whether regions are still within their time to recover by themselves. Call once a step. */
+  boolean isSettling(RangeSurvey survey, long nowNanos) {
+    awaited = survey.occupants();
+    hopefulSinceNanos.keySet().retainAll(survey.hopeful());
+    survey.hopeful().forEach(region -> hopefulSinceNanos.putIfAbsent(region, nowNanos));
+    return hopefulSinceNanos.values().stream().anyMatch(since -> nowNanos - since < GRACE_NANOS);
+  }
+
+  /** Where each lost range would come from, if all its peers stopped now. */
+  static List<String> preview(RangeSurvey survey, Map<Long, StoreReport> reports) {
+    List<RangeSource.Copy> copies = RangeSource.remnants(reports);
+    reports.forEach((store, report) -> {
+      for (var peer : report.getPeerReportsList()) {
+        copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
+      }
+    });
+    return RangeSource.choose(survey.gaps(), copies).stream().map(RangeSource::describe).toList();
+  }
+
+  Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
+    boolean stopped = justStopped;
+    justStopped = !survey.stranded().isEmpty();
+    if (justStopped) {
+      return new Step(RecoveryStage.STOP_PEERS, stops(survey));
+    }
+    // A report of that step may predate another store's stop, and so miss a merge that won the
+    // race.
+    Map<Long, RecoveryPlan> creates = stopped ? Map.of() : creates(survey, reports);
+    return creates.isEmpty() ? WAIT : new Step(RecoveryStage.CREATE_REGION, creates);
+  }
+
+  private static Map<Long, RecoveryPlan> stops(RangeSurvey survey) {
+    Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
+    for (List<ReportedPeer> ofRegion : survey.stranded().values()) {
+      if (ofRegion.stream()
+          .allMatch(peer -> of(plans, peer.storeId()).getTombstonesCount() < ACTIONS_PER_STORE)) {
+        ofRegion.forEach(peer -> of(plans, peer.storeId()).addTombstones(peer.regionId()));
+      }
+    }
+    return build(plans);
+  }
+
+  private Map<Long, RecoveryPlan> creates(RangeSurvey survey, Map<Long, StoreReport> reports) {
+    long version = newVersion(cluster, reports);
+    long anyStore = reports.keySet().iterator().next();
+    Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
+    for (RangeSource source :
+        RangeSource.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
+      RangeSource.Copy copy = source.copy();
+      long store = copy == null ? anyStore : copy.storeId();
+      if (of(plans, store).getCreatesCount() < ACTIONS_PER_STORE) {
+        Region region = source.region(store, version, cluster::newId);
+        of(plans, store).addCreates(region);
+        if (copy == null) {
+          affected.addCreated(region);
+        } else {
+          affected.add(region);
+        }
+      }
+    }
+    return build(plans);
+  }
+
+  /** A version that displaces every older region in PD's map, on the stores and in clients. */
+  static long newVersion(RecoveryCluster cluster, Map<Long, StoreReport> reports) {
+    List<Region> known = new ArrayList<>();
+    cluster.image().regions().tree().forEach(Bytes.EMPTY, region -> known.add(region.meta()));
+    for (StoreReport report : reports.values()) {
+      report.getPeerReportsList().forEach(peer -> known.add(peer.getRegionState().getRegion()));
+      report.getRanges().getRemnantsList().forEach(remnant -> known.add(remnant.getRegion()));
+    }
+    return VERSION_MARGIN
+        + known.stream().mapToLong(region -> region.getRegionEpoch().getVersion()).max().orElse(0);
+  }
+
+  private static RecoveryPlan.Builder of(Map<Long, RecoveryPlan.Builder> plans, long store) {
+    return plans.computeIfAbsent(store, _ -> RecoveryPlan.newBuilder());
+  }
+
+  private static Map<Long, RecoveryPlan> build(Map<Long, RecoveryPlan.Builder> plans) {
+    Map<Long, RecoveryPlan> built = new TreeMap<>();
+    plans.forEach((store, plan) -> built.put(store, plan.build()));
+    return built;
+  }
+}

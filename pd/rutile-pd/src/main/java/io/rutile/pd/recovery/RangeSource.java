@@ -1,0 +1,81 @@
+package io.rutile.pd.recovery;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.pdpb.StoreReport;
+import io.rutile.proto.raftserverpb.Remnant;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Where a lost key range comes back from.
+ *
+ * @param copy the best surviving copy, which may be wider; null if the range comes back empty
+ */
+record RangeSource(KeyRange range, @Nullable Copy copy) {
+  /** Rows on a store. */
+  record Copy(long storeId, Remnant rows) {
+    /** Every split or merge raises the version, and one version of a key has one Raft log. */
+    private static final Comparator<Copy> AGE =
+        Comparator.<Copy>comparingLong(copy -> copy.rows.getRegion().getRegionEpoch().getVersion())
+            .thenComparingLong(copy -> copy.rows.getTerm())
+            .thenComparingLong(copy -> copy.rows.getIndex());
+  }
+
+  static List<Copy> remnants(Map<Long, StoreReport> reports) {
+    List<Copy> copies = new ArrayList<>();
+    reports.forEach((store, report) ->
+        report.getRanges().getRemnantsList().forEach(rows -> copies.add(new Copy(store, rows))));
+    return copies;
+  }
+
+  /** Gives each key of the gaps to its newest copy. The result is in key order. */
+  static List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
+    KeyRanges left = new KeyRanges(gaps);
+    List<RangeSource> sources = new ArrayList<>();
+    for (Copy copy : copies.stream().sorted(Copy.AGE.reversed()).toList()) {
+      for (KeyRange range : left.take(KeyRanges.of(copy.rows().getRegion()))) {
+        sources.add(new RangeSource(range, copy));
+      }
+    }
+    left.all().forEach(range -> sources.add(new RangeSource(range, null)));
+    sources.sort(Comparator.comparing(source -> source.range().start(), Bytes.ORDER));
+    return sources;
+  }
+
+  /** The new region, with one voter. A range in flashback stays in it. */
+  Region region(long storeId, long version, LongSupplier ids) {
+    return (copy == null ? Region.newBuilder() : copy.rows().getRegion().toBuilder())
+        .setId(ids.getAsLong())
+        .setStartKey(ByteString.copyFrom(range.start()))
+        .setEndKey(ByteString.copyFrom(range.end()))
+        .setRegionEpoch(RegionEpoch.newBuilder().setConfVer(1).setVersion(version))
+        .clearPeers()
+        .addPeers(Peer.newBuilder().setId(ids.getAsLong()).setStoreId(storeId))
+        .build();
+  }
+
+  String describe() {
+    String keys = Texts.format("[%s, %s)", Bytes.hex(range.start()), Bytes.hex(range.end()));
+    if (copy == null) {
+      return keys + " has no copy and comes back empty";
+    }
+    Region from = copy.rows().getRegion();
+    return Texts.format(
+        "%s comes from region %d on store %d (version %d, log index %d)",
+        keys,
+        from.getId(),
+        copy.storeId(),
+        from.getRegionEpoch().getVersion(),
+        copy.rows().getIndex());
+  }
+}

@@ -1,0 +1,69 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.RegionTree;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.ReleasedRemnants;
+import io.rutile.proto.pdpb.StoreHeartbeatRequest;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Decides which rows of its removed peers a store may delete. Every key must belong to a region
+ * that is at least as new, with a majority of caught-up voters on other stores that have sent a
+ * heartbeat since the rows were left. The map alone would not do, since it outlives lost stores.
+ */
+final class RemnantRelease {
+  private final ClusterImage image;
+  private final long storeId;
+  private final long nowNanos;
+  private final long ageNanos;
+
+  private RemnantRelease(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
+    this.image = image;
+    this.storeId = request.getStats().getStoreId();
+    this.nowNanos = nowNanos;
+    this.ageNanos = TimeUnit.MILLISECONDS.toNanos(request.getRemnantsAgeMs());
+  }
+
+  static ReleasedRemnants of(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
+    RemnantRelease release = new RemnantRelease(image, request, nowNanos);
+    ReleasedRemnants.Builder released = ReleasedRemnants.newBuilder();
+    for (int i = 0; i < request.getRemnantsCount(); i++) {
+      if (release.livesElsewhere(request.getRemnants(i).getRegion())) {
+        released.addIndexes(i);
+      }
+    }
+    return released.build();
+  }
+
+  private boolean livesElsewhere(Region remnant) {
+    KeyRange range = KeyRanges.of(remnant);
+    RegionTree tree = image.regions().tree();
+    return tree.firstHole(range.start(), range.end()) == null
+        && tree.overlaps(range.start(), range.end()).stream()
+            .allMatch(region ->
+                region.isReported()
+                    && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
+                    && hasLiveMajority(region));
+  }
+
+  private boolean hasLiveMajority(RegionInfo region) {
+    List<Peer> voters = region.voters();
+    return 2 * voters.stream().filter(voter -> isLive(region, voter)).count() > voters.size();
+  }
+
+  private boolean isLive(RegionInfo region, Peer voter) {
+    StoreInfo store = image.store(voter.getStoreId());
+    return store != null
+        && store.id() != storeId
+        && store.hasReported()
+        && !store.isDisconnected(nowNanos)
+        && store.silentNanos(nowNanos) < ageNanos
+        && !region.isPending(voter.getId());
+  }
+}

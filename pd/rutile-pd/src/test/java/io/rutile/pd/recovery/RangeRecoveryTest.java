@@ -1,0 +1,147 @@
+package io.rutile.pd.recovery;
+
+import static io.rutile.pd.recovery.SimRecoveryCluster.voters;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.LongTree;
+import io.rutile.pd.core.RegionImage;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.proto.pdpb.RecoveryPlan;
+import io.rutile.proto.pdpb.StoreHeartbeatRequest;
+import io.rutile.proto.pdpb.StoreReport;
+import io.rutile.proto.pdpb.StoreStats;
+import io.rutile.proto.raftserverpb.Remnant;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class RangeRecoveryTest {
+  private static final long SECOND = 1_000_000_000L;
+
+  private final SimRecoveryCluster cluster = new SimRecoveryCluster();
+  private final StoreReport.Builder one = StoreReport.newBuilder();
+  private final StoreReport.Builder two = StoreReport.newBuilder();
+  private long step;
+
+  @BeforeEach
+  void twoOfFourStoresAreLost() {
+    cluster.addLiving(1, 2);
+    cluster.addLost(3, 4);
+  }
+
+  @Test
+  void aDryRunShowsTheNewestCopyOfEachKeyAndChangesNothing() {
+    peer(one, voters(10, "", "t", 3, 1, 3, 4)).getRaftStateBuilder().setLastIndex(90);
+    remnant(two, voters(11, "m", "t", 4));
+    cluster.recovery.preview(Set.of(3L, 4L), 600, false);
+
+    assertThat(round()).isEmpty();
+
+    List<RecoveryOutput> shown = cluster.recovery.show();
+    assertThat(shown.get(1).details())
+        .startsWith(
+            "[, 6D) comes from region 10 on store 1 (version 3, log index 90)",
+            "[6D, 74) comes from region 11 on store 2 (version 4, log index 0)",
+            "[74, ) has no copy and comes back empty");
+    assertThat(shown.getLast().info()).startsWith("Dry run finished");
+    assertThat(cluster.image().store(3).isRemoved()).isFalse();
+  }
+
+  @Test
+  void aStuckRegionWithAQuorumIsReplacedAfterItsGraceAndOnceAllItsPeersHaveStopped() {
+    Region region = voters(10, "", "", 3, 1, 2, 3);
+    peer(one, region);
+    peer(two, region);
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+    assertThat(round()).isEmpty();
+
+    cluster.clock.advanceNanos(31 * SECOND);
+    assertThat(round().values()).hasSize(2).allMatch(plan -> plan.getTombstones(0) == 10);
+
+    remnant(one.clearPeerReports(), region).setIndex(8);
+    two.clearPeerReports().getRangesBuilder().addChanging(region);
+    assertThat(round()).isEmpty();
+    assertThat(round()).as("while store 2 has not stored its remnant").isEmpty();
+
+    remnant(two.clearRanges(), region).setIndex(9);
+    Region created = round().get(2L).getCreates(0);
+    assertThat(created.getRegionEpoch().getVersion()).isGreaterThan(3);
+
+    peer(two.clearRanges(), created).setIsServing(true);
+    round();
+    assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FINISHED);
+  }
+
+  @Test
+  void aLaggingMemberOfAWorkingRegionIsNeverStopped() {
+    peer(one, voters(10, "", "", 3, 1, 2, 3));
+    peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
+
+    RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
+
+    assertThat(survey.gaps()).hasSize(1);
+    assertThat(survey.stranded()).isEmpty();
+    assertThat(survey.vacantGaps()).isEmpty();
+  }
+
+  @Test
+  void aRemnantIsReleasedOnlyIfAMajorityWasHeardAfterItWasLeft() {
+    Region region = voters(10, "", "m", 4, 2, 3, 4);
+    RegionImage map = RegionImage.EMPTY.put(RegionInfo.ofMeta(region, region.getPeers(0)));
+    LongTree<StoreInfo> stores = LongTree.empty();
+    for (long id = 2; id <= 4; id++) {
+      StoreStats stats = StoreStats.newBuilder().setStoreId(id).setCapacity(1).build();
+      StoreInfo store = StoreInfo.of(Store.newBuilder().setId(id).build(), 0, 0);
+      stores = stores.put(id, store.withHeartbeat(stats, 0, (10 - id) * SECOND));
+    }
+    ClusterImage image = new ClusterImage(PdConfig.DEFAULT, stores, map, 10 * SECOND);
+    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
+    asked.addRemnantsBuilder().setRegion(voters(9, "", "g", 4));
+    asked.addRemnantsBuilder().setRegion(voters(9, "g", "k", 5));
+    asked.addRemnantsBuilder().setRegion(voters(9, "k", "z", 3));
+
+    assertThat(released(image, asked.setRemnantsAgeMs(2_500))).isEmpty();
+    assertThat(released(image, asked.setRemnantsAgeMs(3_500))).containsExactly(0);
+  }
+
+  private static List<Integer> released(ClusterImage image, StoreHeartbeatRequest.Builder asked) {
+    return RemnantRelease.of(image, asked.build(), image.nowNanos()).getIndexesList();
+  }
+
+  private static PeerReport.Builder peer(StoreReport.Builder report, Region region) {
+    PeerReport.Builder peer = report.addPeerReportsBuilder();
+    peer.getRegionStateBuilder().setRegion(region);
+    return peer;
+  }
+
+  private static Remnant.Builder remnant(StoreReport.Builder report, Region region) {
+    return report.getRangesBuilder().addRemnantsBuilder().setRegion(region);
+  }
+
+  /** Both stores report; returns the plans that ask for more than another report. */
+  private Map<Long, RecoveryPlan> round() {
+    step++;
+    Map<Long, RecoveryPlan> plans = new HashMap<>();
+    cluster.recovery.heard(reporting(1, one));
+    plans.put(2L, cluster.recovery.heard(reporting(2, two)));
+    plans.put(1L, cluster.beat(1));
+    plans
+        .values()
+        .removeIf(plan -> plan == null || plan.getTombstonesCount() + plan.getCreatesCount() == 0);
+    return plans;
+  }
+
+  private StoreHeartbeatRequest reporting(long store, StoreReport.Builder report) {
+    report.setStep(step).getRangesBuilder();
+    return SimRecoveryCluster.heartbeat(store).setStoreReport(report).build();
+  }
+}

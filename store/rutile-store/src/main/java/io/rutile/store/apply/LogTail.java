@@ -1,0 +1,145 @@
+package io.rutile.store.apply;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftserverpb.Remnant;
+import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.Epochs;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.Remnants;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Applies the unapplied end of a stopped peer's log to its rows, for unsafe recovery. The lost
+ * majority may have acknowledged any of these writes.
+ *
+ * <p>Splits, merges and conf changes are not carried out, since they may never have committed. They
+ * only fence off the writes that they would have made fail. So the rows keep the range and version
+ * that the peer had applied. Writes outside that range, and ingested SSTs, are left out.
+ *
+ * <p>Owned by: the thread that buries the peer.
+ */
+public final class LogTail implements EntryReader.Visitor {
+  private static final Logger LOG = LoggerFactory.getLogger(LogTail.class);
+
+  private final WriteBatch batch;
+  private final EntryReader reader = new EntryReader();
+  private final Region.Builder region;
+  private final KeyRange range;
+  private long minVersion;
+  private long minConfVer;
+
+  private LogTail(Region region, WriteBatch batch) {
+    this.batch = batch;
+    this.region = region.toBuilder();
+    this.range = new KeyRange(region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+    this.minVersion = region.getRegionEpoch().getVersion();
+    this.minConfVer = region.getRegionEpoch().getConfVer();
+  }
+
+  /** Adds the writes that follow {@code applied} to the batch, and describes the result. */
+  public static Remnant replay(RaftLog log, Remnant applied, WriteBatch batch) {
+    long regionId = applied.getRegion().getId();
+    LogTail tail = new LogTail(applied.getRegion(), batch);
+    long term = applied.getTerm();
+    long index = applied.getIndex();
+    for (byte[] stored = log.entry(regionId, index + 1);
+        stored != null;
+        stored = log.entry(regionId, index + 1)) {
+      index++;
+      Entry entry =
+          LocalRecords.parse(Entry.parser(), stored, "entry " + index + " of region " + regionId);
+      term = entry.getTerm();
+      batch.setSavePoint();
+      try {
+        tail.apply(entry);
+        batch.popSavePoint();
+      } catch (UnknownEntryException e) {
+        batch.rollbackToSavePoint();
+        LOG.atWarn()
+            .addKeyValue("region_id", regionId)
+            .addKeyValue("index", index)
+            .addKeyValue("reason", e.getMessage())
+            .log("unsafe recovery: skipping Raft entry");
+      }
+    }
+    return Remnants.of(tail.region.build(), term, index);
+  }
+
+  private void apply(Entry entry) {
+    reader.reset(
+        entry.getEntryType() == EntryType.EntryNormal
+            ? entry.getData()
+            : PeerChanges.confChangeOf(entry).getContext());
+    AdminRequest admin = reader.admin();
+    if (admin != null) {
+      follow(admin, reader.header().getRegionEpoch());
+    } else if (reader.version() >= minVersion
+        && (!region.getIsInFlashback() || WriteFlags.isFlashback(reader.flags()))) {
+      reader.visit(this);
+    }
+  }
+
+  private void follow(AdminRequest admin, RegionEpoch asked) {
+    AdminCmdType type = admin.getCmdType();
+    Epochs.Rule rule = Epochs.ruleOf(type);
+    if ((rule.checksVersion() && asked.getVersion() < minVersion)
+        || (rule.checksConfVer() && asked.getConfVer() < minConfVer)
+        || (region.getIsInFlashback() && Epochs.isHeldByFlashback(type))) {
+      return;
+    }
+    if (rule.changesVersion()) {
+      minVersion = asked.getVersion() + 1;
+    }
+    if (rule.changesConfVer()) {
+      minConfVer = asked.getConfVer() + 1;
+    }
+    if (type == AdminCmdType.PrepareFlashback || type == AdminCmdType.FinishFlashback) {
+      region
+          .setIsInFlashback(type == AdminCmdType.PrepareFlashback)
+          .setFlashbackStartTs(admin.getPrepareFlashback().getStartTs());
+    }
+  }
+
+  private boolean owns(byte[] dataKey) {
+    return Bytes.inRange(DataKeys.origin(dataKey), range.start(), range.end());
+  }
+
+  @Override
+  public void put(Cf cf, byte[] dataKey, byte[] value) {
+    if (owns(dataKey)) {
+      batch.put(cf, dataKey, value);
+    }
+  }
+
+  @Override
+  public void delete(Cf cf, byte[] dataKey) {
+    if (owns(dataKey)) {
+      batch.delete(cf, dataKey);
+    }
+  }
+
+  @Override
+  public void deleteRange(Cf cf, byte[] start, byte[] end, boolean notifyOnly) {
+    KeyRange owned = range.intersection(new KeyRange(start, end));
+    if (!notifyOnly && !owned.isEmpty()) {
+      batch.deleteRange(cf, DataKeys.of(owned.start()), DataKeys.endOf(owned.end()));
+    }
+  }
+
+  @Override
+  public void ingest(ByteString request) {
+    throw new UnknownEntryException("an SST cannot be ingested during recovery");
+  }
+}

@@ -1,0 +1,120 @@
+package io.rutile.store.loop;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.Remnant;
+import io.rutile.store.agent.Mailbox;
+import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.InitialStates;
+import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.Remnants;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Regions that a recovery founds in place of lost ones. Such a region takes over the {@link
+ * Remnants} in its range, and is empty elsewhere. Stateless.
+ */
+public final class RecoveredRegions {
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveredRegions.class);
+
+  private RecoveredRegions() {}
+
+  /**
+   * Makes the region and tells its loop to found the peer.
+   *
+   * @param free whether the loop knows no peer of that region
+   */
+  static void found(
+      StoreContext store,
+      StoreCommand.FoundRecovered order,
+      boolean free,
+      Mailbox<StoreCommand> loop) {
+    Region region = order.region();
+    if (!free || !claim(store, region)) {
+      LOG.atWarn()
+          .addKeyValue("region_id", region.getId())
+          .addKeyValue("region", region)
+          .log("unsafe recovery: failed to create region, its ID or key range is in use");
+      order.done().run();
+      return;
+    }
+    store
+        .workers()
+        .install(() -> {
+          store.hooks().onForeignData();
+          write(store.engine(), region, remnantsIn(store.engine(), region), false);
+          store
+              .workers()
+              .background(() -> {
+                store.engine().sync();
+                loop.offer(new StoreCommand.Found(region, true));
+                order.done().run();
+              });
+        });
+  }
+
+  /** Takes the region's keys and its id, if nobody has them. */
+  private static boolean claim(StoreContext store, Region region) {
+    for (Peer peer : region.getPeersList()) {
+      if (peer.getStoreId() == store.storeId()) {
+        RegionImage image = new RegionImage(region, peer);
+        // The healer may be about to delete a quarantined range, unless a remnant is in it.
+        return (!store.directory().isQuarantined(image.start(), image.end())
+                || !remnantsIn(store.engine(), region).isEmpty())
+            && store.directory().claimForRecovery(image);
+      }
+    }
+    return false;
+  }
+
+  /** Makes the region durable, in place of whatever lies under its keys. Blocks on the disk. */
+  public static void writeEmpty(KvEngine engine, Region region) {
+    write(engine, region, List.of(), true);
+  }
+
+  private static List<Remnant> remnantsIn(KvEngine engine, Region region) {
+    return Remnants.overlapping(
+        engine, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+  }
+
+  /** Deletes the rows around the remnants: earlier releases left some behind without a record. */
+  private static void clear(WriteBatch batch, Region region, List<Remnant> kept) {
+    byte[] from = region.getStartKey().toByteArray();
+    byte[] end = region.getEndKey().toByteArray();
+    for (Remnant remnant : kept) {
+      byte[] start = remnant.getRegion().getStartKey().toByteArray();
+      if (Bytes.compare(from, start) < 0) {
+        Remnants.deleteRows(batch, from, start);
+      }
+      from = remnant.getRegion().getEndKey().toByteArray();
+      if (from.length == 0) {
+        return;
+      }
+    }
+    if (end.length == 0 || Bytes.compare(from, end) < 0) {
+      Remnants.deleteRows(batch, from, end);
+    }
+  }
+
+  private static void write(KvEngine engine, Region region, List<Remnant> kept, boolean sync) {
+    try (WriteBatch batch = engine.newWriteBatch()) {
+      clear(batch, region, kept);
+      Remnants.cutOut(engine, batch, region);
+      batch.put(
+          Cf.RAFT,
+          LocalKeys.regionState(region.getId()),
+          InitialStates.regionState(region).toByteArray());
+      batch.put(
+          Cf.RAFT, LocalKeys.applyState(region.getId()), InitialStates.applyState().toByteArray());
+      engine.write(batch, sync);
+    }
+  }
+}

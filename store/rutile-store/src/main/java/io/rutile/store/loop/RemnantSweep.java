@@ -1,0 +1,110 @@
+package io.rutile.store.loop;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.StoreHeartbeatRequest;
+import io.rutile.proto.pdpb.StoreHeartbeatResponse;
+import io.rutile.proto.raftserverpb.Remnant;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.Remnants;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Deletes the {@link Remnants} that PD releases. Each store heartbeat names some, with their age,
+ * and PD releases those whose range it has seen alive on other stores within that time. A PD that
+ * knows nothing of remnants could not recover from them either, so its answer releases all.
+ *
+ * <p>Safe for use by any thread. The engine is used only on the install worker, so a heartbeat
+ * never waits for the disk.
+ */
+final class RemnantSweep {
+  private static final Logger LOG = LoggerFactory.getLogger(RemnantSweep.class);
+  private static final long PAGE_BYTES = 256 << 10;
+
+  /** Remnants that already existed at a point in time. */
+  private record Page(List<Remnant> remnants, long sinceNanos) {}
+
+  private final StoreContext store;
+  private final AtomicBoolean busy = new AtomicBoolean();
+  private volatile Page page = new Page(List.of(), 0);
+
+  RemnantSweep(StoreContext store) {
+    this.store = store;
+  }
+
+  void fill(StoreHeartbeatRequest.Builder request) {
+    Page asked = page;
+    if (!asked.remnants().isEmpty()) {
+      long ageNanos = store.clock().monotonicNanos() - asked.sinceNanos();
+      request
+          .addAllRemnants(asked.remnants())
+          .setRemnantsAgeMs(TimeUnit.NANOSECONDS.toMillis(ageNanos));
+    }
+  }
+
+  void onAnswer(StoreHeartbeatRequest request, StoreHeartbeatResponse response) {
+    if (response.getHeader().hasError() || !busy.compareAndSet(false, true)) {
+      return;
+    }
+    store
+        .workers()
+        .install(() -> {
+          try {
+            delete(
+                response.hasReleased()
+                    ? response.getReleased().getIndexesList().stream()
+                        .map(request::getRemnants)
+                        .toList()
+                    : Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES));
+            turnPage();
+          } catch (EngineException e) {
+            if (!EngineException.isCorruption(e)) {
+              throw e;
+            }
+            LOG.atWarn()
+                .addKeyValue("error", e.getMessage())
+                .log("failed to read the records of removed peers' rows");
+          } finally {
+            busy.set(false);
+          }
+        });
+  }
+
+  private void delete(List<Remnant> released) {
+    try (WriteBatch batch = store.engine().newWriteBatch()) {
+      for (Remnant remnant : released) {
+        Region range = remnant.getRegion();
+        if (store
+            .directory()
+            .isFree(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())) {
+          Remnants.delete(store.engine(), batch, remnant);
+        }
+      }
+      if (batch.count() > 0) {
+        store.engine().write(batch, true);
+      }
+    }
+  }
+
+  /** Continues after the last page, so that remnants which must stay do not hold up the others. */
+  private void turnPage() {
+    List<Remnant> last = page.remnants();
+    List<Remnant> next = List.of();
+    if (last.stream().mapToLong(Remnant::getSerializedSize).sum() >= PAGE_BYTES) {
+      byte[] after = Bytes.next(last.getLast().getRegion().getStartKey().toByteArray());
+      next = Remnants.from(store.engine(), after, PAGE_BYTES);
+    }
+    if (next.isEmpty()) {
+      next = Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES);
+    }
+    if (!next.equals(last)) {
+      page = new Page(next, store.clock().monotonicNanos());
+    }
+  }
+}

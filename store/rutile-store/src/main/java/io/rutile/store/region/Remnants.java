@@ -1,0 +1,156 @@
+package io.rutile.store.region;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RaftApplyState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.proto.raftserverpb.Remnant;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Records of rows that no peer on this store owns any more. A store cannot tell whether it has the
+ * last copy, so such rows stay until PD has seen their range alive elsewhere. Until then, unsafe
+ * recovery can found a region on them. See {@code specs/RangeRecovery.tla}. Stateless.
+ *
+ * <p>Invariant: a remnant overlaps neither another one nor a stored region. The write that takes
+ * rows from a peer records them, on any thread. The write that gives a range to a peer cuts it out
+ * of the records. Records are cut or deleted only on the install worker, or before it starts.
+ */
+public final class Remnants {
+  private Remnants() {}
+
+  /** The rows of a region's peer, as far as it has applied its log. */
+  public static Remnant of(EngineReader engine, Region region) {
+    RaftApplyState applied = LocalRecords.applyState(engine, region.getId());
+    return applied == null
+        ? of(region, 0, 0)
+        : of(region, applied.getCommitTerm(), applied.getAppliedIndex());
+  }
+
+  public static Remnant of(Region region, long term, long index) {
+    return Remnant.newBuilder()
+        .setRegion(region.toBuilder().clearPeers())
+        .setTerm(term)
+        .setIndex(index)
+        .build();
+  }
+
+  public static void keep(WriteBatch batch, Remnant remnant) {
+    batch.put(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())), remnant.toByteArray());
+  }
+
+  /** Keeps what lies outside the range of {@code owner}. */
+  public static void keepOutside(WriteBatch batch, Remnant remnant, Region owner) {
+    Region range = remnant.getRegion();
+    if (!Bytes.overlap(start(range), end(range), start(owner), end(owner))) {
+      keep(batch, remnant);
+      return;
+    }
+    if (Bytes.compare(start(range), start(owner)) < 0) {
+      Region left = range.toBuilder().setEndKey(owner.getStartKey()).build();
+      keep(batch, remnant.toBuilder().setRegion(left).build());
+    }
+    if (end(owner).length > 0 && Bytes.inRange(end(owner), start(range), end(range))) {
+      Region right = range.toBuilder().setStartKey(owner.getEndKey()).build();
+      keep(batch, remnant.toBuilder().setRegion(right).build());
+    }
+  }
+
+  /** Cuts the range of {@code owner} out of the records, and leaves its rows. Once per batch. */
+  public static void cutOut(EngineReader engine, WriteBatch batch, Region owner) {
+    for (Remnant remnant : overlapping(engine, start(owner), end(owner))) {
+      batch.delete(Cf.RAFT, LocalKeys.remnant(start(remnant.getRegion())));
+      keepOutside(batch, remnant, owner);
+    }
+  }
+
+  /** Deletes a remnant with its rows, unless its record has changed. */
+  public static void delete(EngineReader engine, WriteBatch batch, Remnant remnant) {
+    Region range = remnant.getRegion();
+    if (overlapping(engine, start(range), end(range)).equals(List.of(remnant))) {
+      batch.delete(Cf.RAFT, LocalKeys.remnant(start(range)));
+      deleteRows(batch, start(range), end(range));
+    }
+  }
+
+  public static void deleteRows(WriteBatch batch, byte[] start, byte[] end) {
+    for (Cf cf : Cf.data()) {
+      batch.deleteRange(cf, DataKeys.of(start), DataKeys.endOf(end));
+    }
+  }
+
+  /** Restores the invariant at a start: an earlier release installs snapshots over the records. */
+  public static void reconcile(KvEngine engine) {
+    if (from(engine, Bytes.EMPTY, 1).isEmpty()) {
+      return;
+    }
+    for (RegionLocalState state : LocalRecords.regionStates(engine)) {
+      if (state.getState() != PeerState.Tombstone) {
+        try (WriteBatch batch = engine.newWriteBatch()) {
+          cutOut(engine, batch, state.getRegion());
+          if (batch.count() > 0) {
+            engine.write(batch, true);
+          }
+        }
+      }
+    }
+  }
+
+  /** The remnants that have keys of [start, end), in key order. */
+  public static List<Remnant> overlapping(EngineReader engine, byte[] start, byte[] end) {
+    List<Remnant> found = new ArrayList<>();
+    try (EngineIterator it = iterator(engine)) {
+      if (!it.seekForPrev(LocalKeys.remnant(start))) {
+        it.seekToFirst();
+      }
+      for (; it.valid(); it.next()) {
+        Remnant remnant = parse(it.value());
+        Region range = remnant.getRegion();
+        if (Bytes.overlap(start(range), end(range), start, end)) {
+          found.add(remnant);
+        } else if (Bytes.compare(start(range), start) > 0) {
+          break;
+        }
+      }
+    }
+    return found;
+  }
+
+  /** The remnants that start at or after a key, until their records reach {@code maxBytes}. */
+  public static List<Remnant> from(EngineReader engine, byte[] start, long maxBytes) {
+    List<Remnant> found = new ArrayList<>();
+    long bytes = 0;
+    try (EngineIterator it = iterator(engine)) {
+      for (it.seek(LocalKeys.remnant(start)); it.valid() && bytes < maxBytes; it.next()) {
+        found.add(parse(it.value()));
+        bytes += found.getLast().getSerializedSize();
+      }
+    }
+    return found;
+  }
+
+  private static EngineIterator iterator(EngineReader engine) {
+    byte[] first = LocalKeys.remnant(Bytes.EMPTY);
+    return engine.iterator(Cf.RAFT, first, Bytes.prefixEnd(first), ReadOptions.DEFAULT);
+  }
+
+  private static Remnant parse(byte[] stored) {
+    return LocalRecords.parse(Remnant.parser(), stored, "the record of a removed peer's rows");
+  }
+
+  private static byte[] start(Region region) {
+    return region.getStartKey().toByteArray();
+  }
+
+  private static byte[] end(Region region) {
+    return region.getEndKey().toByteArray();
+  }
+}
