@@ -19,6 +19,7 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.Remnants;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayDeque;
@@ -361,6 +362,7 @@ public final class Healer implements Agent {
    */
   private boolean isUnused(KeyRange range) {
     return parts.directory().isFree(range.start(), range.end())
+        && Remnants.overlapping(engine, range.start(), range.end()).isEmpty()
         && LocalRecords.regionStates(engine).stream()
             .filter(state -> state.getState() != PeerState.Tombstone)
             .noneMatch(state ->

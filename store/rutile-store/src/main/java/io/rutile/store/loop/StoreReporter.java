@@ -36,6 +36,7 @@ public final class StoreReporter {
   private final AtomicReference<@Nullable StoreReport> recovered = new AtomicReference<>();
   private final long startSeconds;
   private final LoadReport load = new LoadReport();
+  private final RemnantSweep sweep;
   private long lastSeconds;
   private long nextNanos;
   private volatile boolean stopping;
@@ -62,6 +63,7 @@ public final class StoreReporter {
     this.recover = recover;
     this.replicate = replicate;
     this.store = store;
+    this.sweep = new RemnantSweep(store);
     this.startSeconds = store.clock().wallMillis() / MILLIS_PER_SECOND;
     this.lastSeconds = startSeconds;
     this.nextNanos = store.clock().monotonicNanos();
@@ -158,9 +160,15 @@ public final class StoreReporter {
     if (reportedReplication != null) {
       request.setDrAutosyncStatus(reportedReplication);
     }
+    sweep.fill(request);
+    send(request.build());
+  }
+
+  private void send(StoreHeartbeatRequest request) {
     Async.thenAccept(
-        store.pd().storeHeartbeat(request.build()),
+        store.pd().storeHeartbeat(request),
         response -> {
+          sweep.onAnswer(request, response);
           if (response.hasReplicationStatus()) {
             replicate.accept(response.getReplicationStatus());
           }
