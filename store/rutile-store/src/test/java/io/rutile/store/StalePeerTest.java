@@ -13,6 +13,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
+import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -69,6 +70,47 @@ class StalePeerTest {
           cluster.runUntil(() -> cluster.store(away).region(region.getId()).isEmpty(), 30 * MINUTE);
       assertThat(gone).as("the removed peer goes").isTrue();
       assertThat(client.get("a")).isEqualTo("2");
+    }
+  }
+
+  /** Of its former members, one is down and the other's tombstone still lists it. */
+  @Test
+  void aRemovedPeerThatBlocksAnotherRegionsElectionGoesAtOnce() {
+    try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      replicate(cluster, "a");
+      awaitEqualReplicas(cluster);
+      Region whole = where(cluster, "a").getRegion();
+      cluster.crash(2);
+      var split =
+          cluster
+              .store(0)
+              .splitRegion(whole.getId(), whole.getRegionEpoch(), List.of(new byte[] {'m'}));
+      assertThat(cluster.runUntil(split.toCompletableFuture()::isDone, MINUTE)).isTrue();
+      client.put("z", "1");
+      cluster.start(cluster.add(RaftstoreConfig.defaults()));
+      replicate(cluster, "z");
+      for (int store = 1; store <= 2; store++) {
+        long storeId = cluster.storeId(store);
+        Peer peer =
+            whole.getPeersList().stream()
+                .filter(each -> each.getStoreId() == storeId)
+                .findFirst()
+                .orElseThrow();
+        change(cluster, whole.getId(), ConfChangeType.RemoveNode, peer);
+        cluster.runNanos(5 * SECOND);
+      }
+      assertThat(where(cluster, "z").getRegion().getPeersCount()).isEqualTo(2);
+      cluster.crash(0);
+      cluster.start(2);
+
+      assertThat(
+              cluster.runUntil(
+                  () -> where(cluster, "a").getLeader().getStoreId() == cluster.storeId(1),
+                  2 * MINUTE))
+          .isTrue();
+      assertThat(client.get("a")).isEqualTo("1");
     }
   }
 

@@ -9,6 +9,8 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.peer.Peer;
+import io.rutile.store.peer.PeerCommand;
+import io.rutile.store.peer.PeerHost;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalRecords;
@@ -49,9 +51,11 @@ final class MessageFilter {
   }
 
   private final StoreContext store;
+  private final PeerHost host;
   private final LinkedHashMap<Long, RaftMessage> earlyVotes = new LinkedHashMap<>();
 
-  MessageFilter(StoreContext store) {
+  MessageFilter(StoreContext store, PeerHost host) {
+    this.host = host;
     this.store = store;
   }
 
@@ -121,7 +125,9 @@ final class MessageFilter {
     if (message.hasExtraMsg() || !mayCreate(message.getMessage())) {
       return Verdict.DROP;
     }
-    if (overlaps(message)) {
+    List<RegionImage> blocking = blocking(message);
+    if (!blocking.isEmpty()) {
+      blocking.forEach(other -> host.post(other.id(), new PeerCommand.BlocksVote(other.id())));
       keepEarlyVote(message);
       return Verdict.DROP;
     }
@@ -181,12 +187,16 @@ final class MessageFilter {
         || message.getMsgType() == MessageType.MsgRequestPreVote;
   }
 
-  /** The range belongs to a region that is here: its split has not come this far yet. */
-  private boolean overlaps(RaftMessage message) {
+  /** The regions here that have keys of a candidate, since they have not applied its split. */
+  private List<RegionImage> blocking(RaftMessage message) {
+    if (!isVote(message.getMessage())) {
+      return List.of();
+    }
     byte[] start = message.getStartKey().toByteArray();
     byte[] end = message.getEndKey().toByteArray();
-    return isVote(message.getMessage())
-        && !store.directory().overlapping(start, end).stream().allMatch(this::isMerged);
+    return store.directory().overlapping(start, end).stream()
+        .filter(image -> !isMerged(image))
+        .toList();
   }
 
   /** Such a region may be waiting for a snapshot from the very candidate that asks for a vote. */

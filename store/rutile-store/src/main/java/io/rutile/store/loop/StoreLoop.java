@@ -71,7 +71,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.index = index;
     this.store = store;
     this.links = links;
-    this.filter = new MessageFilter(store);
+    this.filter = new MessageFilter(store, this);
     this.awaited = new AwaitedSources(store, this, peers);
     this.outbound = new Outbound(links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);

@@ -22,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * while it could not hear of it. Owned by: store loop.
  *
  * <p>When no leader was known for the length of a check, the other members are asked; after {@code
- * max-leader-missing-duration} the placement driver is. A peer that is no member any more goes with
- * its data. A leader that keeps silent counts as none: a learner, which never stands for election,
- * would believe in it for ever.
+ * max-leader-missing-duration}, or as soon as the peer blocks another region's election, PD is. A
+ * peer that is no member any more goes. A leader that keeps silent counts as none: a learner, which
+ * never stands for election, would believe in it for ever.
  *
  * <p>When the placement driver does not know the region at all, and all its keys belong to others
  * with later versions, the region was merged: one that lives keeps some of its keys, and nobody
@@ -79,6 +79,13 @@ final class LeaderWatch {
               "leader missing longer than max-leader-missing-duration, asking PD whether this peer"
                   + " is stale");
       askDriver();
+    }
+  }
+
+  /** With a leader, this peer will soon apply the split. Without, it may have been removed. */
+  void onBlocksVote() {
+    if (missingTicks > 0) {
+      askAll();
     }
   }
 

@@ -304,6 +304,7 @@ public final class Peer {
       case PeerCommand.Thaw thaw -> merge.onAbandoned();
       case PeerCommand.GiveWay request -> merge.onGiveWay(request);
       case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
+      case PeerCommand.BlocksVote _ -> leaderWatch.onBlocksVote();
       case PeerCommand.Absorbed absorbed -> host.retire(this);
       case PeerCommand.DataProbed _ -> offers.onDataProbed();
       case PeerCommand.LocksReplicated locks -> handover.transferWithLocks(locks.successorId());

@@ -186,6 +186,9 @@ public sealed interface PeerCommand extends StoreCommand {
    */
   record ForceLogCut(long regionId) implements PeerCommand {}
 
+  /** The peer's range keeps a newer region from voting here. May be lost: the vote comes again. */
+  record BlocksVote(long regionId) implements PeerCommand {}
+
   /** What keeps a region sound beside serving it. */
   sealed interface Maintenance extends PeerCommand {}
 
