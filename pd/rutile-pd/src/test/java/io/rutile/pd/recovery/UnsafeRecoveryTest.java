@@ -112,6 +112,7 @@ class UnsafeRecoveryTest {
     assertThat(stages())
         .startsWith(
             "collect report",
+            "Unsafe recovery plan",
             "force leader for commit merge",
             "force leader",
             "demote failed voter");

@@ -18,7 +18,8 @@ import org.slf4j.LoggerFactory;
 /**
  * Deletes the {@link Remnants} that PD releases. Each store heartbeat names some, with their age,
  * and PD releases those whose range it has seen alive on other stores within that time. A PD that
- * knows nothing of remnants could not recover from them either, so its answer releases all.
+ * knows nothing of remnants could not recover from them either, so its answer releases those of
+ * removed peers.
  *
  * <p>Safe for use by any thread. The engine is used only on the install worker, so a heartbeat
  * never waits for the disk.
@@ -61,7 +62,7 @@ final class RemnantSweep {
                     ? response.getReleased().getIndexesList().stream()
                         .map(request::getRemnants)
                         .toList()
-                    : Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES));
+                    : ofFormerPeers());
             turnPage();
           } catch (EngineException e) {
             if (!EngineException.isCorruption(e)) {
@@ -74,6 +75,13 @@ final class RemnantSweep {
             busy.set(false);
           }
         });
+  }
+
+  /** A split region that never had a peer here may have none anywhere, if PD reused its ID. */
+  private List<Remnant> ofFormerPeers() {
+    return Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream()
+        .filter(remnant -> remnant.getIndex() > 0)
+        .toList();
   }
 
   private void delete(List<Remnant> released) {
