@@ -80,11 +80,6 @@ public final class Connection {
         .toList();
   }
 
-  /** The store is holding events back, so their wait does not count against the client. */
-  public void onThrottled() {
-    sink.resetUnreadTicks();
-  }
-
   /** False while the client has left so many errors unread that its requests have to wait. */
   public boolean acceptsRequests() {
     return !sink.isFullOfErrors();

@@ -126,10 +126,6 @@ final class EventSink {
     return unreadTicks;
   }
 
-  synchronized void resetUnreadTicks() {
-    unreadTicks = 0;
-  }
-
   /** The subscriptions that have rows in the queue. */
   synchronized Set<Subscription> owners() {
     Set<Subscription> owners = new HashSet<>();

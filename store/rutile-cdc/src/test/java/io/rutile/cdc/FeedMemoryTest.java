@@ -159,20 +159,6 @@ class FeedMemoryTest {
   }
 
   @Test
-  void aThrottledClientIsNotCongested() {
-    cdc.put("k", QUOTA, 2);
-    Client throttled = cdc.subscribe(1);
-    cdc.subscribe(1).read();
-    for (int second = 0; second < 20; second++) {
-      throttled.connection.onThrottled();
-      cdc.advance(Duration.ofSeconds(1));
-    }
-
-    assertThat(throttled.read().errors).isEmpty();
-    assertThat(throttled.rows(COMMITTED)).hasSize(1);
-  }
-
-  @Test
   void aScanWaitsForItsClientForFiveMinutes() {
     writeHistory(100);
     Client stalled = cdc.subscribe(1);

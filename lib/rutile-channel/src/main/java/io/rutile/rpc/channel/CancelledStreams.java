@@ -7,11 +7,11 @@ import io.netty.handler.codec.http2.Http2ConnectionHandler;
 import io.netty.handler.codec.http2.Http2Exception;
 
 /**
- * Frees the unsent requests of cancelled calls while a socket is full. Netty would keep them until
- * the socket takes their resets, although their callers no longer count them. Owned by the
- * connection's event loop.
+ * Frees the unsent messages of cancelled calls while a socket is full. Netty would keep them until
+ * the socket takes their resets, although their calls have ended. Owned by the connection's event
+ * loop.
  */
-final class CancelledStreams extends ChannelOutboundHandlerAdapter {
+public final class CancelledStreams extends ChannelOutboundHandlerAdapter {
   /**
    * Flow control keeps data far below this, but not the headers of one cancelled call after
    * another.

@@ -7,6 +7,7 @@ import io.netty.channel.ChannelInboundHandlerAdapter;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.log.LogThrottle;
+import io.rutile.rpc.buffers.NetworkBuffers;
 import java.lang.management.ManagementFactory;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -85,11 +86,7 @@ public final class ConnectionLimit {
               "too many connections, closing idle ones; look for a leak, or raise ulimit -n"
                   + " and the heap size");
     }
-    // From the head of the pipeline, past HTTP/2's graceful shutdown, which keeps the descriptor.
-    ChannelHandlerContext head = victim.channel.pipeline().firstContext();
-    if (head != null) {
-      var _ = head.close();
-    }
+    NetworkBuffers.abort(victim.channel);
   }
 
   private synchronized @Nullable Connection add(Connection connection) {

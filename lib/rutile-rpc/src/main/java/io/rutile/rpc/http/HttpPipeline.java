@@ -1,8 +1,7 @@
 package io.rutile.rpc.http;
 
 import io.netty.channel.ChannelHandler;
-import io.netty.channel.ChannelHandlerContext;
-import io.netty.channel.ChannelPromise;
+import io.netty.handler.codec.http.HttpRequestDecoder;
 import io.netty.handler.codec.http.HttpResponseEncoder;
 import io.netty.handler.timeout.IdleStateHandler;
 import io.rutile.rpc.access.AccessControl;
@@ -49,8 +48,7 @@ public final class HttpPipeline {
    *
    * @param session null without TLS
    */
-  public List<ChannelHandler> handlers(
-      @Nullable SSLSession session, ConnectionBuffers.Account account) {
+  public List<ChannelHandler> handlers(@Nullable SSLSession session) {
     var requests =
         new HttpConnectionHandler(
             router, HttpGuard.of(tls, session, access), executor, buffers, maxBodyBytes);
@@ -60,22 +58,10 @@ public final class HttpPipeline {
           protected boolean isContentAlwaysEmpty(io.netty.handler.codec.http.HttpResponse head) {
             return requests.isAnsweringHead() || super.isContentAlwaysEmpty(head);
           }
-
-          @Override
-          public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise)
-              throws Exception {
-            super.write(ctx, message, promise.unvoid().addListener(_ -> account.recount()));
-          }
-
-          @Override
-          public void flush(ChannelHandlerContext ctx) {
-            ctx.flush();
-            account.recount();
-          }
         };
     return List.of(
         new IdleStateHandler(0, 0, IDLE_SECONDS, TimeUnit.SECONDS),
-        new CountedRequestDecoder(account),
+        new HttpRequestDecoder(),
         encoder,
         requests);
   }

@@ -12,10 +12,8 @@ import io.netty.channel.group.DefaultChannelGroup;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.GlobalEventExecutor;
-import io.netty.util.internal.PlatformDependent;
-import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
-import io.rutile.rpc.netty.DirectMemory;
+import io.rutile.rpc.buffers.NetworkBuffers;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -72,7 +70,6 @@ public final class HttpServer implements AutoCloseable {
             .channel(loops.serverChannelType())
             .option(ChannelOption.SO_REUSEADDR, true)
             .childOption(ChannelOption.TCP_NODELAY, true)
-            .childOption(ChannelOption.ALLOCATOR, DirectMemory.serverAllocator())
             .childHandler(new Connections(pipeline, tls, connections));
     var bound = bootstrap.bind(host, port).awaitUninterruptibly();
     if (!bound.isSuccess()) {
@@ -100,8 +97,6 @@ public final class HttpServer implements AutoCloseable {
     private final HttpPipeline http;
     private final @Nullable TlsIdentity tls;
     private final ChannelGroup all;
-    private final ConnectionBuffers buffers =
-        new ConnectionBuffers(new MemoryQuota(PlatformDependent.maxDirectMemory() / 16));
     private final ConnectionLimit limit =
         new ConnectionLimit(
             Math.min(
@@ -118,25 +113,20 @@ public final class HttpServer implements AutoCloseable {
     protected void initChannel(Channel channel) {
       all.add(channel);
       limit.admit(channel, () -> false);
-      ConnectionBuffers.Account account = buffers.newAccount();
-      account.attach(channel);
+      var _ = NetworkBuffers.PROCESS.open(channel);
       if (tls == null) {
-        channel.pipeline().addLast(http.handlers(null, account).toArray(ChannelHandler[]::new));
+        channel.pipeline().addLast(http.handlers(null).toArray(ChannelHandler[]::new));
         return;
       }
-      channel
-          .pipeline()
-          .addLast(new CountedTlsHandler(tls.pagesContext().newEngine(channel.alloc()), account));
-      channel.pipeline().addLast(new AfterHandshake(http, account));
+      channel.pipeline().addLast(new SslHandler(tls.pagesContext().newEngine(channel.alloc())));
+      channel.pipeline().addLast(new AfterHandshake(http));
     }
   }
 
   private static final class AfterHandshake extends ChannelInboundHandlerAdapter {
     private final HttpPipeline http;
-    private final ConnectionBuffers.Account account;
 
-    AfterHandshake(HttpPipeline http, ConnectionBuffers.Account account) {
-      this.account = account;
+    AfterHandshake(HttpPipeline http) {
       this.http = http;
     }
 
@@ -152,7 +142,7 @@ public final class HttpServer implements AutoCloseable {
       }
       var session = ctx.pipeline().get(SslHandler.class).engine().getSession();
 
-      ctx.pipeline().addLast(http.handlers(session, account).toArray(ChannelHandler[]::new));
+      ctx.pipeline().addLast(http.handlers(session).toArray(ChannelHandler[]::new));
       ctx.pipeline().remove(this);
     }
 

@@ -9,26 +9,21 @@ import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
 import io.grpc.Status;
 import io.rutile.rpc.access.CallerChain;
+import io.rutile.rpc.buffers.BufferAccount;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
-import org.jspecify.annotations.Nullable;
 
 /**
- * Hands a call that came in to another server, whatever its kind, and its answers back.
+ * Hands a call of a {@link OnePortServer} to another server, whatever its kind, and its answers
+ * back.
  *
  * <p>A message is asked for on one side when the other side can take it, so a proxied stream is as
  * slow as its slower end and buffers one message. What the onward call holds in network buffers
- * counts against the {@link TransportQuota}, and a call that does not fit is reset.
+ * counts toward the caller's {@link BufferAccount}.
  */
 public final class CallProxy {
   /** The flow-control window of a store's forwarded calls. */
   public static final int WINDOW_BYTES = 1 << 20;
-
-  /** gRPC serializes into buffers of up to this size, which the allocator rounds up. */
-  private static final int ROUNDING_BYTES = 1 << 20;
-
-  /** Several times the heap that a paused call's frames take if they are tiny. */
-  static final int FRAME_OBJECTS_BYTES = 512 << 10;
 
   /** A ready call's queue is not counted, and tiny messages take many times their size in it. */
   private static final int READY_BYTES = 256;
@@ -43,14 +38,15 @@ public final class CallProxy {
    */
   public static <Q, R> ServerCall.Listener<Q> start(
       ServerCall<Q, R> call, Metadata headers, Channel target, int windowBytes) {
-    Buffers partial = new Buffers();
+    CallMemory memory = CallMemory.current();
+    Buffers partial = new Buffers(memory.buffers);
     ClientCall<Q, R> onward =
         target.newCall(
             call.getMethodDescriptor(),
             CallOptions.DEFAULT
                 .withOnReadyThreshold(READY_BYTES)
                 .withStreamTracerFactory(new Receiving(partial)));
-    Answers<Q, R> answers = new Answers<>(call, onward, partial, windowBytes);
+    Answers<Q, R> answers = new Answers<>(call, onward, memory, partial, windowBytes);
     CallerChain.append(headers, call);
     onward.start(answers, headers);
     onward.request(1);
@@ -77,8 +73,8 @@ public final class CallProxy {
     @Override
     public void onMessage(Q message) {
       MethodDescriptor<Q, R> method = answers.call.getMethodDescriptor();
-      long bytes = BufferedCall.sizeOf(message, method.getRequestMarshaller());
-      if (answers.requests.buffers.reserve(bytes + Math.min(bytes, ROUNDING_BYTES))) {
+      long bytes = MemoryQuotaInterceptor.sizeOf(message, method.getRequestMarshaller());
+      if (answers.requests.buffers.reserve(bytes)) {
         onward.sendMessage(message);
         answers.requests.sent();
       } else {
@@ -122,17 +118,24 @@ public final class CallProxy {
   private static final class Answers<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
     private final Buffers partial;
-    private final long pausedBytes;
+    private final CallMemory memory;
+    private final int windowBytes;
     final Pace requests;
     final Pace responses;
     volatile boolean ended;
 
-    Answers(ServerCall<Q, R> call, ClientCall<Q, R> onward, Buffers partial, int windowBytes) {
-      this.pausedBytes = 2L * windowBytes + FRAME_OBJECTS_BYTES; // The allocator rounds frames up.
+    Answers(
+        ServerCall<Q, R> call,
+        ClientCall<Q, R> onward,
+        CallMemory memory,
+        Buffers partial,
+        int windowBytes) {
+      this.memory = memory;
+      this.windowBytes = windowBytes;
       this.call = call;
       this.partial = partial;
-      this.requests = new Pace(onward::isReady, () -> call.request(1));
-      this.responses = new Pace(call::isReady, () -> onward.request(1));
+      this.requests = new Pace(memory.buffers, onward::isReady, () -> call.request(1));
+      this.responses = new Pace(memory.buffers, call::isReady, () -> onward.request(1));
     }
 
     @Override
@@ -149,7 +152,7 @@ public final class CallProxy {
       call.sendMessage(message);
       if (call.getMethodDescriptor().getType().serverSendsOneMessage()
           || call.isReady()
-          || responses.buffers.reserve(pausedBytes)) {
+          || responses.buffers.reserve(windowBytes)) {
         responses.sent();
       }
     }
@@ -163,8 +166,8 @@ public final class CallProxy {
     public void onClose(Status status, Metadata trailers) {
       boolean open = !ended;
       ended = true;
-      // A refused request has closed the call already.
-      if (open && !call.isCancelled() && MemoryQuotaTracer.currentRefusal() == null) {
+      // A refused request ends the call by itself.
+      if (open && !call.isCancelled() && memory.refusal() == null) {
         call.close(status, trailers);
       }
     }
@@ -173,13 +176,14 @@ public final class CallProxy {
   /** Asks for the next message of one direction when its receiving end can take one. */
   private static final class Pace {
     /** Held until the receiving end is ready. */
-    final Buffers buffers = new Buffers();
+    final Buffers buffers;
 
     private final BooleanSupplier receiverReady;
     private final Runnable askNext;
     private boolean owed;
 
-    Pace(BooleanSupplier receiverReady, Runnable askNext) {
+    Pace(BufferAccount account, BooleanSupplier receiverReady, Runnable askNext) {
+      this.buffers = new Buffers(account);
       this.receiverReady = receiverReady;
       this.askNext = askNext;
     }
@@ -199,24 +203,21 @@ public final class CallProxy {
     }
   }
 
-  /** A reservation for the call that is current when it is made. Thread-safe. */
-  private static final class Buffers {
-    private final StalledStreams.@Nullable Call stream = MemoryQuotaTracer.currentStream();
-    private final AtomicLong reserved = new AtomicLong();
+  /** What the onward connection holds for the call. Thread-safe. */
+  private record Buffers(BufferAccount account, AtomicLong held) {
+    Buffers(BufferAccount account) {
+      this(account, new AtomicLong());
+    }
 
-    /** If this fails the call is reset, which cancels the onward call. */
+    /** If this fails the call is evicted, which cancels the onward call. */
     boolean reserve(long bytes) {
-      if (stream != null && !stream.reserveProxiedOrReset(bytes)) {
-        return false;
-      }
-      reserved.addAndGet(bytes);
-      return true;
+      held.addAndGet(bytes);
+      account.addExternal(bytes);
+      return account.admit();
     }
 
     void release() {
-      if (stream != null) {
-        stream.releaseProxied(reserved.getAndSet(0));
-      }
+      account.addExternal(-held.getAndSet(0));
     }
   }
 

@@ -50,8 +50,8 @@ final class DirectStreams extends ChannelDuplexHandler {
 
   private final Http2Connection connection;
   private final Http2Connection.PropertyKey directKey;
-  private final PartialFrames partial;
-  private final FrameScanner inbound;
+  private final FrameScanner inbound =
+      new FrameScanner(Http2CodecUtil.connectionPrefaceBuf().readableBytes());
   private final FrameScanner outbound = new FrameScanner(0);
   private final int repaidAt;
   private @Nullable ChannelHandlerContext context;
@@ -60,9 +60,7 @@ final class DirectStreams extends ChannelDuplexHandler {
   private boolean grpcMustRead;
   private boolean grpcMustWrite;
 
-  DirectStreams(Http2Connection connection, PartialFrames partial, int windowBytes) {
-    this.partial = partial;
-    this.inbound = partial.scanner;
+  DirectStreams(Http2Connection connection, int windowBytes) {
     this.connection = connection;
     this.directKey = connection.newKey();
     this.repaidAt = windowBytes / REPAID_SHARE;
@@ -115,7 +113,6 @@ final class DirectStreams extends ChannelDuplexHandler {
           onData(bytes, at);
         } else {
           notePing(inbound);
-          partial.onFrameHeader();
         }
       }
       passOn(bytes, bytes.writerIndex());

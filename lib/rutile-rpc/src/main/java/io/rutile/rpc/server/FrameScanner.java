@@ -3,7 +3,6 @@ package io.rutile.rpc.server;
 import static io.rutile.rpc.channel.DirectFrames.HEADER_BYTES;
 
 import io.netty.buffer.ByteBuf;
-import io.netty.handler.codec.http2.Http2Flags;
 
 /**
  * Follows the frame boundaries in one direction of an HTTP/2 connection. Owned by its event loop.
@@ -58,14 +57,6 @@ final class FrameScanner {
 
   boolean hasFlags() {
     return (byte) head != 0;
-  }
-
-  boolean endsHeaders() {
-    return (head & Http2Flags.END_HEADERS) != 0;
-  }
-
-  boolean isBetweenFrames() {
-    return headerBytes == 0 && payloadLeft == 0;
   }
 
   int streamId() {

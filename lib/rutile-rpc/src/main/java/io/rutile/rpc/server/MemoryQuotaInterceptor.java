@@ -1,75 +1,124 @@
 package io.rutile.rpc.server;
 
+import com.google.protobuf.MessageLite;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
 import io.grpc.ForwardingServerCallListener.SimpleForwardingServerCallListener;
 import io.grpc.Metadata;
+import io.grpc.MethodDescriptor.Marshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.buffers.BufferAccount;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.UncheckedIOException;
 
-/** Refuses calls while the memory for messages is used up. Stateless but for the quota. */
-final class MemoryQuotaInterceptor implements ServerInterceptor {
-  private final MemoryQuota quota;
-
-  MemoryQuotaInterceptor(MemoryQuota quota) {
-    this.quota = quota;
-  }
-
+/**
+ * Applies a call's {@link CallMemory} between gRPC and the service. While the request quota is used
+ * up, it refuses all new calls but those of peers.
+ */
+record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    if (quota.isUsedUp()) {
+    CallMemory memory = CallMemory.current();
+    if (quota.isUsedUp() && !memory.buffers.isPeer()) {
       call.close(Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal()), new Metadata());
       return new ServerCall.Listener<>() {};
     }
-    // Netty sizes the array by the connection's earlier headers, even those of closed streams.
-    // Forwarded and deferred calls keep their headers, so every service gets an exact copy.
-    Metadata compact = new Metadata();
-    compact.merge(headers);
-    return new RefusingListener<>(call, start(call, compact, next));
+    Responses<Q, R> responses = new Responses<>(call, memory.buffers);
+    return new Requests<>(next.startCall(responses, headers), responses, memory);
   }
 
-  private static <Q, R> ServerCall.Listener<Q> start(
-      ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    StalledStreams.Call stream = MemoryQuotaTracer.currentStream();
-    if (stream == null) {
-      return next.startCall(call, headers);
+  static <M> int sizeOf(M message, Marshaller<M> marshaller) {
+    if (message instanceof MessageLite proto) {
+      return proto.getSerializedSize();
     }
-    if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
-      SingleResponseCall<Q, R> single = new SingleResponseCall<>(call);
-      return single.closingOnCancel(next.startCall(new BufferedCall<>(single, stream), headers));
+    try (InputStream unread = marshaller.stream(message)) {
+      return unread.available();
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
     }
-    BufferedCall<Q, R> buffered = new BufferedCall<>(call, stream);
-    return buffered.releasing(next.startCall(buffered, headers));
+  }
+
+  /**
+   * Makes room for each response before it is serialized. An evicted call sends nothing more, so
+   * its client gets an error after an unbroken prefix of the responses. Guarded by {@code this}.
+   */
+  private static final class Responses<Q, R> extends SimpleForwardingServerCall<Q, R> {
+    private final BufferAccount buffers;
+    private boolean unflushed;
+    private boolean discarded;
+
+    Responses(ServerCall<Q, R> call, BufferAccount buffers) {
+      super(call);
+      this.buffers = buffers;
+    }
+
+    @Override
+    public synchronized void sendMessage(R message) {
+      buffers.reserve(sizeOf(message, getMethodDescriptor().getResponseMarshaller()));
+      try {
+        if (!discarded && buffers.admit()) {
+          super.sendMessage(message);
+          unflushed = true;
+        }
+      } finally {
+        buffers.settle();
+      }
+    }
+
+    @Override
+    public boolean isReady() {
+      return !buffers.isEvicted() && super.isReady();
+    }
+
+    @Override
+    public synchronized void close(Status status, Metadata trailers) {
+      if (!discarded && !buffers.isEvicted()) {
+        unflushed = false;
+        super.close(status, trailers);
+      }
+    }
+
+    /** gRPC keeps a single response's last buffer until the call is closed, or else leaks it. */
+    synchronized void discard() {
+      discarded = true;
+      if (unflushed) {
+        super.close(Status.CANCELLED, new Metadata());
+      }
+    }
   }
 
   /** Hides a refused message from the service, and all that follows it. */
-  private static final class RefusingListener<Q, R> extends SimpleForwardingServerCallListener<Q> {
-    private final ServerCall<Q, R> call;
+  private static final class Requests<Q> extends SimpleForwardingServerCallListener<Q> {
+    private final Responses<Q, ?> call;
+    private final CallMemory memory;
     private boolean refused;
 
-    RefusingListener(ServerCall<Q, R> call, ServerCall.Listener<Q> handler) {
-      super(handler);
+    Requests(ServerCall.Listener<Q> service, Responses<Q, ?> call, CallMemory memory) {
+      super(service);
       this.call = call;
+      this.memory = memory;
     }
 
     @Override
     public void onMessage(Q message) {
-      Status refusal = MemoryQuotaTracer.currentRefusal();
+      Status refusal = memory.refusal();
       if (refusal == null) {
         try {
           super.onMessage(message);
         } finally {
-          MemoryQuotaTracer.releaseStreamed();
+          memory.releaseStreamed();
         }
       } else if (!refused) {
         refused = true;
-        StalledStreams.Call stream = MemoryQuotaTracer.currentStream();
-        if (stream == null || call.getMethodDescriptor().getType().clientSendsOneMessage()) {
+        if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
           call.close(refusal, new Metadata());
         } else {
-          stream.end(refusal);
+          memory.abort.accept(refusal);
         }
       }
     }
@@ -78,6 +127,17 @@ final class MemoryQuotaInterceptor implements ServerInterceptor {
     public void onHalfClose() {
       if (!refused) {
         super.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onCancel() {
+      try {
+        if (call.getMethodDescriptor().getType().serverSendsOneMessage()) {
+          call.discard();
+        }
+      } finally {
+        super.onCancel();
       }
     }
   }

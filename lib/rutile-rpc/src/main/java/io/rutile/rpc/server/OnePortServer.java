@@ -14,14 +14,13 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
-import io.netty.util.internal.PlatformDependent;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
-import io.rutile.rpc.http.ConnectionBuffers;
+import io.rutile.rpc.buffers.NetworkBuffers;
+import io.rutile.rpc.channel.CancelledStreams;
 import io.rutile.rpc.http.ConnectionLimit;
 import io.rutile.rpc.http.HttpPipeline;
 import io.rutile.rpc.http.Router;
-import io.rutile.rpc.netty.DirectMemory;
 import io.rutile.rpc.netty.EventLoops;
 import io.rutile.rpc.netty.ServerStartException;
 import io.rutile.rpc.tls.TlsIdentity;
@@ -44,8 +43,8 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Also served: {@code grpc.health.v1.Health}, which says SERVING for the empty service name,
  * because clients ask that before they adopt a leader; and reflection. Clients may ping every ten
- * seconds on connections without calls. Messages under way are held to a {@link MemoryQuota}.
- * Metadata that nobody here knows is ignored.
+ * seconds on connections without calls. Requests are held to a {@link MemoryQuota}, and their
+ * buffers to the {@link NetworkBuffers}. Metadata that nobody here knows is ignored.
  *
  * <p>gRPC handlers run where {@link Builder#executor} says. The default is a virtual thread for
  * each call; a service that never blocks may ask for {@link Builder#onEventLoop()} and saves a
@@ -58,6 +57,7 @@ public final class OnePortServer implements AutoCloseable {
   private static final int PERMIT_PING_MILLIS = 500;
   private static final int MAX_METADATA_BYTES = 64 << 10;
   private static final int HEAP_BYTES_PER_CONNECTION = 128 << 10;
+  private static final int HEAP_BYTES_PER_CALL = 32 << 10;
   private static final int MAX_BODY_BYTES = 8 << 20;
   private static final int MAX_UNROUTED_BODY_BYTES = 4 << 10;
   private static final long CLOSE_MILLIS = 1_000;
@@ -65,7 +65,6 @@ public final class OnePortServer implements AutoCloseable {
   private final Server server;
   private final HealthStatusManager health;
   private final MemoryQuota quota;
-  private final ReceiveQuota receiving;
   private final LateServices lateServices;
   private final ExecutorService virtualThreads;
 
@@ -73,13 +72,11 @@ public final class OnePortServer implements AutoCloseable {
       Server server,
       HealthStatusManager health,
       MemoryQuota quota,
-      ReceiveQuota receiving,
       LateServices lateServices,
       ExecutorService virtualThreads) {
     this.server = server;
     this.health = health;
     this.quota = quota;
-    this.receiving = receiving;
     this.lateServices = lateServices;
     this.virtualThreads = virtualThreads;
   }
@@ -97,11 +94,6 @@ public final class OnePortServer implements AutoCloseable {
     return quota;
   }
 
-  /** What is reserved for partly received messages. */
-  long receivingBytes() {
-    return receiving.usedBytes();
-  }
-
   /**
    * What the health service says from now on, for the empty service name. While a server does not
    * serve, calls to services that are not there are UNAVAILABLE, later UNIMPLEMENTED.
@@ -113,9 +105,7 @@ public final class OnePortServer implements AutoCloseable {
 
   /** Adds a service to the running server. */
   public void addService(BindableService service) {
-    ServerServiceDefinition bound = service.bindService();
-    receiving.addService(bound);
-    lateServices.add(bound);
+    lateServices.add(service.bindService());
   }
 
   /**
@@ -170,8 +160,8 @@ public final class OnePortServer implements AutoCloseable {
             ConnectionLimit.shareOfOpenFiles(8),
             ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CONNECTION));
     private int maxBodyBytes = MAX_UNROUTED_BODY_BYTES;
-    private TransportQuota transport =
-        new TransportQuota(PlatformDependent.maxDirectMemory(), Runtime.getRuntime().maxMemory());
+    private NetworkBuffers buffers = NetworkBuffers.PROCESS;
+    private long maxCalls = ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CALL);
     private boolean serving = true;
 
     private Builder() {}
@@ -214,8 +204,9 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    Builder transportQuota(TransportQuota limits) {
-      this.transport = limits;
+    Builder transportLimits(NetworkBuffers shared, int calls) {
+      this.buffers = shared;
+      this.maxCalls = calls;
       return this;
     }
 
@@ -276,36 +267,33 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     /**
-     * Exempts a method from the {@link ReceiveQuota}: one that only the cluster's servers call, on
-     * a few streams each, and that has to work under any client load.
+     * Exempts a method from eviction and admission: one that only the cluster's servers call, on a
+     * few streams each, and that has to work under any client load.
      */
     public Builder peerStream(MethodDescriptor<?, ?> method) {
       peerPaths.add("/" + method.getFullMethodName());
       return this;
     }
 
-    /** The first one is next to gRPC. */
-    private List<ChannelHandler> beforeGrpc(
-        GrpcHttp2ConnectionHandler grpc,
-        ConnectionBuffers.Account account,
-        MemoryQuota limit,
-        ReceiveQuota receiving) {
-      Duration stallTimeout = config.keepAlive().plus(config.keepAliveTimeout());
-      PartialMessages.install(
-          grpc,
-          receiving,
-          transport.newBufferAccount(),
-          transport.newCallAccount(),
-          stallTimeout,
-          account::markPeer);
-      ChannelHandler stalls = new StalledStreams(grpc, limit, transport, account, stallTimeout);
-      PartialFrames frames = new PartialFrames(grpc);
-      account.include(frames::heldBytes);
-      return List.of(
-          stalls,
-          direct.isEmpty()
-              ? frames
-              : new DirectStreams(grpc.connection(), frames, config.streamWindowBytes()));
+    private OnePortNegotiator negotiator(MemoryQuota limit) {
+      Duration stall = config.keepAlive().plus(config.keepAliveTimeout());
+      return new OnePortNegotiator(
+          new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
+          tls,
+          new ConnectionLimit(maxConnections),
+          buffers,
+          new ConnectionCalls.Limits(
+              limit, new MemoryQuota(maxCalls), Set.copyOf(peerPaths), stall),
+          this::beforeGrpc);
+    }
+
+    private List<ChannelHandler> beforeGrpc(GrpcHttp2ConnectionHandler grpc) {
+      List<ChannelHandler> handlers =
+          new ArrayList<>(List.of(new CancelledStreams(), new CopiedSlices()));
+      if (!direct.isEmpty()) {
+        handlers.add(new DirectStreams(grpc.connection(), config.streamWindowBytes()));
+      }
+      return handlers;
     }
 
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
@@ -329,22 +317,14 @@ public final class OnePortServer implements AutoCloseable {
       MalformedRequests.install();
       DepartedClients.install();
       MemoryQuota limit = quota == null ? new MemoryQuota(config.memoryQuotaBytes()) : quota;
-      ReceiveQuota receiving = new ReceiveQuota(limit, messageBytesMax(limit), peerPaths);
       HealthStatusManager health = new HealthStatusManager();
       LateServices late = new LateServices(serving);
       NettyServerBuilder builder =
           NettyServerBuilder.forAddress(new InetSocketAddress(host, port))
-              .withChildOption(ChannelOption.ALLOCATOR, DirectMemory.serverAllocator())
-              .protocolNegotiator(
-                  new OnePortNegotiator(
-                      new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
-                      tls,
-                      new ConnectionLimit(maxConnections),
-                      transport.newConnectionBuffers(),
-                      (grpc, account) -> beforeGrpc(grpc, account, limit, receiving)))
+              .protocolNegotiator(negotiator(limit))
               .executor(executor)
               .fallbackHandlerRegistry(late)
-              .addStreamTracerFactory(MemoryQuotaTracer.factory(limit));
+              .addStreamTracerFactory(ConnectionCalls.TRACERS);
       limits(builder, limit);
       if (!direct.isEmpty()) {
         builder
@@ -369,14 +349,14 @@ public final class OnePortServer implements AutoCloseable {
         checkCallers(builder, tls);
       }
       if (config.gzip() != null) {
-        builder.intercept(config.gzip()); // after the quota, which must see what is compressed
+        builder.intercept(config.gzip());
       }
       builder.intercept(new MemoryQuotaInterceptor(limit));
       services.forEach(service -> builder.addService(ReservingMarshaller.install(service)));
       builder.addService(ReservingMarshaller.install(health.getHealthService().bindService()));
       builder.addService(
           ReservingMarshaller.install(ProtoReflectionServiceV1.newInstance().bindService()));
-      return listen(builder.build(), health, limit, receiving, late);
+      return listen(builder.build(), health, limit, late);
     }
 
     private void checkCallers(NettyServerBuilder builder, TlsIdentity identity) {
@@ -389,12 +369,7 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     private OnePortServer listen(
-        Server server,
-        HealthStatusManager health,
-        MemoryQuota limit,
-        ReceiveQuota receiving,
-        LateServices late) {
-      server.getImmutableServices().forEach(receiving::addService);
+        Server server, HealthStatusManager health, MemoryQuota limit, LateServices late) {
       try {
         server.start();
       } catch (IOException e) {
@@ -402,7 +377,7 @@ public final class OnePortServer implements AutoCloseable {
         throw ServerStartException.cannotListen(host, port, e);
       }
       health.setStatus("", serving ? ServingStatus.SERVING : ServingStatus.NOT_SERVING);
-      return new OnePortServer(server, health, limit, receiving, late, virtualThreads);
+      return new OnePortServer(server, health, limit, late, virtualThreads);
     }
 
     /** A message is on the heap before it can be refused, so it gets less than a large quota. */

@@ -14,13 +14,10 @@ import io.netty.handler.codec.ByteToMessageDecoder;
 import io.netty.handler.ssl.SslHandler;
 import io.netty.handler.ssl.SslHandshakeCompletionEvent;
 import io.netty.util.concurrent.Future;
-import io.rutile.rpc.http.ConnectionBuffers;
-import io.rutile.rpc.http.ConnectionLimit;
-import io.rutile.rpc.http.CountedTlsHandler;
-import io.rutile.rpc.http.HttpPipeline;
-import io.rutile.rpc.http.ReadBuffers;
+import io.rutile.rpc.buffers.BufferAccount;
 import io.rutile.rpc.tls.TlsIdentity;
 import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
@@ -42,37 +39,25 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   private static final int LOOK_AT = 3;
 
   private final GrpcHttp2ConnectionHandler grpc;
-  private final List<ChannelHandler> beforeGrpc;
-  private final HttpPipeline http;
-  private final @Nullable TlsIdentity tls;
-  private final ConnectionLimit limit;
-  private final ConnectionBuffers.Account account;
+  private final OnePortNegotiator port;
+  private @Nullable BufferAccount account;
   private @Nullable ProtocolNegotiationEvent held;
   private @Nullable Future<?> silence;
 
-  ProtocolSniffer(
-      GrpcHttp2ConnectionHandler grpc,
-      List<ChannelHandler> beforeGrpc,
-      HttpPipeline http,
-      @Nullable TlsIdentity tls,
-      ConnectionLimit limit,
-      ConnectionBuffers.Account account) {
+  ProtocolSniffer(GrpcHttp2ConnectionHandler grpc, OnePortNegotiator port) {
     this.grpc = grpc;
-    this.beforeGrpc = beforeGrpc;
-    this.http = http;
-    this.tls = tls;
-    this.limit = limit;
-    this.account = account;
+    this.port = port;
   }
 
   @Override
   public void handlerAdded(ChannelHandlerContext ctx) {
     // A racy read of one int, which only ranks the connection.
-    limit.admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
-    account.attach(ctx.channel());
+    port.limit().admit(ctx.channel(), () -> grpc.connection().numActiveStreams() > 0);
+    account = port.buffers().open(ctx.channel());
+    TlsIdentity tls = port.tls();
     if (tls != null) {
-      SslHandler handler =
-          new CountedTlsHandler(tls.serverContext().newEngine(ctx.alloc()), account);
+      SslHandler handler = new SslHandler(tls.serverContext().newEngine(ctx.alloc()));
+      handler.setDiscardAfterReads(1); // keeps its buffer small
       ctx.pipeline().addBefore(ctx.name(), null, handler);
     }
     silence = ctx.executor().schedule(() -> ctx.close(), SILENCE_SECONDS, TimeUnit.SECONDS);
@@ -110,12 +95,6 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
   }
 
   @Override
-  public void channelReadComplete(ChannelHandlerContext ctx) throws Exception {
-    ReadBuffers.trim(internalBuffer());
-    super.channelReadComplete(ctx);
-  }
-
-  @Override
   protected void handlerRemoved0(ChannelHandlerContext ctx) {
     if (silence != null) {
       silence.cancel(false);
@@ -145,13 +124,16 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
     event = InternalProtocolNegotiationEvent.withAttributes(event, attributes.build());
     ctx.pipeline()
         .addAfter(ctx.name(), null, InternalProtocolNegotiators.grpcNegotiationHandler(grpc));
-    beforeGrpc.forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
+    new ConnectionCalls(grpc, Objects.requireNonNull(account), port.calls()).install(ctx.channel());
+    port.beforeGrpc()
+        .apply(grpc)
+        .forEach(handler -> ctx.pipeline().addAfter(ctx.name(), null, handler));
     ctx.fireUserEventTriggered(event);
   }
 
   private void toHttp(ChannelHandlerContext ctx) {
 
-    List<ChannelHandler> handlers = http.handlers(session(ctx), account);
+    List<ChannelHandler> handlers = port.http().handlers(session(ctx));
     for (ChannelHandler handler : handlers.reversed()) {
       ctx.pipeline().addAfter(ctx.name(), null, handler);
     }

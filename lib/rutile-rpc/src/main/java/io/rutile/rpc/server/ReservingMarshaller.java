@@ -51,17 +51,14 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
 
   @Override
   public Q parse(InputStream stream) {
+    CallMemory memory = CallMemory.current();
     try {
       if (stream instanceof KnownLength && stream.available() < DecodedSize.SCANNED_FROM_BYTES) {
-        return streamed
-                || MemoryQuotaTracer.reserveForCurrentCall(DecodedSize.ofSmall(stream.available()))
+        return streamed || memory.reserveDecoded(DecodedSize.ofSmall(stream.available()))
             ? plain.parse(stream)
             : getMessagePrototype();
       }
-      if (MemoryQuotaTracer.currentRefusal() != null) {
-        return getMessagePrototype();
-      }
-      return parseLarge(stream);
+      return memory.refusal() == null ? parseLarge(stream, memory) : getMessagePrototype();
     } catch (IOException e) {
       throw Status.INTERNAL
           .withDescription("Invalid protobuf byte sequence")
@@ -71,32 +68,33 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
   }
 
   /** Holds the reservation meanwhile, which a cancellation would otherwise release. */
-  private Q parseLarge(InputStream stream) throws IOException {
-    RequestReservation reservation = RequestReservation.ofCurrentCall();
-    reservation.retain();
+  private Q parseLarge(InputStream stream, CallMemory memory) throws IOException {
+    memory.request.retain();
     Q request = null;
     try {
-      byte[] encoded = stream instanceof KnownLength ? read(stream) : inflate(stream);
-      request = encoded == null ? null : decode(encoded);
+      byte[] encoded =
+          stream instanceof KnownLength ? read(stream, memory) : inflate(stream, memory);
+      request = encoded == null ? null : decode(encoded, memory);
       return request == null ? getMessagePrototype() : request;
     } finally {
       if (request == null) {
-        MemoryQuotaTracer.releaseStreamed();
+        memory.releaseStreamed();
       }
-      reservation.release();
+      memory.request.release();
     }
   }
 
   /** Null if the message does not fit. */
-  private static byte @Nullable [] read(InputStream stream) throws IOException {
+  private static byte @Nullable [] read(InputStream stream, CallMemory memory) throws IOException {
     int length = stream.available();
-    return MemoryQuotaTracer.reserveEncoded(length) ? DecodeLimit.readFully(stream, length) : null;
+    return memory.reserveEncoded(length) ? DecodeLimit.readFully(stream, length) : null;
   }
 
   /**
    * Null as soon as the message no longer fits: it may be a thousand times its size on the wire.
    */
-  private static byte @Nullable [] inflate(InputStream stream) throws IOException {
+  private static byte @Nullable [] inflate(InputStream stream, CallMemory memory)
+      throws IOException {
     ByteString message = ByteString.EMPTY;
     do {
       byte[] part = stream.readNBytes(INFLATE_BYTES);
@@ -104,18 +102,16 @@ record ReservingMarshaller<Q>(PrototypeMarshaller<Q> plain, boolean streamed)
       if (part.length < INFLATE_BYTES) {
         return message.toByteArray();
       }
-    } while (MemoryQuotaTracer.reserveEncoded(INFLATE_BYTES));
+    } while (memory.reserveEncoded(INFLATE_BYTES));
     return null;
   }
 
-  private @Nullable Q decode(byte[] encoded) throws InvalidProtocolBufferException {
+  private @Nullable Q decode(byte[] encoded, CallMemory memory)
+      throws InvalidProtocolBufferException {
     Message prototype = (Message) getMessagePrototype();
     long size = DecodedSize.of(prototype.getDescriptorForType(), encoded, 0, encoded.length);
-    boolean admitted =
-        streamed
-            ? MemoryQuotaTracer.reserveStreamed(encoded.length, size)
-            : MemoryQuotaTracer.reserveForCurrentCall(size);
-    if (!admitted) {
+    boolean free = streamed && encoded.length < DecodedSize.SCANNED_FROM_BYTES;
+    if (!free && !memory.reserveDecoded(size)) {
       return null;
     }
     return getMessageClass().cast(prototype.getParserForType().parseFrom(encoded));

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.netty.buffer.ByteBuf;
 import io.netty.buffer.Unpooled;
+import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelHandlerContext;
 import io.netty.channel.ChannelOutboundHandlerAdapter;
 import io.netty.channel.embedded.EmbeddedChannel;
@@ -61,6 +62,28 @@ class HttpBuffersTest {
   @Test
   void tinyObjectsCountWithTheirParsedSize() {
     assertThat(status(POST.replace("xxxx", "{}, ") + "x")).isEqualTo(413);
+  }
+
+  @Test
+  void onlyTheResponseToHeadHasNoBody() {
+    var pipeline = new HttpPipeline(router, Runnable::run, 1 << 20, null, null);
+    var channel = new EmbeddedChannel(pipeline.handlers(null).toArray(ChannelHandler[]::new));
+    assertThat(reply(channel, "HEAD /stream HTTP/1.1\r\n\r\n"))
+        .endsWith("\r\n\r\n")
+        .doesNotContain("xxx");
+    assertThat(reply(channel, "GET /stream HTTP/1.1\r\n\r\n")).contains("xxx");
+    assertThat(reply(channel, "GET / HTTP/1.1\r\n" + "a:b\r\n".repeat(3000))).contains(" 400 ");
+  }
+
+  private static String reply(EmbeddedChannel channel, String request) {
+    channel.writeInbound(Unpooled.copiedBuffer(request, StandardCharsets.US_ASCII));
+    channel.runPendingTasks();
+    StringBuilder reply = new StringBuilder();
+    for (ByteBuf sent = channel.readOutbound(); sent != null; sent = channel.readOutbound()) {
+      reply.append(sent.toString(StandardCharsets.US_ASCII));
+      sent.release();
+    }
+    return reply.toString();
   }
 
   private static void timeOut(EmbeddedChannel channel) {

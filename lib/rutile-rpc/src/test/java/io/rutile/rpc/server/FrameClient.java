@@ -19,10 +19,9 @@ import java.nio.charset.StandardCharsets;
 final class FrameClient implements AutoCloseable {
   final Socket socket;
   private final DefaultHttp2HeadersEncoder encoder = new DefaultHttp2HeadersEncoder();
-  final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
+  private final DefaultHttp2HeadersDecoder decoder = new DefaultHttp2HeadersDecoder();
   int lastStream = -1;
   int binaryValues = 1;
-  String authority = "test";
   String timeout = "1H";
 
   FrameClient(OnePortServer server) throws IOException {
@@ -39,7 +38,7 @@ final class FrameClient implements AutoCloseable {
         new DefaultHttp2Headers()
             .method("POST")
             .scheme("http")
-            .authority(authority)
+            .authority("test")
             .path("/" + EchoService.ECHO.getFullMethodName())
             .set("content-type", "application/grpc")
             .set("te", "trailers")
@@ -61,13 +60,6 @@ final class FrameClient implements AutoCloseable {
     return lastStream;
   }
 
-  String echo(int length) throws Exception {
-    int stream = announce(length);
-    send(Http2FrameTypes.DATA, 0, stream, new byte[length / 2]);
-    send(Http2FrameTypes.DATA, 1, stream, new byte[length - length / 2]);
-    return status(stream);
-  }
-
   /** The next status to arrive, which must be that of this stream. */
   String status(int stream) throws Exception {
     DataInputStream in = new DataInputStream(socket.getInputStream());
@@ -85,6 +77,17 @@ final class FrameClient implements AutoCloseable {
         }
       }
     }
+  }
+
+  /** Returns once the server has read all earlier frames. Discards what it has sent meanwhile. */
+  void ping() throws IOException {
+    send(Http2FrameTypes.PING, 0, 0, new byte[8]);
+    DataInputStream in = new DataInputStream(socket.getInputStream());
+    int lengthAndType;
+    do {
+      lengthAndType = in.readInt();
+      in.skipNBytes(5 + (lengthAndType >>> 8));
+    } while ((byte) lengthAndType != Http2FrameTypes.PING);
   }
 
   void repeat(int frames, int flags, int stream, byte[] payload) throws IOException {

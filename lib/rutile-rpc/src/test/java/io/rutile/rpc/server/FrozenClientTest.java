@@ -9,6 +9,8 @@ import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.stub.ClientCalls;
 import io.netty.buffer.UnpooledByteBufAllocator;
+import io.rutile.base.clock.Clock;
+import io.rutile.rpc.buffers.NetworkBuffers;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.netty.DirectMemory;
@@ -31,7 +33,7 @@ class FrozenClientTest {
   private static final int MB = 1 << 20;
   private static final Duration NEVER = Duration.ofMinutes(10);
 
-  private final TransportQuota transport = new TransportQuota(256 * MB, 256 * MB);
+  private final NetworkBuffers buffers = new NetworkBuffers(256 * MB, Clock.system());
   private final Semaphore started = new Semaphore(0);
   private final Semaphore cancelled = new Semaphore(0);
   private final long largeBytesBefore = largeBytes();
@@ -53,7 +55,7 @@ class FrozenClientTest {
         FrameClient client = new FrameClient(server)) {
       call(client);
       cancelled.acquire();
-      Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> transport.bufferedBytes() == 0);
+      Awaitility.await().atMost(Duration.ofSeconds(30)).until(() -> buffers.usedBytes() == 0);
     }
   }
 
@@ -150,7 +152,7 @@ class FrozenClientTest {
   private OnePortServer.Builder sending(int bytes, Duration keepalive) {
     return OnePortServer.builder()
         .config(new GrpcServerConfig(16, MB, 256 * MB, keepalive, keepalive, "none", 0))
-        .transportQuota(transport)
+        .transportLimits(buffers, 1000)
         .service(
             ServerServiceDefinition.builder("rutile.test.Echo")
                 .addMethod(

@@ -5,11 +5,13 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.BytesValue;
+import io.grpc.Attributes;
 import io.grpc.CallOptions;
 import io.grpc.Context;
 import io.grpc.ManagedChannel;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
+import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.MethodDescriptor.PrototypeMarshaller;
 import io.grpc.ServerCall;
 import io.grpc.ServerServiceDefinition;
@@ -19,14 +21,18 @@ import io.grpc.StatusException;
 import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.protobuf.ProtoUtils;
 import io.grpc.stub.ClientCalls;
+import io.netty.channel.embedded.EmbeddedChannel;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.proto.kvrpcpb.BatchGetRequest;
+import io.rutile.rpc.buffers.BufferAccount;
+import io.rutile.rpc.buffers.NetworkBuffers;
 import java.io.ByteArrayInputStream;
 import java.io.InputStream;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.Collections;
 import java.util.List;
+import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
 class ReservingMarshallerTest {
@@ -45,14 +51,13 @@ class ReservingMarshallerTest {
     MemoryQuota small = new MemoryQuota(1 << 20);
     var plain =
         (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
-    ServerStreamTracer tracer =
-        MemoryQuotaTracer.factory(small).newServerStreamTracer("test", new Metadata());
+    ServerStreamTracer tracer = newCall(small, MethodType.UNARY);
     List<Long> used = new ArrayList<>();
     InputStream message =
         new InputStream() {
           @Override
           public int read() {
-            MemoryQuotaTracer.reserveForCurrentCall(1000);
+            CallMemory.current().reserveDecoded(1000);
             used.add(small.usedBytes());
             return -1;
           }
@@ -95,12 +100,11 @@ class ReservingMarshallerTest {
           }
         };
     byte[] message = BytesValue.of(ByteString.copyFrom(new byte[1 << 20])).toByteArray();
-    MemoryQuotaTracer.factory(roomy)
-        .newServerStreamTracer("test", new Metadata())
+    newCall(roomy, MethodType.BIDI_STREAMING)
         .filterContext(Context.ROOT)
         .run(() -> {
           new ReservingMarshaller<>(watched, true).parse(new ByteArrayInputStream(message));
-          MemoryQuotaTracer.releaseStreamed();
+          CallMemory.current().releaseStreamed();
         });
     assertThat(used).containsExactly(1L << 20);
     assertThat(roomy.usedBytes()).isZero();
@@ -112,8 +116,7 @@ class ReservingMarshallerTest {
     var plain =
         (PrototypeMarshaller<BytesValue>) ProtoUtils.marshaller(BytesValue.getDefaultInstance());
     var unknownLength = new ByteArrayInputStream(new byte[8 << 20]);
-    MemoryQuotaTracer.factory(small)
-        .newServerStreamTracer("test", new Metadata())
+    newCall(small, MethodType.BIDI_STREAMING)
         .filterContext(Context.ROOT)
         .call(() -> new ReservingMarshaller<>(plain, true).parse(unknownLength));
     assertThat(unknownLength.available()).isGreaterThan(6 << 20);
@@ -139,6 +142,29 @@ class ReservingMarshallerTest {
     assertThat(send(keys(300_000).toByteArray())).isEqualTo(Status.Code.INVALID_ARGUMENT);
     assertThat(send(Arrays.copyOf(keys(10_000).toByteArray(), 9_999))).isNotEqualTo(Status.Code.OK);
     assertThat(quota.usedBytes()).isZero();
+  }
+
+  private static CallMemory newCall(MemoryQuota quota, MethodType type) {
+    BufferAccount buffers = NetworkBuffers.PROCESS.open(new EmbeddedChannel());
+    CallMemory call = new CallMemory(quota, new AtomicLong(), buffers, _ -> {});
+    call.serverCallStarted(
+        new ServerStreamTracer.ServerCallInfo<byte[], byte[]>() {
+          @Override
+          public MethodDescriptor<byte[], byte[]> getMethodDescriptor() {
+            return EchoService.ECHO.toBuilder().setType(type).build();
+          }
+
+          @Override
+          public Attributes getAttributes() {
+            return Attributes.EMPTY;
+          }
+
+          @Override
+          public String getAuthority() {
+            return "test";
+          }
+        });
+    return call;
   }
 
   private static BatchGetRequest keys(int count) {

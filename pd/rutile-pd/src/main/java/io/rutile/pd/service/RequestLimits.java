@@ -3,11 +3,8 @@ package io.rutile.pd.service;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.text.Texts;
-import io.rutile.pd.cluster.StoreBounds;
 import io.rutile.pd.core.ClusterException;
-import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.rpc.server.GrpcServerConfig;
-import io.rutile.rpc.server.ResponseStreamLimit;
 import java.util.Map;
 
 /** How large a request to PD may be. The limits grow with the heap. */
@@ -27,7 +24,7 @@ public final class RequestLimits {
   public static final int PEER_CONNECTIONS = 256;
 
   /** The flow-control window, which a paused stream fills with requests. */
-  static final int WINDOW_BYTES = 256 << 10;
+  private static final int WINDOW_BYTES = 256 << 10;
 
   /**
    * As many as the limit on open calls, which refuses them with an error. A follower forwards over
@@ -36,12 +33,6 @@ public final class RequestLimits {
   private static final int STREAMS_PER_CONNECTION = 4 * CONNECTIONS;
 
   private RequestLimits() {}
-
-  /** A store needs one heartbeat stream, whose unread responses can take 130 KB of heap. */
-  public static ResponseStreamLimit streams() {
-    return new ResponseStreamLimit()
-        .with(PDGrpc.getRegionHeartbeatMethod(), (int) StoreBounds.STORES_MAX);
-  }
 
   public static GrpcServerConfig grpc() {
     return ConfigRecords.with(

@@ -16,57 +16,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 
 class HandlerQuotaTest {
-  private final MemoryQuota quota = new MemoryQuota(4 << 20);
-  private final List<Runnable> checks = new ArrayList<>();
-  private final List<Runnable> events = new ArrayList<>();
-  private final HandlerQuota handlers =
-      new HandlerQuota(
-          quota,
-          (_, check) -> {
-            checks.add(check);
-            return () -> false;
-          });
-
-  private void check() {
-    checks.removeFirst().run();
-    events.forEach(Runnable::run);
-    events.clear();
-  }
-
-  @Test
-  void streamsThatWaitForABusyEventLoopSurvive() {
-    List<UnreadCall> calls = List.of(send(), send(), send());
-    checks.removeFirst().run();
-    calls.forEach(call -> call.listener.onReady()); // drained late, and already full again
-    check();
-    assertThat(calls).extracting(call -> call.status).containsOnly(Status.Code.OK);
-  }
-
-  @Test
-  void streamsThatPauseTogetherForAMomentSurvive() {
-    List<UnreadCall> calls = List.of(send(), send(), send());
-    for (UnreadCall call : calls) {
-      call.ready = true;
-      call.listener.onReady();
-      call.ready = false;
-      call.listener.onMessage(QueryRegionRequest.getDefaultInstance());
-    }
-    check();
-    assertThat(calls).extracting(call -> call.status).containsOnly(Status.Code.OK);
-    check();
-    assertThat(calls.getFirst().status).isEqualTo(Status.Code.UNAVAILABLE);
-  }
-
-  @Test
-  void theLongestPausedStreamMakesRoom() {
-    List<UnreadCall> calls = List.of(send(), send(), send());
-    calls.getLast().listener.onCancel();
-    assertThat(send().status).isEqualTo(Status.Code.OK);
-    check();
-    assertThat(calls)
-        .extracting(call -> call.status)
-        .containsExactly(Status.Code.UNAVAILABLE, Status.Code.OK, Status.Code.OK);
-  }
+  private final HandlerQuota handlers = new HandlerQuota(new MemoryQuota(4 << 20));
 
   @Test
   void aWatchLeavesFewEventsInTheTransport() {
@@ -90,32 +40,8 @@ class HandlerQuotaTest {
     assertThat(thresholds).containsExactly(4 << 10);
   }
 
-  private UnreadCall send() {
-    UnreadCall call = new UnreadCall();
-    call.listener.onMessage(QueryRegionRequest.getDefaultInstance());
-    return call;
-  }
-
-  private final class UnreadCall extends ServerCall<QueryRegionRequest, QueryRegionResponse> {
-    boolean ready;
-    Status.Code status = Status.Code.OK;
-    final Listener<QueryRegionRequest> listener =
-        handlers.interceptCall(
-            this,
-            new Metadata(),
-            (call, _) ->
-                new Listener<QueryRegionRequest>() {
-                  @Override
-                  public void onMessage(QueryRegionRequest request) {
-                    call.sendMessage(QueryRegionResponse.getDefaultInstance());
-                  }
-                });
-
-    @Override
-    public void triggerEvent(Object event) {
-      events.add(() -> listener.onEvent(event));
-    }
-
+  private static final class UnreadCall
+      extends ServerCall<QueryRegionRequest, QueryRegionResponse> {
     @Override
     public void request(int messages) {}
 
@@ -126,13 +52,11 @@ class HandlerQuotaTest {
     public void sendMessage(QueryRegionResponse response) {}
 
     @Override
-    public void close(Status closed, Metadata trailers) {
-      status = closed.getCode();
-    }
+    public void close(Status closed, Metadata trailers) {}
 
     @Override
     public boolean isReady() {
-      return ready;
+      return false;
     }
 
     @Override

@@ -18,15 +18,14 @@ import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataGrpc;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.rpc.server.OpenStreams;
-import io.rutile.rpc.server.SendThrottle;
 import java.util.Arrays;
 import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * The gRPC side of CDC. A stream is written only as fast as its client reads and the {@link
- * SendThrottle} allows; the rest waits in {@link ChangeFeeds}, within its memory quota.
+ * The gRPC side of CDC. A stream is written only as fast as its client reads; the rest waits in
+ * {@link ChangeFeeds}, within its memory quota.
  */
 public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
   private static final Metadata.Key<String> FEATURES =
@@ -115,7 +114,6 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
     private final ServerCallStreamObserver<ChangeDataEvent> call;
     private final AtomicBoolean writing = new AtomicBoolean();
     private final AtomicBoolean readsPaused = new AtomicBoolean(true);
-    private final SendThrottle throttle = SendThrottle.ofCurrentCall();
     private final Connection connection;
     private final Runnable unregister;
 
@@ -164,24 +162,10 @@ public final class ChangeDataService extends ChangeDataGrpc.ChangeDataImplBase {
       }
     }
 
-    private void retry() {
-      if (call.isReady()) {
-        connection.onThrottled();
-      }
-      endWriting();
-    }
-
     private void writeAll() {
-      while (!throttle.defer(this::retry)) {
-        if (!writeNext()) {
-          endWriting();
-          return;
-        }
+      while (writeNext()) {
         readNextRequest();
       }
-    }
-
-    private void endWriting() {
       writing.set(false);
       // An event that arrived after the last poll found this thread still writing.
       if (connection.hasNext()) {

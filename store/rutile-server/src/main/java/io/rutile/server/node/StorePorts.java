@@ -14,7 +14,6 @@ import io.rutile.rpc.channel.IdentityCheck;
 import io.rutile.rpc.http.HttpServer;
 import io.rutile.rpc.http.Router;
 import io.rutile.rpc.server.OnePortServer;
-import io.rutile.rpc.server.ResponseStreamLimit;
 import io.rutile.rpc.server.StreamLimit;
 import io.rutile.server.access.StoreRequestFilter;
 import io.rutile.server.access.StoreTransactions;
@@ -120,7 +119,6 @@ final class StorePorts {
         .onEventLoop()
         .notServingYet()
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
-        .interceptor(new ResponseStreamLimit())
         .interceptor(
             StoreServices.forwarding(
                 endpoint.advertisedAt(endpoint.port()),

@@ -29,6 +29,7 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.IdentityCheck;
+import io.rutile.rpc.server.OnePortServer;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.util.List;
@@ -51,7 +52,7 @@ class ForwardingInterceptorTest {
           () -> CompletableFuture.supplyAsync(() -> List.copyOf(this.members)));
   private final List<Store> members = new CopyOnWriteArrayList<>();
   private final AtomicInteger farConnections = new AtomicInteger();
-  private Server near;
+  private OnePortServer near;
   private Server far;
   private ManagedChannel channel;
 
@@ -65,11 +66,11 @@ class ForwardingInterceptorTest {
             .build()
             .start();
     near =
-        listener()
-            .addService(new Named("near"))
-            .addService(new DebugGrpc.DebugImplBase() {})
-            .intercept(new ForwardingInterceptor("near:1", stores, channels, 2))
-            .build()
+        OnePortServer.builder()
+            .onEventLoop()
+            .service(new Named("near"))
+            .service(new DebugGrpc.DebugImplBase() {})
+            .interceptor(new ForwardingInterceptor("near:1", stores, channels, 2))
             .start();
     members.add(Store.newBuilder().setAddress(address(far)).build());
     channel = NettyChannelBuilder.forTarget(address(near)).usePlaintext().build();
@@ -80,7 +81,7 @@ class ForwardingInterceptorTest {
     channel.shutdownNow();
     channels.close();
     timers.close();
-    near.shutdownNow().awaitTermination();
+    near.close();
     far.shutdownNow().awaitTermination();
   }
 
@@ -209,6 +210,10 @@ class ForwardingInterceptorTest {
 
   private static String address(Server server) {
     return "127.0.0.1:" + server.getPort();
+  }
+
+  private static String address(OnePortServer server) {
+    return "127.0.0.1:" + server.port();
   }
 
   /** Says who answered. */

@@ -1,0 +1,107 @@
+package io.rutile.rpc.netty;
+
+import io.netty.buffer.AbstractByteBufAllocator;
+import io.netty.buffer.ByteBuf;
+import io.netty.buffer.UnpooledDirectByteBuf;
+import io.netty.util.internal.CleanableDirectBuffer;
+import java.nio.ByteBuffer;
+
+/**
+ * Takes direct buffers from the {@link ServerAllocator}, and reports each one from its allocation
+ * until its last slice is released. Heap buffers are not reported: only TLS asks for them, and the
+ * socket copies them to direct buffers at once. Thread-safe.
+ */
+public abstract class CountingAllocator extends AbstractByteBufAllocator {
+  /** A smaller buffer counts as this much, for the objects that track it on the heap. */
+  public static final int MIN_BYTES = 1 << 10;
+
+  protected CountingAllocator() {
+    super(true);
+  }
+
+  protected abstract void onAllocated(long bytes);
+
+  protected abstract void onFreed(long bytes);
+
+  @Override
+  public final boolean isDirectBufferPooled() {
+    return true;
+  }
+
+  @Override
+  protected final ByteBuf newHeapBuffer(int initialCapacity, int maxCapacity) {
+    return ServerAllocator.INSTANCE.heapBuffer(initialCapacity, maxCapacity);
+  }
+
+  @Override
+  protected final ByteBuf newDirectBuffer(int initialCapacity, int maxCapacity) {
+    return new Counted(allocate(initialCapacity), maxCapacity).clear();
+  }
+
+  private ByteBuf allocate(int capacity) {
+    ByteBuf memory = ServerAllocator.INSTANCE.directBuffer(capacity);
+    onAllocated(sizeOf(memory));
+    return memory;
+  }
+
+  private void free(ByteBuf memory) {
+    int bytes = sizeOf(memory);
+    memory.release();
+    onFreed(bytes);
+  }
+
+  /** Includes the pool's rounding. */
+  private static int sizeOf(ByteBuf memory) {
+    return Math.max(memory.maxFastWritableBytes(), MIN_BYTES);
+  }
+
+  /** A view of pooled memory with its own reference count, because the pool has no release hook. */
+  private final class Counted extends UnpooledDirectByteBuf {
+    private ByteBuf memory;
+
+    Counted(ByteBuf memory, int maxCapacity) {
+      super(CountingAllocator.this, memory.internalNioBuffer(0, memory.capacity()), maxCapacity);
+      this.memory = memory;
+    }
+
+    @Override
+    public ByteBuf capacity(int newCapacity) {
+      ByteBuf old = memory;
+      boolean moves = newCapacity != capacity();
+      super.capacity(newCapacity);
+      if (moves) {
+        free(old);
+      }
+      return this;
+    }
+
+    /** Called by {@link #capacity(int)}, which then copies the content. */
+    @Override
+    protected CleanableDirectBuffer allocateDirectBuffer(int capacity) {
+      memory = allocate(capacity);
+      return new Borrowed(memory.nioBuffer(0, capacity));
+    }
+
+    @Override
+    public boolean hasMemoryAddress() {
+      return memory.hasMemoryAddress();
+    }
+
+    @Override
+    public long memoryAddress() {
+      ensureAccessible(); // the pool may have reused the memory
+      return memory.memoryAddress();
+    }
+
+    @Override
+    protected void deallocate() {
+      super.deallocate();
+      free(memory);
+    }
+  }
+
+  private record Borrowed(ByteBuffer buffer) implements CleanableDirectBuffer {
+    @Override
+    public void clean() {}
+  }
+}

@@ -1,0 +1,137 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Context;
+import io.grpc.MethodDescriptor.MethodType;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.buffers.BufferAccount;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.Consumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What one call holds of the request quota: a single request from its arrival, as a {@link
+ * RequestReservation}; a stream's large message while it is handled; and its {@link
+ * UnsentResponses}. A service with a long-lived stream accounts for what it keeps after handling a
+ * message. Owned by the call; gRPC may end the call from another thread.
+ */
+final class CallMemory extends ServerStreamTracer {
+  private static final Context.Key<CallMemory> KEY = Context.key("rutile-call-memory");
+
+  final BufferAccount buffers;
+  final RequestReservation request;
+
+  /** Ends the call from any thread, even while its service is sending. */
+  final Consumer<Status> abort;
+
+  private final MemoryQuota quota;
+  private final UnsentResponses unsent;
+  private volatile MethodType type = MethodType.UNKNOWN;
+  private volatile @Nullable Status refusal;
+
+  /** Owned by the thread that decodes and handles the stream's current message. */
+  private long streamedBytes;
+
+  CallMemory(
+      MemoryQuota quota,
+      AtomicLong connectionUnsent,
+      BufferAccount buffers,
+      Consumer<Status> abort) {
+    this.quota = quota;
+    this.buffers = buffers;
+    this.abort = abort;
+    this.request = new RequestReservation(quota);
+    this.unsent = new UnsentResponses(quota, connectionUnsent);
+  }
+
+  /** Only within a call of a {@link OnePortServer}. */
+  static CallMemory current() {
+    return Objects.requireNonNull(KEY.get());
+  }
+
+  /** Why the call's request was refused, or null. */
+  @Nullable Status refusal() {
+    return refusal;
+  }
+
+  /** Whether other calls may need the request memory that this one holds. */
+  boolean holdsScarceMemory() {
+    return unsent.bytes() + request.bytes() > 0 && quota.usedBytes() > quota.limitBytes() / 4;
+  }
+
+  /** Reserves more undecoded bytes of the current message, or refuses the call. */
+  boolean reserveEncoded(int bytes) {
+    // A single request is reserved as gRPC reports its size.
+    return type.clientSendsOneMessage() ? refusal == null : reserve(bytes);
+  }
+
+  /** Raises the current message's reservation to its decoded size, or refuses the call. */
+  boolean reserveDecoded(long decodedBytes) {
+    if (decodedBytes > quota.messageLimitBytes()) {
+      return refusePermanently(decodedBytes);
+    }
+    long held = request.bytes() + streamedBytes;
+    return reserve(Math.max(0, quota.messageBytes(held, decodedBytes) - held));
+  }
+
+  /** The service has handled the current message, or will never see it. */
+  void releaseStreamed() {
+    if (streamedBytes > 0) {
+      quota.release(streamedBytes);
+      streamedBytes = 0;
+    }
+  }
+
+  private boolean reserve(long bytes) {
+    if (bytes > quota.limitBytes()) {
+      return refusePermanently(bytes);
+    }
+    if (!quota.tryAcquire(bytes)) {
+      refusal = Status.RESOURCE_EXHAUSTED.withDescription(quota.refusal());
+    } else if (type.clientSendsOneMessage()) {
+      request.add(bytes);
+    } else {
+      streamedBytes += bytes;
+    }
+    return refusal == null;
+  }
+
+  /** Not RESOURCE_EXHAUSTED, which clients retry. */
+  private boolean refusePermanently(long bytes) {
+    refusal = Status.INVALID_ARGUMENT.withDescription(quota.tooLarge(bytes));
+    return false;
+  }
+
+  @Override
+  public Context filterContext(Context context) {
+    return context.withValues(
+        KEY, this, UnsentResponses.KEY, unsent, RequestReservation.KEY, request);
+  }
+
+  @Override
+  public void serverCallStarted(ServerCallInfo<?, ?> call) {
+    type = call.getMethodDescriptor().getType();
+  }
+
+  @Override
+  public void inboundUncompressedSize(long bytes) {
+    if (type.clientSendsOneMessage()) {
+      var _ = reserve(bytes);
+    }
+  }
+
+  @Override
+  public void outboundUncompressedSize(long bytes) {
+    if (type == MethodType.UNARY) {
+      unsent.charge(bytes);
+    }
+  }
+
+  @Override
+  public void streamClosed(Status status) {
+    unsent.onCallEnded();
+    request.release();
+  }
+}

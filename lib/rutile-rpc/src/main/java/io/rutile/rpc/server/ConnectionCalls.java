@@ -1,0 +1,301 @@
+package io.rutile.rpc.server;
+
+import io.grpc.Metadata;
+import io.grpc.ServerStreamTracer;
+import io.grpc.Status;
+import io.grpc.netty.GrpcHttp2ConnectionHandler;
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.Channel;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.handler.codec.http2.DefaultHttp2Headers;
+import io.netty.handler.codec.http2.Http2Connection;
+import io.netty.handler.codec.http2.Http2ConnectionAdapter;
+import io.netty.handler.codec.http2.Http2Error;
+import io.netty.handler.codec.http2.Http2Exception;
+import io.netty.handler.codec.http2.Http2FrameListenerDecorator;
+import io.netty.handler.codec.http2.Http2Headers;
+import io.netty.handler.codec.http2.Http2Stream;
+import io.netty.util.collection.IntObjectHashMap;
+import io.netty.util.collection.IntObjectMap;
+import io.netty.util.concurrent.FastThreadLocal;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.rpc.buffers.BufferAccount;
+import io.rutile.rpc.buffers.NetworkBuffers;
+import java.time.Duration;
+import java.util.Objects;
+import java.util.Set;
+import java.util.concurrent.Future;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicLong;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Gives each call of a gRPC connection its {@link BufferAccount}, and ends the calls that are
+ * evicted, too many, or stalled on request memory. It does that below gRPC, which would queue a
+ * call's status behind its unread data and free nothing.
+ *
+ * <p>Owned by the connection's event loop, except where a method says otherwise.
+ */
+final class ConnectionCalls extends Http2FrameListenerDecorator {
+  private static final Logger LOG = LoggerFactory.getLogger(ConnectionCalls.class);
+
+  /** The calls of each connection that are admitted without being counted. */
+  static final int FREE_CALLS = 4;
+
+  private static final int MAX_HEADERS = 128;
+  private static final int CHECKS_PER_TIMEOUT = 3;
+
+  private static final Status EVICTED =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "the server's network buffers are full (memory-usage-limit); retry later");
+  private static final Status TOO_MANY_CALLS =
+      Status.RESOURCE_EXHAUSTED.withDescription(
+          "too many open calls for the server's heap; retry later");
+  private static final Status UNREAD =
+      Status.CANCELLED.withDescription("the client has stopped reading");
+
+  /** The call whose headers gRPC is reading on this thread. */
+  private static final FastThreadLocal<@Nullable Call> OPENING = new FastThreadLocal<>();
+
+  /** gRPC asks it while it reads a call's headers. */
+  static final ServerStreamTracer.Factory TRACERS =
+      new ServerStreamTracer.Factory() {
+        @Override
+        public ServerStreamTracer newServerStreamTracer(String method, Metadata headers) {
+          return Objects.requireNonNull(OPENING.get()).memory;
+        }
+      };
+
+  /**
+   * What the connections of a server share.
+   *
+   * @param calls counts open calls, not bytes
+   * @param peerPaths see {@link OnePortServer.Builder#peerStream}
+   */
+  record Limits(MemoryQuota requests, MemoryQuota calls, Set<String> peerPaths, Duration stall) {}
+
+  private final class Call {
+    private final BufferAccount buffers;
+    private final CallMemory memory;
+    private final ChannelHandlerContext ctx;
+    private final Http2Stream stream;
+    private boolean counted;
+    private int sendWindow;
+    private long mergedBytes;
+
+    private Call(ChannelHandlerContext ctx, Http2Stream stream) {
+      this.ctx = ctx;
+      this.stream = stream;
+      this.buffers = account.openCall(stream.id(), () -> endSoon(EVICTED));
+      this.memory = new CallMemory(limits.requests(), unsentBytes, buffers, this::endSoon);
+    }
+
+    /** The service sees a cancellation. Any thread. */
+    private void endSoon(Status status) {
+      ctx.executor().execute(() -> end(status));
+    }
+
+    private void end(Status status) {
+      if (stream.state() == Http2Stream.State.CLOSED) {
+        return;
+      }
+      try {
+        onRstStreamRead(ctx, stream.id(), Http2Error.CANCEL.code()); // tells the service
+      } catch (Http2Exception e) {
+        grpc.onError(ctx, false, e);
+      }
+      // Trailers cannot overtake queued data. Clients map these resets to the same codes.
+      Http2Error reset =
+          status.getCode() == Status.Code.CANCELLED
+              ? Http2Error.CANCEL
+              : Http2Error.ENHANCE_YOUR_CALM;
+      if (!http2.remote().flowController().hasFlowControlled(stream)
+          && stream.state().localSideOpen()) {
+        Http2Headers trailers = new DefaultHttp2Headers();
+        if (!stream.isHeadersSent()) {
+          trailers.status("200").set("content-type", "application/grpc");
+        }
+        trailers.setInt("grpc-status", status.getCode().value());
+        trailers.set("grpc-message", String.valueOf(status.getDescription()));
+        var _ = grpc.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, ctx.newPromise());
+        reset = Http2Error.NO_ERROR;
+      }
+      var _ = grpc.resetStream(ctx, stream.id(), reset.code(), ctx.newPromise());
+      stream.close(); // drops its data even if the socket has no room for the reset
+      grpc.flush(ctx);
+    }
+
+    /** gRPC moves a paused call's small frames to the heap, but flow control still knows them. */
+    private void countUnread() {
+      int unreadBytes = http2.local().flowController().unconsumedBytes(stream);
+      long merged = Math.max(0, unreadBytes - (buffers.bytes() - mergedBytes));
+      if (merged != mergedBytes) {
+        buffers.addExternal(merged - mergedBytes);
+        mergedBytes = merged;
+      }
+    }
+
+    private boolean cancelIfUnread() {
+      countUnread();
+      int window = http2.remote().flowController().windowSize(stream);
+      if (window != sendWindow) {
+        sendWindow = window;
+        buffers.onProgress(); // a slow link may take longer than the timeout for one buffer
+      }
+      if (http2.remote().flowController().hasFlowControlled(stream)
+          && buffers.stalledNanos() > limits.stall().toNanos()
+          && memory.holdsScarceMemory()) {
+        endSoon(UNREAD);
+        return true;
+      }
+      return false;
+    }
+
+    private void onClosed() {
+      buffers.closeCall();
+      if (counted) {
+        countedCalls--;
+        limits.calls().release(1);
+      }
+    }
+  }
+
+  private final GrpcHttp2ConnectionHandler grpc;
+  private final Http2Connection http2;
+  private final IntObjectMap<Call> calls = new IntObjectHashMap<>();
+  private final BufferAccount account;
+  private final Limits limits;
+  private final AtomicLong unsentBytes = new AtomicLong();
+  private int countedCalls;
+  private int checksWhileClosing;
+
+  ConnectionCalls(GrpcHttp2ConnectionHandler grpc, BufferAccount account, Limits limits) {
+    super(grpc.decoder().frameListener());
+    this.grpc = grpc;
+    this.http2 = grpc.connection();
+    this.account = account;
+    this.limits = limits;
+  }
+
+  void install(Channel channel) {
+    grpc.decoder().frameListener(this);
+    grpc.setDiscardAfterReads(1); // or reads that end within frames grow the buffer to a megabyte
+    http2.addListener(
+        new Http2ConnectionAdapter() {
+          @Override
+          public void onStreamClosed(Http2Stream stream) {
+            Call call = calls.remove(stream.id());
+            if (call != null) {
+              call.onClosed();
+            }
+          }
+        });
+    long nanos = limits.stall().toNanos() / CHECKS_PER_TIMEOUT;
+    Future<?> checks =
+        channel
+            .eventLoop()
+            .scheduleWithFixedDelay(() -> check(channel), nanos, nanos, TimeUnit.NANOSECONDS);
+    channel.closeFuture().addListener(_ -> checks.cancel(false));
+  }
+
+  @Override
+  public void onHeadersRead(
+      ChannelHandlerContext ctx,
+      int streamId,
+      Http2Headers headers,
+      int dependency,
+      short weight,
+      boolean exclusive,
+      int padding,
+      boolean last)
+      throws Http2Exception {
+    if (headers.size() > MAX_HEADERS || calls.containsKey(streamId)) {
+      throw Http2Exception.connectionError(
+          Http2Error.ENHANCE_YOUR_CALM,
+          "a call may have at most %d headers, and no trailers",
+          MAX_HEADERS);
+    }
+    Call call = new Call(ctx, http2.stream(streamId));
+    calls.put(streamId, call);
+    if (limits.peerPaths().contains(String.valueOf(headers.path()))) {
+      call.buffers.markPeer();
+    } else if (http2.numActiveStreams() > FREE_CALLS && !tryCount(call)) {
+      call.end(TOO_MANY_CALLS);
+      return;
+    }
+    // gRPC serializes a call's responses with the allocator that its channel has now.
+    ctx.channel().config().setAllocator(call.buffers);
+    OPENING.set(call);
+    try {
+      super.onHeadersRead(ctx, streamId, headers, dependency, weight, exclusive, padding, last);
+    } finally {
+      OPENING.set(null);
+      ctx.channel().config().setAllocator(account);
+    }
+  }
+
+  private boolean tryCount(Call call) {
+    MemoryQuota open = limits.calls();
+    long free = open.limitBytes() - open.usedBytes();
+    call.counted = MemoryQuota.fitsShare(countedCalls, 1, free) && open.tryAcquire(1);
+    countedCalls += call.counted ? 1 : 0;
+    return call.counted;
+  }
+
+  @Override
+  public int onDataRead(
+      ChannelHandlerContext ctx, int streamId, ByteBuf data, int padding, boolean last)
+      throws Http2Exception {
+    Call call = calls.get(streamId);
+    if (call == null || call.buffers.isPeer()) {
+      return super.onDataRead(ctx, streamId, data, padding, last);
+    }
+    // gRPC may keep the frame, which would pin a read buffer that other calls share.
+    int length = data.readableBytes();
+    ByteBuf copy = call.buffers.directBuffer(length, length);
+    try {
+      copy.writeBytes(data, data.readerIndex(), length);
+      call.buffers.onProgress();
+      if (!call.buffers.admit()) {
+        return length + padding;
+      }
+      int processed = super.onDataRead(ctx, streamId, copy, padding, last);
+      call.countUnread();
+      return processed;
+    } finally {
+      copy.release();
+    }
+  }
+
+  @Override
+  public void onWindowUpdateRead(ChannelHandlerContext ctx, int streamId, int increment)
+      throws Http2Exception {
+    Call call = calls.get(streamId);
+    if (call != null) {
+      call.buffers.onProgress();
+    }
+    super.onWindowUpdateRead(ctx, streamId, increment);
+  }
+
+  private void check(Channel channel) {
+    int cancelled = 0;
+    for (Call call : calls.values()) {
+      cancelled += call.cancelIfUnread() ? 1 : 0;
+    }
+    if (cancelled > 0) {
+      LOG.atWarn()
+          .addKeyValue("client", channel.remoteAddress())
+          .addKeyValue("calls", cancelled)
+          .addKeyValue("unsent_bytes", unsentBytes.get())
+          .log("cancelling gRPC calls: the client has stopped reading their responses");
+    }
+    // After a keepalive timeout, gRPC waits forever for a full socket to take its GOAWAY.
+    if (http2.goAwaySent()
+        && http2.numActiveStreams() == 0
+        && ++checksWhileClosing > CHECKS_PER_TIMEOUT) {
+      NetworkBuffers.abort(channel);
+    }
+  }
+}

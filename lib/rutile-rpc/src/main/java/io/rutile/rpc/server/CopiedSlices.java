@@ -1,0 +1,29 @@
+package io.rutile.rpc.server;
+
+import io.netty.buffer.ByteBuf;
+import io.netty.channel.ChannelHandlerContext;
+import io.netty.channel.ChannelOutboundHandlerAdapter;
+import io.netty.channel.ChannelPromise;
+import io.rutile.rpc.netty.DirectMemory;
+
+/**
+ * Copies the frames that Netty cuts from large responses. In a full socket's queue they would pin
+ * their call's buffers, and evicting the call would not free those. Stateless.
+ */
+final class CopiedSlices extends ChannelOutboundHandlerAdapter {
+  @Override
+  public void write(ChannelHandlerContext ctx, Object message, ChannelPromise promise) {
+    ByteBuf frame = (ByteBuf) message;
+    ByteBuf whole = frame.unwrap() == null ? frame : frame.unwrap();
+    if (!frame.isContiguous() || whole.capacity() > DirectMemory.MAX_POOLED_BYTES) {
+      try {
+        ByteBuf copy = ctx.alloc().ioBuffer(frame.readableBytes()).writeBytes(frame);
+        frame.release();
+        frame = copy;
+      } catch (OutOfMemoryError e) {
+        // The frame's header is queued already, so it goes as it is.
+      }
+    }
+    var _ = ctx.write(frame, promise);
+  }
+}
