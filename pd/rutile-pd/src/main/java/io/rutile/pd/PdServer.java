@@ -231,7 +231,7 @@ public final class PdServer implements AutoCloseable {
     } else if (MemberAccess.stored(meta).getEnabled()) {
       throw new AccessException(
           "access control is on, which needs TLS; restore the [security] settings, and run"
-              + " `pd-ctl access disable` before you remove them");
+              + " `rutile pd-ctl access disable` before you remove them");
     }
   }
 

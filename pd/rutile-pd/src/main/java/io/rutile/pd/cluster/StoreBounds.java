@@ -27,7 +27,7 @@ public final class StoreBounds {
     if (known == null && registered >= STORES_MAX) {
       throw ClusterException.unknown(
           Texts.format(
-              "too many stores: the limit is %d; run `pd-ctl store remove-tombstone` or increase"
+              "too many stores: the limit is %d; run `rutile pd-ctl store remove-tombstone` or increase"
                   + " PD's heap",
               STORES_MAX));
     }

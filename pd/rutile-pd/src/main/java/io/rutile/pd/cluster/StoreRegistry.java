@@ -225,7 +225,7 @@ public final class StoreRegistry {
         throw ClusterException.unknown(
             Texts.format(
                 "duplicated store address: id:%d address:\"%s\" , already registered by id:%d address:\"%s\"."
-                    + " If that store's data is lost for good, run `pd-ctl store delete %d --force`",
+                    + " If that store's data is lost for good, run `rutile pd-ctl store delete %d --force`",
                 store.getId(),
                 store.getAddress(),
                 other.id(),

@@ -52,7 +52,7 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean h
           stalled(
                   "GC is held back by " + Words.duration(heldMillis),
                   "Old versions pile up and slow down scans. Resume or remove the backup, changefeed"
-                      + " or transaction that holds it; `pd-ctl service-gc-safepoint` lists the"
+                      + " or transaction that holds it; `rutile pd-ctl service-gc-safepoint` lists the"
                       + " services.")
               .withDetails(List.of("Held by " + Texts.abbreviate(blocker.id(), NAME_CHARS))));
     }
@@ -65,7 +65,7 @@ record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean h
             "Old versions pile up and slow down scans. "
                 + (hasTidb
                     ? "Check `tidb_gc_enable`, `tidb_gc_life_time` and the log of TiDB's GC worker."
-                    : "No TiDB is running GC, so let PD do it: `pd-ctl config set gc.retention"
+                    : "No TiDB is running GC, so let PD do it: `rutile pd-ctl config set gc.retention"
                         + " 10m`, or as long as your oldest reads need.")));
   }
 

@@ -213,7 +213,7 @@ final class HealthCheck {
               "",
               "PD was restored or rebuilt, and has paused GC for a day",
               "Check its settings, above all `gc.retention`, and your log backup tasks and"
-                  + " changefeeds. Then run `pd-ctl service-gc-safepoint delete pd-restored`."));
+                  + " changefeeds. Then run `rutile pd-ctl service-gc-safepoint delete pd-restored`."));
     }
     return GcStatus.read(session.gc()).finding(garbageSinceMillis.getAsLong(), now).stream()
         .toList();

@@ -76,7 +76,7 @@ final class MemberWatch {
         Severity.WARNING,
         member.getName(),
         "PD member " + member.getName() + " is down",
-        "PD stops if it loses its majority. Restart the member, or remove it with `pd-ctl member"
+        "PD stops if it loses its majority. Restart the member, or remove it with `rutile pd-ctl member"
             + " delete name NAME` and join a new one.");
   }
 }

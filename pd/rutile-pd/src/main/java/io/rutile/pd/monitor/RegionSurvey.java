@@ -180,7 +180,7 @@ final class RegionSurvey {
         regionsAre(withoutMajority) + " unavailable: a majority of replicas is down",
         Texts.format(
             "Reads and writes of these keys fail. Bring back %s. Only if the data there is lost"
-                + " for good, run `pd-ctl unsafe remove-failed-stores %s`, which can lose"
+                + " for good, run `rutile pd-ctl unsafe remove-failed-stores %s`, which can lose"
                 + " acknowledged writes.",
             Words.stores(stores),
             stores.stream().map(String::valueOf).collect(Collectors.joining(","))));
@@ -219,7 +219,7 @@ final class RegionSurvey {
     } else if (stores < image.config().replication().maxReplicas()) {
       advice =
           Texts.format(
-              "The cluster has only %s. Add stores, or run `pd-ctl config set max-replicas %d`.",
+              "The cluster has only %s. Add stores, or run `rutile pd-ctl config set max-replicas %d`.",
               Words.count(stores, "store", "stores"), Math.max(1, stores));
     } else {
       advice =

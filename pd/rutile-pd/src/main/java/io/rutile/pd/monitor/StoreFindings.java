@@ -45,8 +45,8 @@ final class StoreFindings {
         store.isRemoving()
             ? "It is being removed. PD is rebuilding its replicas on other stores."
             : Texts.format(
-                "Check its host and log, and restart it. If it is lost for good, run `pd-ctl store"
-                    + " delete %d --force` and start an empty store; otherwise PD moves its replicas to spare stores after"
+                "Check its host and log, and restart it. If it is lost for good, run `rutile pd-ctl store"
+                    + " delete %d --force` and start an empty store; otherwise PD moves its replicas to spare stores, if there are any, after"
                     + " %s (`max-store-down-time`).",
                 store.id(),
                 Words.duration(image.config().schedule().maxStoreDownTime().duration().toMillis()));
@@ -83,7 +83,7 @@ final class StoreFindings {
             "has a slow disk",
             Texts.format(
                 "Look for other load on the disk (`iostat -x 1`) or a throttled volume. To move its"
-                    + " leaders away, run `pd-ctl scheduler add evict-leader-scheduler %d`.",
+                    + " leaders away, run `rutile pd-ctl scheduler add evict-leader-scheduler %d`.",
                 store.id()))
         .withDetails(
             List.of(
@@ -141,7 +141,7 @@ final class StoreFindings {
                   "Bring back any store that is down, or add a store. If this store is low on space"
                       + " or replica scheduling is off, PD logs `keeping corrupt replicas` with the"
                       + " reason. If a second store is corrupt"
-                      + " and you cannot add one, run `pd-ctl operator add remove-damaged-peers "
+                      + " and you cannot add one, run `rutile pd-ctl operator add remove-damaged-peers "
                       + store.id()
                       + "`, which relies on a single intact replica until the repair ends. Do not"
                       + " empty this store: it may hold the only copy.");

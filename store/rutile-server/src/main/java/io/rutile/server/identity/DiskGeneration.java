@@ -161,9 +161,9 @@ public final class DiskGeneration {
             "the data directory is an old copy of store %d, such as a disk snapshot or a clone: it"
                 + " has generation %d, but the store reached %d at %s. It has lost writes and votes,"
                 + " so it must not rejoin. Mount the original. If that is gone and the other stores are"
-                + " serving, run `pd-ctl store delete %d --force` and start with an empty data directory."
+                + " serving, run `rutile pd-ctl store delete %d --force` and start with an empty data directory."
                 + " If all other stores are lost or old copies too, as after restoring a whole cluster from"
-                + " snapshots of different instants, restore a backup, or give them up with `pd-ctl unsafe"
+                + " snapshots of different instants, restore a backup, or give them up with `rutile pd-ctl unsafe"
                 + " remove-failed-stores` and then start only this one",
             self.storeId, generation, last.generation, last.place, self.storeId));
   }

@@ -53,9 +53,9 @@ public final class StartStamps {
         throw new StoreRefusedException(
             Texts.format(
                 "%s is not the directory that store %d last ran with: mount or restore the right one, and"
-                    + " check raft-engine.dir. If it is lost and the other stores are serving, run `pd-ctl store"
+                    + " check raft-engine.dir. If it is lost and the other stores are serving, run `rutile pd-ctl store"
                     + " delete %d --force` and start with empty directories. If all other stores are lost too,"
-                    + " first give them up with `pd-ctl unsafe remove-failed-stores`, and only then delete %s",
+                    + " first give them up with `rutile pd-ctl unsafe remove-failed-stores`, and only then delete %s",
                 directory, storeId, storeId, dataDirectory.resolve(NAME)));
       }
     }

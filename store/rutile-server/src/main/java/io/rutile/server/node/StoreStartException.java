@@ -11,7 +11,7 @@ import java.nio.file.Path;
 /** A store could not start with its directory. The message is for the operator and names it. */
 public final class StoreStartException extends RutileException {
   static final String REPLACE =
-      "If the data is lost and every region has a majority without this store, run `pd-ctl store"
+      "If the data is lost and every region has a majority without this store, run `rutile pd-ctl store"
           + " delete ID --force` and start with empty directories";
 
   private StoreStartException(

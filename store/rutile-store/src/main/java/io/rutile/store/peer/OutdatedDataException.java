@@ -12,7 +12,7 @@ public final class OutdatedDataException extends RutileException {
         ErrorCategory.CORRUPTION,
         Texts.format(
             "region %d has lost log entries that it acknowledged: the data directory is an old"
-                + " copy, or the disk dropped synced writes. Run `pd-ctl store delete %d --force`, and start"
+                + " copy, or the disk dropped synced writes. Run `rutile pd-ctl store delete %d --force`, and start"
                 + " this store with an empty data directory (%s)",
             regionId, storeId, String.valueOf(cause.getMessage())),
         cause);

@@ -130,7 +130,7 @@ public final class DamagedPeers {
     }
     if (soleSite(region, damaged.peer()) != null) {
       return "dr-auto-sync needs a sound voter in this data center; add a store there, or run"
-          + " `pd-ctl operator add remove-damaged-peers "
+          + " `rutile pd-ctl operator add remove-damaged-peers "
           + store.id()
           + "`";
     }
@@ -183,8 +183,8 @@ public final class DamagedPeers {
         targets,
         after ->
             before.ruleFits().stream()
-                .anyMatch(
-                    fit -> fit.rule() == after.rule() && fit.peers().size() > after.peers().size()));
+                .anyMatch(fit ->
+                    fit.rule() == after.rule() && fit.peers().size() > after.peers().size()));
   }
 
   private boolean leavesQuorumWithSpace(Damaged damaged) {
