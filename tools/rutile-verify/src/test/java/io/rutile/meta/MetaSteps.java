@@ -4,6 +4,8 @@ import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.verify.trace.Trace;
 import io.rutile.verify.trace.Trace.Time;
 import java.nio.file.Path;
+import java.util.HashMap;
+import java.util.Map;
 
 /** Tells a life of {@link MetaSim} in the steps of {@code specs/LeaderLease.tla}. */
 public final class MetaSteps implements MetaSim.Listener {
@@ -11,6 +13,7 @@ public final class MetaSteps implements MetaSim.Listener {
   private static final int SEEDS_MAX = 200;
 
   private final Trace trace = new Trace();
+  private final Map<Long, Integer> numbers = new HashMap<>();
   private long term;
   private long bound;
   private long giver;
@@ -52,9 +55,9 @@ public final class MetaSteps implements MetaSim.Listener {
     boolean begins = inTerm > term;
     if (begins) {
       term = inTerm;
-      trace.step("elect", "member", member, "term", inTerm);
+      trace.step("elect", "member", number(member), "term", inTerm);
     }
-    trace.step(begins ? "store" : "extend", "member", member, "bound", new Time(now));
+    trace.step(begins ? "store" : "extend", "member", number(member), "bound", new Time(now));
   }
 
   /** What one member gives in a row is one step. */
@@ -68,9 +71,14 @@ public final class MetaSteps implements MetaSim.Listener {
     last = to;
   }
 
+  /** The specification has members 1 to 16, while each attempt to add one takes a new ID. */
+  private int number(long member) {
+    return numbers.computeIfAbsent(member, _ -> numbers.size() + 1);
+  }
+
   private void tellGiven() {
     if (giver != 0) {
-      trace.step("give", "member", giver, "first", new Time(first), "last", new Time(last));
+      trace.step("give", "member", number(giver), "first", new Time(first), "last", new Time(last));
       giver = 0;
     }
   }
