@@ -33,6 +33,9 @@ final class GroupChanges {
   /** For how long a successor is looked for: a member that is there answers within two ticks. */
   private static final int SUCCESSOR_TICKS = 10;
 
+  /** How long a leader waits for its lease after a transfer has timed out. */
+  private static final int LEASELESS_TICKS = 5;
+
   private static final int MEMBERS_MAX = 64;
 
   private final long selfId;
@@ -41,6 +44,7 @@ final class GroupChanges {
   private final PendingWrites pending;
   private long successor;
   private int successorTicks;
+  private int leaselessTicks;
 
   GroupChanges(long selfId, RaftNode node, MetaMachine machine, PendingWrites pending) {
     this.selfId = selfId;
@@ -172,6 +176,20 @@ final class GroupChanges {
     if (successorTicks > 0) {
       successorTicks--;
       handOver();
+    }
+    resignIfLeaseless();
+  }
+
+  /**
+   * After a failed transfer, the lease returns only once every voter has acknowledged a later
+   * entry, which one that is down never does. PD cannot serve without a lease, so the leader steps
+   * down: a new term voids the transfer too.
+   */
+  private void resignIfLeaseless() {
+    if (!node.leaseRevoked()) {
+      leaselessTicks = 0;
+    } else if (node.leaderTransferee() == 0 && ++leaselessTicks >= LEASELESS_TICKS) {
+      node.stepDown();
     }
   }
 

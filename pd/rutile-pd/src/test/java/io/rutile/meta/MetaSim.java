@@ -164,6 +164,14 @@ final class MetaSim {
         });
   }
 
+  /** The member that is told to take over has just died, and stays down. */
+  static void runFailedHandOver(long seed, Path directory) {
+    play(
+        new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NOBODY),
+        seed,
+        MetaSim::failHandOver);
+  }
+
   private static SimTally play(MetaSim sim, long seed, Consumer<MetaSim> life) {
     try {
       life.accept(sim);
@@ -193,6 +201,22 @@ final class MetaSim {
       step();
     }
     assertThat(leader()).as("leader after order %d", order).isSameAs(wanted);
+  }
+
+  private void failHandOver() {
+    recover();
+    quiet = true; // so that the target has the whole log
+    steps(50);
+    SimMember leader = leader();
+    SimMember target = members.stream().filter(other -> other != leader).findFirst().orElseThrow();
+    target.lose(random);
+    leader.store().transferLeadership(target.id);
+    steps(5);
+    assertThat(leader.store().isLeaseValid(leader.store().leadership().term())).isFalse();
+    quiet = false;
+    long before = tally.timestamps;
+    steps(500);
+    assertThat(tally.timestamps).as("timestamps after the transfer").isGreaterThan(before);
   }
 
   private void loseAllButOne() {

@@ -48,6 +48,11 @@ class MetaSimTest {
     MetaSim.runHandOvers(1, 200, directory);
   }
 
+  @Test
+  void timestampsResumeAfterATransferToADeadMember() {
+    MetaSim.runFailedHandOver(1, directory);
+  }
+
   /** The simulation is worth something only if it sees what a lease is for. */
   @Test
   void withoutLeasesTimestampsGoBack() {
