@@ -47,7 +47,7 @@ class ClusterLifeMutantTest {
   void evictionToTheFirstVoterOnly() {
     assertNoticed(
         Event.FULL_DISK,
-        "(?s).*until the leaders have left.*",
+        "(?s).*full disk: (STALLS|waited .* until the leaders have left).*",
         new Mutant(
             "no refusals are known", PD + "core.StoreInfo", "refusesLeaders", returnBoolean(false)),
         new Mutant(

@@ -55,8 +55,7 @@ public final class RuleChecker {
   }
 
   /** Only the step that adds a missing peer, for some of the region's rules. */
-  static Proposal checkMissing(
-      Planning planning, RegionInfo region, Predicate<RuleFit> rules) {
+  static Proposal checkMissing(Planning planning, RegionInfo region, Predicate<RuleFit> rules) {
     RuleChecker checker = new RuleChecker(planning, region);
     Proposal proposal = Proposal.nothing("no peer is missing");
     for (RuleFit ruleFit : checker.fit.ruleFits()) {
