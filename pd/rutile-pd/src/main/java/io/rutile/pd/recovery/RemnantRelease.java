@@ -16,6 +16,9 @@ import java.util.concurrent.TimeUnit;
  * Decides which rows of its removed peers a store may delete. Every key must belong to a region
  * that is at least as new, with a majority of caught-up voters on other stores that have sent a
  * heartbeat since the rows were left. The map alone would not do, since it outlives lost stores.
+ *
+ * <p>It also outlives a region whose peers a recovery has stopped. Their stores are alive, and
+ * would vouch for each other, so a store that the map lists as a caught-up voter keeps its rows.
  */
 final class RemnantRelease {
   private final ClusterImage image;
@@ -49,7 +52,13 @@ final class RemnantRelease {
             .allMatch(region ->
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
+                    && !countsOnThisStore(region)
                     && hasLiveMajority(region));
+  }
+
+  private boolean countsOnThisStore(RegionInfo region) {
+    return region.voters().stream()
+        .anyMatch(voter -> voter.getStoreId() == storeId && !region.isPending(voter.getId()));
   }
 
   private boolean hasLiveMajority(RegionInfo region) {

@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.LongTree;
+import io.rutile.pd.core.RegionFlow;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -17,6 +18,7 @@ import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.proto.raftserverpb.Remnant;
+import io.rutile.proto.replicationmodepb.RegionReplicationStatus;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -96,14 +98,7 @@ class RangeRecoveryTest {
   @Test
   void aRemnantIsReleasedOnlyIfAMajorityWasHeardAfterItWasLeft() {
     Region region = voters(10, "", "m", 4, 2, 3, 4);
-    RegionImage map = RegionImage.EMPTY.put(RegionInfo.ofMeta(region, region.getPeers(0)));
-    LongTree<StoreInfo> stores = LongTree.empty();
-    for (long id = 2; id <= 4; id++) {
-      StoreStats stats = StoreStats.newBuilder().setStoreId(id).setCapacity(1).build();
-      StoreInfo store = StoreInfo.of(Store.newBuilder().setId(id).build(), 0, 0);
-      stores = stores.put(id, store.withHeartbeat(stats, 0, (10 - id) * SECOND));
-    }
-    ClusterImage image = new ClusterImage(PdConfig.DEFAULT, stores, map, 10 * SECOND);
+    ClusterImage image = imageWith(RegionInfo.ofMeta(region, region.getPeers(0)));
     StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
     asked.addRemnantsBuilder().setRegion(voters(9, "", "g", 4));
     asked.addRemnantsBuilder().setRegion(voters(9, "g", "k", 5));
@@ -111,6 +106,49 @@ class RangeRecoveryTest {
 
     assertThat(released(image, asked.setRemnantsAgeMs(2_500))).isEmpty();
     assertThat(released(image, asked.setRemnantsAgeMs(3_500))).containsExactly(0);
+  }
+
+  /** A recovery that ends after it has stopped a stuck region leaves that region in the map. */
+  @Test
+  void theStoppedVotersOfARegionDoNotVouchForEachOther() {
+    Region region = voters(10, "", "", 4, 2, 3, 4);
+    ClusterImage image = imageWith(RegionInfo.ofMeta(region, region.getPeers(0)));
+
+    for (long store = 2; store <= 4; store++) {
+      StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(store);
+      asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(region);
+      assertThat(released(image, asked)).as("on store %d", store).isEmpty();
+    }
+  }
+
+  /** The remnant may keep a corrupt file in place, and so the snapshot out. */
+  @Test
+  void aVoterThatWaitsForASnapshotMayDeleteItsRemnant() {
+    Region region = voters(10, "", "", 4, 2, 3, 4);
+    RegionInfo reported =
+        new RegionInfo(
+            region,
+            region.getPeers(0),
+            6,
+            List.of(),
+            List.of(region.getPeers(2)),
+            RegionFlow.NONE,
+            RegionReplicationStatus.getDefaultInstance());
+    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(4);
+    asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "g", 3));
+
+    assertThat(released(imageWith(reported), asked)).containsExactly(0);
+  }
+
+  /** Stores 2, 3 and 4 were last heard as many seconds ago. */
+  private static ClusterImage imageWith(RegionInfo region) {
+    LongTree<StoreInfo> stores = LongTree.empty();
+    for (long id = 2; id <= 4; id++) {
+      StoreStats stats = StoreStats.newBuilder().setStoreId(id).setCapacity(1).build();
+      StoreInfo store = StoreInfo.of(Store.newBuilder().setId(id).build(), 0, 0);
+      stores = stores.put(id, store.withHeartbeat(stats, 0, (10 - id) * SECOND));
+    }
+    return new ClusterImage(PdConfig.DEFAULT, stores, RegionImage.EMPTY.put(region), 10 * SECOND);
   }
 
   private static List<Integer> released(ClusterImage image, StoreHeartbeatRequest.Builder asked) {
