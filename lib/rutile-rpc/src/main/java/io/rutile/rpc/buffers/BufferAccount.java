@@ -34,6 +34,7 @@ public final class BufferAccount extends CountingAllocator {
   private boolean closed;
 
   private volatile long movedNanos;
+  private volatile long unreadNanos;
   private volatile boolean peer;
   private volatile boolean evicted;
 
@@ -87,9 +88,14 @@ public final class BufferAccount extends CountingAllocator {
     movedNanos = all.nowNanos();
   }
 
+  /** A call whose responses go unread is stalled, even while its requests make progress. */
+  public void setUnreadNanos(long nanos) {
+    unreadNanos = nanos;
+  }
+
   /** How long it has held buffers without progress. */
-  public long stalledNanos() {
-    return bytes == 0 ? 0 : all.nowNanos() - movedNanos;
+  long stalledNanos() {
+    return bytes == 0 ? 0 : Math.max(unreadNanos, all.nowNanos() - movedNanos);
   }
 
   /** Makes room for what the call holds now. False if the call itself is evicted. */

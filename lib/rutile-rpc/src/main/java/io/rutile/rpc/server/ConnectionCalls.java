@@ -83,6 +83,10 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     private final Http2Stream stream;
     private boolean counted;
     private int sendWindow;
+
+    /** The checks in a row that have found responses queued and none of their bytes sent since. */
+    private int unreadChecks;
+
     private long mergedBytes;
 
     private Call(ChannelHandlerContext ctx, Http2Stream stream) {
@@ -142,15 +146,23 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       int window = http2.remote().flowController().windowSize(stream);
       if (window != sendWindow) {
         sendWindow = window;
-        buffers.onProgress(); // a slow link may take longer than the timeout for one buffer
+        onRead(); // a slow link may take longer than the timeout for one buffer
       }
-      if (http2.remote().flowController().hasFlowControlled(stream)
-          && buffers.stalledNanos() > limits.stall().toNanos()
-          && memory.holdsScarceMemory()) {
+      boolean queued = http2.remote().flowController().hasFlowControlled(stream);
+      unreadChecks = queued ? unreadChecks + 1 : 0;
+      buffers.setUnreadNanos(Math.max(0, unreadChecks - 1) * checkNanos);
+      if (unreadChecks > CHECKS_PER_TIMEOUT && memory.holdsScarceMemory()) {
         endSoon(UNREAD);
         return true;
       }
       return false;
+    }
+
+    /** The client has read some of the responses. */
+    private void onRead() {
+      unreadChecks = 0;
+      buffers.setUnreadNanos(0);
+      buffers.onProgress();
     }
 
     private void onClosed() {
@@ -167,6 +179,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   private final IntObjectMap<Call> calls = new IntObjectHashMap<>();
   private final BufferAccount account;
   private final Limits limits;
+  private final long checkNanos;
   private final AtomicLong unsentBytes = new AtomicLong();
   private int countedCalls;
   private int checksWhileClosing;
@@ -177,6 +190,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     this.http2 = grpc.connection();
     this.account = account;
     this.limits = limits;
+    this.checkNanos = limits.stall().toNanos() / CHECKS_PER_TIMEOUT;
   }
 
   void install(Channel channel) {
@@ -192,11 +206,11 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
             }
           }
         });
-    long nanos = limits.stall().toNanos() / CHECKS_PER_TIMEOUT;
     Future<?> checks =
         channel
             .eventLoop()
-            .scheduleWithFixedDelay(() -> check(channel), nanos, nanos, TimeUnit.NANOSECONDS);
+            .scheduleWithFixedDelay(
+                () -> check(channel), checkNanos, checkNanos, TimeUnit.NANOSECONDS);
     channel.closeFuture().addListener(_ -> checks.cancel(false));
   }
 
@@ -274,7 +288,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       throws Http2Exception {
     Call call = calls.get(streamId);
     if (call != null) {
-      call.buffers.onProgress();
+      call.onRead();
     }
     super.onWindowUpdateRead(ctx, streamId, increment);
   }

@@ -162,6 +162,7 @@ public final class OnePortServer implements AutoCloseable {
     private int maxBodyBytes = MAX_UNROUTED_BODY_BYTES;
     private NetworkBuffers buffers = NetworkBuffers.PROCESS;
     private long maxCalls = ConnectionLimit.shareOfHeap(HEAP_BYTES_PER_CALL);
+    private @Nullable Duration stallTimeout;
     private boolean serving = true;
 
     private Builder() {}
@@ -207,6 +208,12 @@ public final class OnePortServer implements AutoCloseable {
     Builder transportLimits(NetworkBuffers shared, int calls) {
       this.buffers = shared;
       this.maxCalls = calls;
+      return this;
+    }
+
+    /** By default, the keepalive time plus its timeout. */
+    Builder stallTimeout(Duration timeout) {
+      this.stallTimeout = timeout;
       return this;
     }
 
@@ -276,7 +283,8 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     private OnePortNegotiator negotiator(MemoryQuota limit) {
-      Duration stall = config.keepAlive().plus(config.keepAliveTimeout());
+      Duration stall =
+          stallTimeout == null ? config.keepAlive().plus(config.keepAliveTimeout()) : stallTimeout;
       return new OnePortNegotiator(
           new HttpPipeline(router, virtualThreads, maxBodyBytes, tls, access),
           tls,

@@ -50,6 +50,15 @@ class NetworkBuffersTest {
   }
 
   @Test
+  void requestsAreNoProgressWhileResponsesGoUnread() {
+    BufferAccount unread = call(connect(), "unread", 4 * MB);
+    unread.setUnreadNanos(1_000_000_000);
+    unread.buffer(100).release();
+    assertThat(call(connect(), "healthy", 9 * MB).admit()).isTrue();
+    assertThat(evicted).containsExactly("unread");
+  }
+
+  @Test
   void thenTheLargestConnectionLosesItsNewestLargeCall() {
     BufferAccount greedy = connect();
     call(greedy, "old", 6 * MB);

@@ -40,6 +40,7 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(60)
 class TransportMemoryTest {
   private static final int MB = 1 << 20;
+  private static final Duration STALL_TIMEOUT = Duration.ofMillis(600);
   private static final MethodDescriptor<byte[], byte[]> STREAM =
       EchoService.ECHO.toBuilder().setType(MethodDescriptor.MethodType.BIDI_STREAMING).build();
 
@@ -158,6 +159,26 @@ class TransportMemoryTest {
       stalled.grpc.request(1);
       assertThat(stalled.status.get()).isEqualTo(Status.Code.RESOURCE_EXHAUSTED);
       awaitMegabytes(5);
+    }
+  }
+
+  @Test
+  void aClientThatStillSendsButDoesNotReadLosesItsRequestMemory() {
+    MemoryQuota requests = new MemoryQuota(32 * MB);
+    ServerCallHandler<byte[], byte[]> handler =
+        (call, _) -> {
+          UnsentResponses.ofCurrentCall(requests).charge(16 * MB);
+          return echo(call);
+        };
+    try (OnePortServer echo =
+        serving(handler).memoryQuota(requests).stallTimeout(STALL_TIMEOUT).start()) {
+      Call unread = new Call(connect(echo), MB);
+      await()
+          .until(() -> {
+            unread.grpc.sendMessage(new byte[1]);
+            return cancelled.tryAcquire();
+          });
+      assertThat(requests.usedBytes()).isZero();
     }
   }
 
