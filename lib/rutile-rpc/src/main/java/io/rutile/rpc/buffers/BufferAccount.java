@@ -83,6 +83,14 @@ public final class BufferAccount extends CountingAllocator {
     return evicted;
   }
 
+  /**
+   * Whether a call that nobody reads should end now. Evicting it at the limit frees its buffers too
+   * late for a large response that needs them at once.
+   */
+  public boolean holdsScarceBuffers() {
+    return !peer && bytes > 0 && all.isHalfFull();
+  }
+
   /** Restarts the stall timer, as freeing a buffer does. */
   public void onProgress() {
     movedNanos = all.nowNanos();

@@ -90,6 +90,10 @@ public final class NetworkBuffers {
     return total.sum();
   }
 
+  boolean isHalfFull() {
+    return total.sum() > limitBytes / 2;
+  }
+
   long nowNanos() {
     return clock.monotonicNanos();
   }

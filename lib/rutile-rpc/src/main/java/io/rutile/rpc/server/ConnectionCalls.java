@@ -33,7 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Gives each call of a gRPC connection its {@link BufferAccount}, and ends the calls that are
- * evicted, too many, or stalled on request memory. It does that below gRPC, which would queue a
+ * evicted, too many, or unread while memory is scarce. It does that below gRPC, which would queue a
  * call's status behind its unread data and free nothing.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
@@ -151,7 +151,8 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       boolean queued = http2.remote().flowController().hasFlowControlled(stream);
       unreadChecks = queued ? unreadChecks + 1 : 0;
       buffers.setUnreadNanos(Math.max(0, unreadChecks - 1) * checkNanos);
-      if (unreadChecks > CHECKS_PER_TIMEOUT && memory.holdsScarceMemory()) {
+      if (unreadChecks > CHECKS_PER_TIMEOUT
+          && (memory.holdsScarceMemory() || buffers.holdsScarceBuffers())) {
         endSoon(UNREAD);
         return true;
       }

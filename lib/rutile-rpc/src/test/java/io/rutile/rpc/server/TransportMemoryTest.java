@@ -183,6 +183,20 @@ class TransportMemoryTest {
   }
 
   @Test
+  void anUnreadCallLeavesRoomForALargeResponseInTime() throws Exception {
+    try (OnePortServer impatient =
+        serving((call, _) -> serve(call)).stallTimeout(STALL_TIMEOUT).start()) {
+      new Call(connect(impatient), 11);
+      await().until(cancelled::tryAcquire);
+      awaitMegabytes(0);
+
+      Call healthy = new Call(connect(), 8);
+      healthy.grpc.request(1);
+      assertThat(healthy.responseBytes.take()).isEqualTo(8 * MB);
+    }
+  }
+
+  @Test
   void ofTooManyUploadsTheOldestFinishes() throws Exception {
     try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
       ManagedChannel busy = connect(echo);
