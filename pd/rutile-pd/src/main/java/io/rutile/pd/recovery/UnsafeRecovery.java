@@ -97,7 +97,17 @@ public final class UnsafeRecovery {
     this.cluster = cluster;
   }
 
-  /** Whether scheduling has to rest and splits are to be refused. */
+  /** A dry run may wait long for a silent store, and must not hold up the cluster meanwhile. */
+  public boolean refusesSplits() {
+    lock.lock();
+    try {
+      return stage.isRunning() && !dryRun;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether a recovery or a dry run is in progress. */
   public boolean isRunning() {
     lock.lock();
     try {

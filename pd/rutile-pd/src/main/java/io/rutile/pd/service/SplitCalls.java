@@ -34,7 +34,7 @@ public final class SplitCalls {
     if (schedule.haltScheduling()) {
       throw ClusterException.unknown("scheduling is halted");
     }
-    if (session.cluster().recovery().isRunning()) {
+    if (session.cluster().recovery().refusesSplits()) {
       throw ClusterException.unknown("unsafe recovery is running");
     }
     if (session.cluster().replicationMode().isSplitPaused()) {

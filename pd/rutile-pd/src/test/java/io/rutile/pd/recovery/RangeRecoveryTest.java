@@ -46,6 +46,7 @@ class RangeRecoveryTest {
     remnant(two, voters(11, "m", "t", 4));
     cluster.recovery.preview(Set.of(3L, 4L), 600, false);
 
+    assertThat(cluster.recovery.refusesSplits()).isFalse();
     assertThat(round()).isEmpty();
 
     List<RecoveryOutput> shown = cluster.recovery.show();
