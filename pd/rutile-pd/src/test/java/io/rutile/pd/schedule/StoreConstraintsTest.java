@@ -4,10 +4,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.testing.FirstSeed;
+import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.Stalls.Work;
 import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
+import io.rutile.pd.schedule.schedulers.ScatterRangeScheduler;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -189,12 +191,19 @@ class StoreConstraintsTest {
   void aFailoverMovesNothingWhileOneStoreIsSlowToReportItsRegions() {
     sim = new PdSim(PdConfig.DEFAULT, FirstSeed.get());
     sim.ticksPerSecond = 2;
+    sim.scheduling.install(
+        SchedulerFactory.create(
+            ScatterRangeScheduler.name("t"), ScatterRangeScheduler.settings("t", KeyRanges.ALL)));
     LongStream.rangeClosed(1, 10).forEach(sim::addStore);
     sim.spreadRegions(200, 3, LongStream.rangeClosed(1, 10).toArray());
     sim.runSeconds(5);
     sim.failOver();
     LongStream.rangeClosed(1, 10).forEach(id -> sim.store(id).connectsAtSecond = id == 1 ? 45 : 5);
-    sim.runSeconds(60);
+    sim.runSeconds(25);
+    // The store's own heartbeat overtakes those of its regions.
+    sim.loop.offer(
+        new ClusterCommand.StoreReport(sim.store(1).stats(), sim.clock.wallMillis() * 1_000_000L));
+    sim.runSeconds(35);
     assertThat(sim.orders).isZero();
   }
 }

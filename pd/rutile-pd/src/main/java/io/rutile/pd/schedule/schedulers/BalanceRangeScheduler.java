@@ -113,6 +113,11 @@ public final class BalanceRangeScheduler implements Scheduler {
   }
 
   @Override
+  public boolean balances() {
+    return true;
+  }
+
+  @Override
   public Proposal propose(Planning planning) {
     RangeJob job = open();
     if (job == null || job.started() == null || isEven) {

@@ -50,6 +50,11 @@ public final class ScatterRangeScheduler implements Scheduler {
   }
 
   @Override
+  public boolean balances() {
+    return true;
+  }
+
+  @Override
   public Proposal propose(Planning planning) {
     RangeSpread spread = RangeSpread.of(planning, PREFIX, ranges, store -> true);
     if (spread.isMoving()) {
