@@ -208,8 +208,19 @@ public final class SchedulingCoordinator implements Coordinator {
         }
       }
     }
+    boolean pinsHot = runs.values().stream().anyMatch(run -> run.scheduler().pinsHotRegions());
     return new Planning(
-        image, operators, ids, random, shunned, keeping, rules.get(), labels.get(), hot, null);
+        image,
+        operators,
+        ids,
+        random,
+        shunned,
+        keeping,
+        pinsHot,
+        rules.get(),
+        labels.get(),
+        hot,
+        null);
   }
 
   /**

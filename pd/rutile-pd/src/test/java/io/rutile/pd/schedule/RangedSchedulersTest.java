@@ -160,6 +160,26 @@ class RangedSchedulersTest {
   }
 
   @Test
+  void balancingLeavesGrantedHotRegionsAlone() {
+    sim.ticksPerSecond = 2;
+    sim.scheduling.uninstall("balance-hot-region-scheduler");
+    for (long id = 1; id <= 4; id++) {
+      sim.addStore(id);
+    }
+    sim.addRegions(24, 1, 1, 2, 3);
+    sim.regions.keySet().forEach(id -> sim.traffic.put(id, new PdSim.Traffic(0, 0, 0, 8192, 80)));
+    sim.scheduling.install(
+        SchedulerFactory.create(
+            "grant-hot-region-scheduler", Map.of("store-id", "1,2,3", "store-leader-id", "1")));
+    sim.runSeconds(300);
+    int settled = sim.orders;
+    sim.runSeconds(120);
+    assertThat(sim.orders - settled).as("orders, seed %d", SEED).isZero();
+    assertThat(sim.leaders.values()).containsOnly(1L);
+    assertThat(sim.store(4).regionCount).isZero();
+  }
+
+  @Test
   void hotRegionsHaveALeaderAmongTheNamedStores() {
     assertThatThrownBy(() ->
             SchedulerFactory.create(

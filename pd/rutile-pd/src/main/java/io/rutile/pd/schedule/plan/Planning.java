@@ -30,6 +30,7 @@ import org.jspecify.annotations.Nullable;
  * @param random draws candidates
  * @param shunned stores to which no leader may be brought
  * @param keeping stores from which no leader may be taken
+ * @param pinsHot whether a scheduler decides where all hot regions belong
  * @param rules where peers belong, when placement rules are enabled
  * @param labels what was said about key ranges
  * @param hot traffic; only read here
@@ -42,6 +43,7 @@ public record Planning(
     RandomGenerator random,
     Set<Long> shunned,
     Set<Long> keeping,
+    boolean pinsHot,
     RuleSet rules,
     RegionLabels labels,
     HotPeers hot,
@@ -59,6 +61,7 @@ public record Planning(
         random,
         shunned,
         keeping,
+        pinsHot,
         rules,
         labels,
         hot,
@@ -82,6 +85,11 @@ public record Planning(
   /** Whether the region's traffic is such that only the hot region scheduler should move it. */
   public boolean isHot(RegionInfo region) {
     return hot.isHot(region.id(), schedule().hotRegionCacheHitsThreshold());
+  }
+
+  /** Whether balancing has to leave the region alone, because a scheduler would move it back. */
+  public boolean isPinned(RegionInfo region) {
+    return pinsHot && isHot(region);
   }
 
   /**

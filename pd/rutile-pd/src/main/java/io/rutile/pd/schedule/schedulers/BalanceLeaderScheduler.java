@@ -109,6 +109,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
         RandomRegion.of(planning, ranges, image.regions().onStore(source.id()).leaders());
     if (region == null
         || planning.operators().operator(region.id()) != null
+        || planning.isPinned(region)
         || planning.labels().denies(region, RegionLabels.SCHEDULE)) {
       return null;
     }

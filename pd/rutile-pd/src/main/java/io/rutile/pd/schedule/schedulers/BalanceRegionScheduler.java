@@ -108,6 +108,7 @@ public final class BalanceRegionScheduler implements Scheduler {
         && region.downPeers().isEmpty()
         && !region.inJointState()
         && planning.operators().operator(region.id()) == null
+        && !planning.isPinned(region)
         && !planning.labels().denies(region, RegionLabels.SCHEDULE)
         && Safeguard.of(planning, region).isReplicated();
   }

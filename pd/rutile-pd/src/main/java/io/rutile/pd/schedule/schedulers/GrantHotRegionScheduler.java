@@ -74,6 +74,11 @@ public final class GrantHotRegionScheduler implements Scheduler {
   }
 
   @Override
+  public boolean pinsHotRegions() {
+    return true;
+  }
+
+  @Override
   public Proposal propose(Planning planning) {
     if (!planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
       return Proposal.nothing("hot-region-schedule-limit is reached");

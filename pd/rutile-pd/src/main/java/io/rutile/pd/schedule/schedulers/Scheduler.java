@@ -48,4 +48,9 @@ public interface Scheduler {
   default boolean keeps(StoreInfo store) {
     return false;
   }
+
+  /** Whether, as long as this scheduler exists, balancing may not move hot regions. */
+  default boolean pinsHotRegions() {
+    return false;
+  }
 }
