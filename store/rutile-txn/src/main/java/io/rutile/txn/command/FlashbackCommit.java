@@ -4,20 +4,23 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.txn.command.action.CommitAction;
+import io.rutile.txn.command.action.FlashbackAction;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
 import java.util.List;
 
-/** Ends a flashback: commits the first key of the range, and with it the whole. */
+/** Ends a flashback: commits its locks in the range, and with them the whole. */
 public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
   private final FlashbackToVersionRequest request;
   private final byte[] first;
+  private final byte[] end;
 
   FlashbackCommit(FlashbackToVersionRequest request, byte[] first) {
     super("flashback_to_version_commit", request.getContext(), List.of());
     this.request = request;
     this.first = first;
+    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
   }
 
   @Override
@@ -29,13 +32,13 @@ public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
   public WriteResult<FlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
-      CommitAction.commit(
-          changes,
-          reader,
-          first,
-          reader.loadLock(first),
-          request.getStartTs(),
-          request.getCommitTs());
+      long startTs = request.getStartTs();
+      byte[] key = first;
+      while (key != null) {
+        CommitAction.commit(
+            changes, reader, key, reader.loadLock(key), startTs, request.getCommitTs());
+        key = FlashbackAction.lockedKey(env.snapshot(), FlashbackAction.after(key), end, startTs);
+      }
     }
     return WriteResult.<FlashbackToVersionResponse>builder()
         .changes(changes)

@@ -34,7 +34,11 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
     byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
-    byte[] first = locked != null ? locked : FlashbackAction.nextKey(env.snapshot(), start, end);
+    // The lock may be that of a request for only the end of this range.
+    byte[] first =
+        locked == null
+            ? FlashbackAction.nextKey(env.snapshot(), start, end)
+            : FlashbackAction.firstChangedKey(env.snapshot(), start, locked, request.getVersion());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       if (first != null
           && reader.loadLock(first) == null

@@ -7,6 +7,7 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.region.RegionErrors;
 import io.rutile.region.WriteBatchData;
 import io.rutile.txn.command.action.FlashbackAction;
+import io.rutile.txn.command.action.Locks;
 import io.rutile.txn.command.action.Requests;
 import io.rutile.txn.command.action.TxnChanges;
 import io.rutile.txn.error.TxnException;
@@ -57,17 +58,20 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
     byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
-      if (locked != null) {
-        return rewrite(env, reader, locked);
+      if (!isRestored(env, reader, locked == null ? end : locked)) {
+        throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
       }
-      byte[] changed =
-          FlashbackAction.firstChangedKey(env.snapshot(), start, end, request.getVersion());
-      if (changed == null
-          || reader.commitRecord(changed, request.getStartTs()).committedTs() != 0) {
-        return WriteResult.of(FlashbackToVersionResponse.getDefaultInstance());
-      }
-      throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
+      return locked == null
+          ? WriteResult.of(FlashbackToVersionResponse.getDefaultInstance())
+          : rewrite(env, reader, locked);
     }
+  }
+
+  /** Whether the keys before {@code bound} are unchanged, or this flashback has committed them. */
+  private boolean isRestored(CommandEnv env, MvccReader reader, byte[] bound) {
+    byte[] changed =
+        FlashbackAction.firstChangedKey(env.snapshot(), start, bound, request.getVersion());
+    return changed == null || reader.commitRecord(changed, request.getStartTs()).committedTs() != 0;
   }
 
   private WriteResult<FlashbackToVersionResponse> rewrite(
@@ -81,13 +85,15 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
             && changes.modifies().size() < BATCH_KEYS
             && changes.sizeBytes() < BATCH_BYTES;
         read++) {
-      if (!FlashbackAction.rewrite(
-          changes,
-          reader,
-          key,
-          request.getStartTs(),
-          request.getCommitTs(),
-          request.getVersion())) {
+      boolean locked = Locks.own(reader.loadLock(key), request.getStartTs()) != null;
+      if (!locked
+          && !FlashbackAction.rewrite(
+              changes,
+              reader,
+              key,
+              request.getStartTs(),
+              request.getCommitTs(),
+              request.getVersion())) {
         break;
       }
       at = FlashbackAction.after(key);

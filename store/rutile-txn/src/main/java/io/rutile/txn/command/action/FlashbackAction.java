@@ -34,7 +34,10 @@ public final class FlashbackAction {
     }
   }
 
-  /** The key that a flashback has locked, or null. GC may since have removed its last record. */
+  /**
+   * The first key that a flashback has locked, or null. GC may since have removed its last record.
+   * A range that was prepared in parts has one such key for each.
+   */
   public static byte @Nullable [] lockedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
     try (EngineIterator locks = snapshot.iterator(Cf.LOCK, start, end, ReadOptions.DEFAULT)) {
