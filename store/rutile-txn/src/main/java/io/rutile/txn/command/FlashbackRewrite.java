@@ -57,6 +57,11 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
     Requests.checkStartTs(request.getStartTs());
     Requests.checkCommitTs(request.getStartTs(), request.getCommitTs());
     byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
+    long running = env.snapshot().flashbackStartTs();
+    if (locked == null && running != 0 && running != request.getStartTs()) {
+      // Success would end the region's flashback state, which belongs to another flashback.
+      throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());
+    }
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       if (!isRestored(env, reader, locked == null ? end : locked)) {
         throw RegionErrors.flashbackNotPrepared(env.snapshot().regionId());

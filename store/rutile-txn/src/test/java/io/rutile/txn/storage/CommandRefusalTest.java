@@ -133,6 +133,34 @@ class CommandRefusalTest {
   }
 
   @Test
+  void aFlashbackDoesNotEndAnother() {
+    long start = store.tso();
+    long commit = store.tso();
+    prewrite(start);
+    await(txn().commit(commitOf(start, commit)));
+    long other = store.tso();
+    var prepare =
+        PrepareFlashbackToVersionRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartTs(store.tso())
+            .setVersion(start)
+            .build();
+    assertThat(await(txn().prepareFlashbackToVersion(prepare)).getError()).isEmpty();
+
+    var finish =
+        FlashbackToVersionRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartTs(other)
+            .setCommitTs(store.tso())
+            .setVersion(commit)
+            .build();
+    assertThat(await(txn().flashbackToVersion(finish)).getRegionError().hasFlashbackNotPrepared())
+        .isTrue();
+    var committed = await(txn().commit(commitOf(start, commit)));
+    assertThat(committed.getRegionError().hasFlashbackInProgress()).isTrue();
+  }
+
+  @Test
   void whoWaitsForLatchesInARegionThatIsNotHereIsToldSoAtOnce() {
     store.raftKv().holdProposals();
     var first = txn().prewrite(prewriteOf(store.tso()).build());
