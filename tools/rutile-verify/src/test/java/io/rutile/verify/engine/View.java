@@ -78,8 +78,7 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
   private @Nullable String read(String key, boolean keyOnly) {
     Intent lock = unresolved(key);
     IsolationLevel isolation = context.getIsolationLevel();
-    if (isolation == IsolationLevel.RCCheckTS
-        && (lock != null || model.versions(key).higherKey(timestamp()) != null)) {
+    if (isolation == IsolationLevel.RCCheckTS && (lock != null || changesLater(key))) {
       return key + " conflict";
     }
     if (isolation == IsolationLevel.SI && lock != null && blocks(key, lock)) {
@@ -94,6 +93,13 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
     }
     return row(
         key, keyOnly ? "" : value, needCommitTs ? model.versions(key).floorKey(timestamp()) : 0);
+  }
+
+  /** Deleting a deleted row changes nothing, and a scan may skip that with a dead range. */
+  private boolean changesLater(String key) {
+    boolean exists = model.valueAt(key, timestamp()) != null;
+    return model.versions(key).tailMap(timestamp(), false).values().stream()
+        .anyMatch(later -> exists || later.value() != null);
   }
 
   private @Nullable Intent unresolved(String key) {
