@@ -344,6 +344,9 @@ final class MetaLoop implements AutoCloseable {
   private void process(@Nullable Path received) {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
+    if (!node.isLeader() || node.leaseRevoked()) {
+      lease.revoke(); // before a message leaves that could elect another member
+    }
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), startNanos);
     }

@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.meta.peer.PeerLinks;
 import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.proto.pdmetapb.PeerFrame;
 import java.io.IOException;
@@ -60,6 +61,7 @@ final class SimTransport implements PeerTransport, LeaderLine {
   }
 
   private boolean send(Message message, ByteString file) {
+    requireNoLeaseIfElecting(message);
     Link link = links.to(message.getTo());
     if (link != null) {
       PeerFrame.Builder frame = identity.newFrame(message.getTo()).addMessages(message);
@@ -67,6 +69,17 @@ final class SimTransport implements PeerTransport, LeaderLine {
       sim.wire.send(new SimWire.Packet(member, link.address(), frame.build(), file), sim.nanos());
     }
     return link != null;
+  }
+
+  /** The store's thread may stall right after a send, while requests still check the lease. */
+  private void requireNoLeaseIfElecting(Message message) {
+    MessageType type = message.getMsgType();
+    boolean elects =
+        type == MessageType.MsgTimeoutNow
+            || (type == MessageType.MsgRequestVoteResponse && !message.getReject());
+    if (elects && member.store().isLeaseValid(member.store().leadership().term())) {
+      throw new AssertionError("member " + member.id + " sent " + type + " under its lease");
+    }
   }
 
   @Override
