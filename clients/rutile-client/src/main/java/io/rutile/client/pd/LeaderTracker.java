@@ -64,8 +64,11 @@ final class LeaderTracker {
   /** Who did not act as leader last. */
   private volatile @Nullable String suspected;
 
-  /** Why the suspected leader does not answer, until it does or a member names another. */
-  private volatile @Nullable String leaderFailure;
+  /** Why the suspected leader cannot be reached, until it answers. Guarded by {@code this}. */
+  private @Nullable String suspectFailure;
+
+  /** The leader in the latest answer to a discovery. Guarded by {@code this}. */
+  private @Nullable String lastNamed;
 
   LeaderTracker(ChannelPool channels, List<String> endpoints) {
     this.channels = channels;
@@ -77,8 +80,12 @@ final class LeaderTracker {
     return members;
   }
 
-  Optional<String> leaderFailure() {
-    return Optional.ofNullable(leaderFailure);
+  /** Empty unless the member that cannot be reached still leads, as far as is known. */
+  synchronized Optional<String> leaderFailure() {
+    String leader = members.leader();
+    boolean leads =
+        Objects.equals(lastNamed, suspected) && (leader == null || leader.equals(suspected));
+    return leads ? Optional.ofNullable(suspectFailure) : Optional.empty();
   }
 
   /** The leader as known; a stage that is complete unless the leader must be found first. */
@@ -104,6 +111,9 @@ final class LeaderTracker {
     channels.reconnect(target(url));
     synchronized (this) {
       if (url.equals(members.leader())) {
+        if (!url.equals(suspected)) {
+          suspectFailure = null;
+        }
         suspected = url;
         members = new Members(members.clusterId(), members.urls(), null);
       }
@@ -131,7 +141,7 @@ final class LeaderTracker {
   private synchronized Members replace(Members expected, Members found) {
     if (members == expected) {
       members = found;
-      leaderFailure = null;
+      suspectFailure = null;
     }
     return members;
   }
@@ -219,7 +229,7 @@ final class LeaderTracker {
         String reason = url + ": " + CallFailures.describe(failure);
         failures.add(reason);
         if (url.equals(suspected)) {
-          leaderFailure = reason;
+          suspectFailure = CallFailures.isUnreachable(failure) ? reason : null;
         }
       }
     }
@@ -249,8 +259,9 @@ final class LeaderTracker {
       memberAnswered = true;
       String named = leaderOf(response);
       String current = members.leader();
-      if (url.equals(suspected) || (named != null && !named.equals(suspected))) {
-        leaderFailure = null;
+      lastNamed = named;
+      if (url.equals(suspected)) {
+        suspectFailure = null;
       }
       if (named == null) {
         failures.add(url + ": knows no leader");

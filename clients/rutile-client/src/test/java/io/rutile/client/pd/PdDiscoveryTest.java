@@ -107,6 +107,26 @@ class PdDiscoveryTest {
   }
 
   @Test
+  void deadLeaderIsNotBlamedOnceTheMembersHaveGivenItUp() throws Exception {
+    members.forEach(member -> member.leader = c);
+    LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url));
+    leaders.discover().join();
+    c.server.shutdownNow().awaitTermination();
+    leaders.suspect(c.url);
+    await().until(() -> blamesTheLeader(leaders));
+
+    members.forEach(member -> member.leader = null);
+    await().during(Duration.ofMillis(300)).until(() -> !blamesTheLeader(leaders));
+
+    members.forEach(member -> member.leader = b);
+    await().during(Duration.ofMillis(300)).until(() -> !blamesTheLeader(leaders));
+  }
+
+  private static boolean blamesTheLeader(LeaderTracker leaders) {
+    return leaders.discover().handle((_, _) -> leaders.leaderFailure().isPresent()).join();
+  }
+
+  @Test
   void idleClientFindsTheNextLeader() throws Exception {
     a.leader = a;
     LeaderTracker leaders = new LeaderTracker(channels, List.of(a.url));

@@ -148,9 +148,10 @@ final class Attempt<Q extends MessageLite, A> {
     } else {
       router.regions().unreachable(route);
     }
+    String remedy = CallFailures.isUnreachable(failure) ? STORE_REMEDY : "";
     return sent && !WrongServerException.caused(failure)
         ? onUnanswered(reason, failure)
-        : Futures.retryAfter(backoff.pauseForLeader(reason + STORE_REMEDY, failure));
+        : Futures.retryAfter(backoff.pauseForLeader(reason + remedy, failure));
   }
 
   private CompletableFuture<Optional<A>> onUnanswered(String reason, @Nullable Throwable cause) {
