@@ -14,6 +14,7 @@ final class StoreErrors {
           "Corruption",
           "is corrupt",
           "default not found",
+          "is below the GC safe point",
           "bad storage backend",
           "invalid storage URL",
           "invalid backup version");
