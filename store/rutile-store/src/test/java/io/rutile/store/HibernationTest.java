@@ -195,7 +195,8 @@ class HibernationTest {
       assertThat(cluster.store(away).regions()).hasSize(1);
       assertThat(cluster.runUntil(() -> cluster.store(away).regions().isEmpty(), 20 * MINUTE))
           .isTrue();
-      assertThat(ReplicationTest.dump(cluster, away)).isEmpty();
+      assertThat(cluster.runUntil(() -> ReplicationTest.dump(cluster, away).isEmpty(), MINUTE))
+          .isTrue();
       assertThat(client.get("a")).isEqualTo("1");
     }
   }

@@ -1,5 +1,8 @@
 package io.rutile.store;
 
+import java.util.function.BooleanSupplier;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.proto.raftserverpb.PeerState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.engine.api.Cf;
@@ -337,7 +340,7 @@ class ReplicationTest {
   }
 
   @Test
-  void aReplicaComesBackAfterACrashBetweenItsDataAndItsLogWent() {
+  void aReplicaComesBackAfterACrashBetweenItsTombstoneAndItsLogsDeletion() {
     try (SimCluster cluster = cluster(27)) {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
@@ -351,7 +354,9 @@ class ReplicationTest {
               .orElseThrow();
       int store = cluster.indexOf(victim.getStoreId());
       change(cluster, regionId, ConfChangeType.RemoveNode, victim);
-      assertThat(cluster.runUntil(() -> dump(cluster, store).isEmpty(), 20 * SECOND)).isTrue();
+      BooleanSupplier buried =
+          () -> LocalRecords.regionState(cluster.engine(store), regionId).getState() == PeerState.Tombstone;
+      assertThat(cluster.runUntil(buried, 20 * SECOND)).isTrue();
       assertThat(cluster.log(store).state(regionId)).as("the log is still there").isNotNull();
       cluster.crash(store);
       cluster.start(store);
