@@ -8,15 +8,19 @@ import java.util.TreeSet;
 
 /** Decides which stores a recovery gives up. Stateless. */
 final class LostStores {
+  /** Time for a running store to find a new PD leader. */
+  private static final long RECONNECT_NANOS = 60_000_000_000L;
+
   private LostStores() {}
 
   /**
+   * @param leadingNanos for how long this member has led
    * @throws RecoveryException when the request is not safe to carry out
    */
-  static Set<Long> of(ClusterImage image, Set<Long> named, boolean detect) {
+  static Set<Long> of(ClusterImage image, Set<Long> named, boolean detect, long leadingNanos) {
     checkNoneRebuilding(image);
     if (detect) {
-      return downStores(image);
+      return downStores(image, leadingNanos);
     }
     checkLost(named, image);
     return Set.copyOf(named);
@@ -37,8 +41,11 @@ final class LostStores {
     }
   }
 
-  /** A store that is only disconnected may come back, so it is neither given up nor awaited. */
-  private static Set<Long> downStores(ClusterImage image) {
+  /**
+   * A store that is only disconnected may come back, so it is neither given up nor awaited. A
+   * store's silence includes PD's own downtime, so it proves nothing to a new leader.
+   */
+  private static Set<Long> downStores(ClusterImage image, long leadingNanos) {
     long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
     Set<Long> down = new TreeSet<>();
     for (StoreInfo store : image.liveStores()) {
@@ -52,7 +59,16 @@ final class LostStores {
                     + " list the failed stores instead of using auto-detect",
                 store.id()));
       }
+      if (leadingNanos < RECONNECT_NANOS) {
+        throw RecoveryException.invalid(
+            Texts.format(
+                "store %d may still be reconnecting to PD's new leader; try again in a minute",
+                store.id()));
+      }
       down.add(store.id());
+    }
+    if (image.liveStores().stream().allMatch(store -> down.contains(store.id()))) {
+      throw RecoveryException.invalid("all stores are down; start the surviving ones first");
     }
     return down;
   }

@@ -65,6 +65,7 @@ public final class UnsafeRecovery {
 
   private final Clock clock;
   private final RecoveryCluster cluster;
+  private final long leadingSinceNanos;
   private final ReentrantLock lock = new ReentrantLock();
   private RecoveryStage stage = RecoveryStage.IDLE;
   private long step;
@@ -95,6 +96,7 @@ public final class UnsafeRecovery {
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
     this.clock = clock;
     this.cluster = cluster;
+    this.leadingSinceNanos = clock.monotonicNanos();
   }
 
   /** A dry run may wait long for a silent store, and must not hold up the cluster meanwhile. */
@@ -151,7 +153,8 @@ public final class UnsafeRecovery {
         throw RecoveryException.running();
       }
       ClusterImage image = cluster.image();
-      Set<Long> lost = LostStores.of(image, stores, detect);
+      Set<Long> lost =
+          LostStores.of(image, stores, detect, clock.monotonicNanos() - leadingSinceNanos);
       if (!onlyPlan) {
         lost.forEach(cluster::bury);
         cluster.haltScheduling(true);

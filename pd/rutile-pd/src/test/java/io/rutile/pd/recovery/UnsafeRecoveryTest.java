@@ -389,6 +389,22 @@ class UnsafeRecoveryTest {
     assertThat(cluster.image().store(2).isRemoved()).isTrue();
   }
 
+  /** After a long outage of PD, every store is down until it has reconnected. */
+  @Test
+  void autoDetectGivesStoresTimeToReachANewLeaderAndNeedsASurvivor() {
+    cluster.addLiving(1, 2, 3);
+    cluster.clock.advanceNanos(3600 * SECONDS);
+    UnsafeRecovery restarted = new UnsafeRecovery(cluster.clock, cluster);
+    cluster.addLiving(1);
+    assertThatThrownBy(() -> restarted.begin(Set.of(), 600, true))
+        .hasMessageContaining("store 2 may still be reconnecting");
+
+    cluster.clock.advanceNanos(3600 * SECONDS);
+    assertThatThrownBy(() -> restarted.begin(Set.of(), 600, true))
+        .hasMessageContaining("all stores are down");
+    assertThat(cluster.image().liveStores()).hasSize(3);
+  }
+
   @Test
   void schedulingStaysHaltedWhileAStalePeerHoldsALastCopy() {
     cluster.addLiving(1, 4);
