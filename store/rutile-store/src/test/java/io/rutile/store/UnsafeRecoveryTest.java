@@ -420,6 +420,31 @@ class UnsafeRecoveryTest {
     }
   }
 
+  @Test
+  void aFailoverToAnOlderPdKeepsTheRowsOfStoppedPeers() {
+    try (SimCluster cluster = cluster(93, 1)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      Region stopped = ReplicationTest.where(cluster, "a").getRegion();
+      cluster.pd().keepRemnants(true);
+      step(cluster, 0, RecoveryPlan.newBuilder().addTombstones(stopped.getId()));
+      cluster.runNanos(SECOND);
+
+      cluster.pd().keepRemnants(false);
+      cluster.crash(0);
+      cluster.start(0);
+      cluster.runNanos(60 * SECOND);
+
+      cluster.pd().keepRemnants(true);
+      Region.Builder region = stopped.toBuilder().setId(cluster.pd().allocId());
+      region.getRegionEpochBuilder().setVersion(1000);
+      region.getPeersBuilder(0).setId(cluster.pd().allocId());
+      step(cluster, 0, RecoveryPlan.newBuilder().addCreates(region));
+      assertThat(cluster.runUntil(() -> led(cluster, region.getId()), 30 * SECOND)).isTrue();
+      assertThat(client.get("a")).isEqualTo("1");
+    }
+  }
+
   private static boolean led(SimCluster cluster, long regionId) {
     return cluster.store(0).region(regionId).map(RegionStatus::isLeader).orElse(false);
   }

@@ -1,6 +1,7 @@
 package io.rutile.store.loop;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
@@ -8,10 +9,12 @@ import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.Remnants;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.stream.Stream;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -19,7 +22,7 @@ import org.slf4j.LoggerFactory;
  * Deletes the {@link Remnants} that PD releases. Each store heartbeat names some, with their age,
  * and PD releases those whose range it has seen alive on other stores within that time. A PD that
  * knows nothing of remnants could not recover from them either, so its answer releases those of
- * removed peers.
+ * removed peers, except those that a newer PD has stopped for a recovery.
  *
  * <p>Safe for use by any thread. The engine is used only on the install worker, so a heartbeat
  * never waits for the disk.
@@ -77,10 +80,41 @@ final class RemnantSweep {
         });
   }
 
-  /** A split region that never had a peer here may have none anywhere, if PD reused its ID. */
+  /**
+   * Runs {@code carryOut} once the rows of the peers that a plan stops are safe from an older PD,
+   * which may lead next. They can be all the copies there are.
+   */
+  void guard(StoreHeartbeatResponse response, Runnable carryOut) {
+    List<Long> stopped = response.getRecoveryPlan().getTombstonesList();
+    if (!response.hasReleased() || stopped.isEmpty()) {
+      carryOut.run();
+      return;
+    }
+    store
+        .workers()
+        .install(() -> {
+          try (WriteBatch batch = store.engine().newWriteBatch()) {
+            stopped.forEach(id -> batch.put(Cf.RAFT, LocalKeys.stoppedByRecovery(id), Bytes.EMPTY));
+            store.engine().write(batch, true);
+          }
+          carryOut.run();
+        });
+  }
+
+  private boolean wasStopped(Region region) {
+    return store.engine().get(Cf.RAFT, LocalKeys.stoppedByRecovery(region.getId())) != null;
+  }
+
+  /**
+   * A split region that never had a peer here may have none anywhere, if PD reused its ID. The
+   * current page gets past those that stay.
+   */
   private List<Remnant> ofFormerPeers() {
-    return Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream()
-        .filter(remnant -> remnant.getIndex() > 0)
+    return Stream.concat(
+            page.remnants().stream(),
+            Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream())
+        .distinct()
+        .filter(remnant -> remnant.getIndex() > 0 && !wasStopped(remnant.getRegion()))
         .toList();
   }
 

@@ -173,7 +173,7 @@ public final class StoreReporter {
             replicate.accept(response.getReplicationStatus());
           }
           if (response.hasRecoveryPlan()) {
-            recover.accept(response.getRecoveryPlan());
+            sweep.guard(response, () -> recover.accept(response.getRecoveryPlan()));
           }
           if (response.hasAwakenRegions()) {
             awaken.run();

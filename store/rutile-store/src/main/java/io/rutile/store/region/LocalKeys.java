@@ -11,6 +11,7 @@ public final class LocalKeys {
   private static final byte LOCAL = 0x01;
   private static final byte RAFT_PREFIX = 0x02;
   private static final byte META_PREFIX = 0x03;
+  private static final byte STOPPED_PREFIX = 0x73;
   private static final byte SNAPSHOT_PREFIX = 0x7c;
   private static final byte APPLY_SUFFIX = 0x03;
   private static final byte STATE_SUFFIX = 0x01;
@@ -40,6 +41,11 @@ public final class LocalKeys {
   /** The record of a remnant with this start key. TiKV uses no key with this second byte. */
   public static byte[] remnant(byte[] start) {
     return Bytes.concat(new byte[] {LOCAL, 0x72}, start);
+  }
+
+  /** Marks a region that unsafe recovery has stopped. TiKV uses no key with this second byte. */
+  public static byte[] stoppedByRecovery(long regionId) {
+    return regionKey(STOPPED_PREFIX, regionId, STATE_SUFFIX);
   }
 
   public static byte[] applyState(long regionId) {

@@ -12,6 +12,7 @@ import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.proto.pdpb.ReleasedRemnants;
 import io.rutile.proto.pdpb.SplitID;
 import io.rutile.proto.pdpb.SplitReason;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
@@ -51,6 +52,8 @@ public final class SimPd implements SimDriver {
   private final Map<Long, StoreLabel> labels = new ConcurrentSkipListMap<>();
   private final Map<Long, StoreDRAutoSyncStatus> replicationStates = new ConcurrentSkipListMap<>();
   private volatile ReplicationStatus replication = ReplicationStatus.getDefaultInstance();
+  private volatile boolean keepsRemnants;
+  private volatile long missedRegionId;
   private long nextId = 1;
   private long lastTs;
   private @Nullable Region firstRegion;
@@ -132,6 +135,13 @@ public final class SimPd implements SimDriver {
   /** From now on the store is told this step of a recovery until it has reported it. */
   public void plan(long storeId, RecoveryPlan plan) {
     plans.put(storeId, plan);
+  }
+
+  /**
+   * Whether it answers like a PD that knows of remnants and releases none, or like an older one.
+   */
+  public void keepRemnants(boolean keep) {
+    keepsRemnants = keep;
   }
 
   /** What the store reported of its peers after the newest step of a recovery. */
@@ -225,6 +235,9 @@ public final class SimPd implements SimDriver {
       }
       StoreHeartbeatResponse.Builder response =
           StoreHeartbeatResponse.newBuilder().setReplicationStatus(replication);
+      if (keepsRemnants) {
+        response.setReleased(ReleasedRemnants.getDefaultInstance());
+      }
       RecoveryPlan plan = plans.get(storeId);
       StoreReport last = storeReports.get(storeId);
       if (plan != null && (last == null || last.getStep() < plan.getStep())) {
