@@ -15,7 +15,8 @@ import java.util.concurrent.TimeUnit;
 /**
  * Decides which rows of its removed peers a store may delete. Every key must belong to a region
  * that is at least as new, with a majority of caught-up voters on other stores that have sent a
- * heartbeat since the rows were left. The map alone would not do, since it outlives lost stores.
+ * heartbeat since the rows were left, not all of them corrupt. The map alone would not do, since it
+ * outlives lost stores.
  *
  * <p>It also outlives a region whose peers a recovery has stopped. Their stores are alive, and
  * would vouch for each other, so a store that the map lists as a caught-up voter keeps its rows.
@@ -63,7 +64,14 @@ final class RemnantRelease {
 
   private boolean hasLiveMajority(RegionInfo region) {
     List<Peer> voters = region.voters();
-    return 2 * voters.stream().filter(voter -> isLive(region, voter)).count() > voters.size();
+    List<Peer> live = voters.stream().filter(voter -> isLive(region, voter)).toList();
+    return 2 * live.size() > voters.size()
+        && live.stream().anyMatch(voter -> isSound(region, voter));
+  }
+
+  private boolean isSound(RegionInfo region, Peer voter) {
+    StoreInfo store = image.store(voter.getStoreId());
+    return store != null && !store.damagedRegions().contains(region.id());
   }
 
   private boolean isLive(RegionInfo region, Peer voter) {

@@ -141,11 +141,28 @@ class RangeRecoveryTest {
     assertThat(released(imageWith(reported), asked)).containsExactly(0);
   }
 
+  /** A recovered region has one voter, and may have been founded on corrupt rows. */
+  @Test
+  void aRemnantStaysWhileAllOtherCopiesAreCorrupt() {
+    Region region = voters(10, "", "", 1004, 2);
+    RegionInfo recovered = RegionInfo.ofMeta(region, region.getPeers(0));
+    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
+    asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "", 4));
+
+    assertThat(released(imageWith(recovered), asked)).containsExactly(0);
+    assertThat(released(imageWith(recovered, 10L), asked)).isEmpty();
+  }
+
   /** Stores 2, 3 and 4 were last heard as many seconds ago. */
-  private static ClusterImage imageWith(RegionInfo region) {
+  private static ClusterImage imageWith(RegionInfo region, Long... corrupt) {
     LongTree<StoreInfo> stores = LongTree.empty();
     for (long id = 2; id <= 4; id++) {
-      StoreStats stats = StoreStats.newBuilder().setStoreId(id).setCapacity(1).build();
+      StoreStats stats =
+          StoreStats.newBuilder()
+              .setStoreId(id)
+              .setCapacity(1)
+              .addAllDamagedRegionsId(List.of(corrupt))
+              .build();
       StoreInfo store = StoreInfo.of(Store.newBuilder().setId(id).build(), 0, 0);
       stores = stores.put(id, store.withHeartbeat(stats, 0, (10 - id) * SECOND));
     }
