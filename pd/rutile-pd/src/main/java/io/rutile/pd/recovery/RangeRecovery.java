@@ -1,6 +1,7 @@
 package io.rutile.pd.recovery;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreReport;
@@ -26,7 +27,7 @@ import java.util.TreeMap;
  */
 final class RangeRecovery {
   /** Longer than the longest election timeout. */
-  private static final long GRACE_NANOS = 30_000_000_000L;
+  static final long GRACE_NANOS = 30_000_000_000L;
 
   /** Bounds a heartbeat response, and the work that one step gives a store. */
   private static final int ACTIONS_PER_STORE = 8192;
@@ -69,14 +70,14 @@ final class RangeRecovery {
   }
 
   /** Where each lost range would come from, if all its peers stopped now. */
-  static List<String> preview(RangeSurvey survey, Map<Long, StoreReport> reports) {
+  static List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     List<RangeSource.Copy> copies = RangeSource.remnants(reports);
     reports.forEach((store, report) -> {
       for (var peer : report.getPeerReportsList()) {
         copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
       }
     });
-    return RangeSource.choose(survey.gaps(), copies).stream().map(RangeSource::describe).toList();
+    return RangeSource.choose(gaps, copies).stream().map(RangeSource::describe).toList();
   }
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {

@@ -91,6 +91,7 @@ public final class UnsafeRecovery {
   private @Nullable RangeRecovery ranges;
 
   private boolean dryRun;
+  private @Nullable DryRun rounds;
   private boolean planShown;
 
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
@@ -185,6 +186,7 @@ public final class UnsafeRecovery {
     outputs.clear();
     affected = new AffectedRegions();
     ranges = null;
+    rounds = null;
     planShown = false;
   }
 
@@ -259,10 +261,25 @@ public final class UnsafeRecovery {
     }
     if (ranges == null) {
       advanceMixed();
-    } else if (RangeRecovery.isSupported(reports)) {
-      advance(ranges);
-    } else {
+    } else if (!RangeRecovery.isSupported(reports)) {
       fail("a store was downgraded");
+    } else if (dryRun) {
+      advanceDryRun();
+    } else {
+      advance(ranges);
+    }
+  }
+
+  private void advanceDryRun() {
+    RangeSurvey survey = new RangeSurvey(reports);
+    if (rounds == null) {
+      rounds = new DryRun(survey, clock.monotonicNanos());
+    }
+    if (rounds.isSettling(survey, clock.monotonicNanos())) {
+      enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
+    } else {
+      showPlan(RangeRecovery.preview(rounds.gaps(), reports));
+      finish();
     }
   }
 
@@ -273,9 +290,9 @@ public final class UnsafeRecovery {
       return;
     }
     if (!planShown) {
-      showPlan(RangeRecovery.preview(survey, reports));
+      showPlan(RangeRecovery.preview(survey.gaps(), reports));
     }
-    if (dryRun || survey.gaps().isEmpty()) {
+    if (survey.gaps().isEmpty()) {
       finish();
     } else {
       RangeRecovery.Step next = recovery.next(survey, reports);

@@ -59,6 +59,28 @@ class RangeRecoveryTest {
     assertThat(cluster.image().store(3).isRemoved()).isFalse();
   }
 
+  /** Stores report at different times, so a region that changes its leader may show none. */
+  @Test
+  void aDryRunEndsWhileLeadersKeepMoving() {
+    peer(one, voters(10, "", "g", 3, 1, 3, 4));
+    List<Region> sound = List.of(voters(11, "g", "m", 3, 1, 2), voters(12, "m", "", 3, 1, 2));
+    sound.forEach(region -> peer(one, region));
+    sound.forEach(region -> peer(two, region));
+    cluster.recovery.preview(Set.of(3L, 4L), 600, false);
+
+    for (int i = 0; i < 2; i++) {
+      two.getPeerReportsBuilder(i).setIsServing(true);
+      two.getPeerReportsBuilder(1 - i).setIsServing(false);
+      round();
+      cluster.clock.advanceNanos(10 * SECOND);
+    }
+
+    assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FINISHED);
+    assertThat(cluster.recovery.show().stream().flatMap(shown -> shown.details().stream()))
+        .filteredOn(line -> line.startsWith("["))
+        .containsExactly("[, 67) comes from region 10 on store 1 (version 3, log index 0)");
+  }
+
   @Test
   void aStuckRegionWithAQuorumIsReplacedAfterItsGraceAndOnceAllItsPeersHaveStopped() {
     Region region = voters(10, "", "", 3, 1, 2, 3);
