@@ -114,6 +114,39 @@ class StalePeerTest {
     }
   }
 
+  @Test
+  void aMemberThatPdFindsOnlyByItsKeysIsNotTakenForMerged() {
+    try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      replicate(cluster, "a");
+      awaitEqualReplicas(cluster);
+      Region whole = where(cluster, "a").getRegion();
+      cluster.crash(2);
+      MergeTest.split(cluster, "a", "m");
+      client.put("z", "1");
+      cluster.start(cluster.add(RaftstoreConfig.defaults()));
+      replicate(cluster, "z");
+      Peer moved =
+          whole.getPeersList().stream()
+              .filter(each -> each.getStoreId() == cluster.storeId(1))
+              .findFirst()
+              .orElseThrow();
+      change(cluster, whole.getId(), ConfChangeType.RemoveNode, moved);
+      cluster.runNanos(5 * SECOND);
+      cluster.crash(0);
+      cluster.pd().missById(whole.getId());
+      cluster.network().cutBoth(cluster.storeId(2), cluster.storeId(3));
+      cluster.start(2);
+      cluster.runNanos(2 * MINUTE);
+
+      assertThat(cluster.hasPeer(2, whole.getId())).isTrue();
+      cluster.network().heal();
+      cluster.runNanos(MINUTE);
+      assertThat(client.get("z")).isEqualTo("1");
+    }
+  }
+
   /** Its leader was all that it knew; its snapshot never came. */
   @Test
   void aRemovedPeerWithoutDataGoes() {

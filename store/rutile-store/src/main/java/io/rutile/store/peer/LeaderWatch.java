@@ -165,8 +165,10 @@ final class LeaderWatch {
       return;
     }
     RegionImage image = replica.image();
-    Region region = found.getFirst();
-    if (region.getId() != image.id()) {
+    // Right after a split, PD can miss the region by its ID and then find it by its keys.
+    Region region =
+        found.stream().filter(each -> each.getId() == image.id()).findAny().orElse(null);
+    if (region == null) {
       onSuccessors(found);
       return;
     }

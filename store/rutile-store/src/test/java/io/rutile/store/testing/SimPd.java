@@ -107,6 +107,11 @@ public final class SimPd implements SimDriver {
     return replicationStates.get(storeId);
   }
 
+  /** Lookups by this ID fail, as between the first reports of a split's child and its parent. */
+  public void missById(long regionId) {
+    missedRegionId = regionId;
+  }
+
   /** The newest report of the region's leader. */
   public @Nullable RegionHeartbeatRequest report(long regionId) {
     return reports.get(regionId);
@@ -292,7 +297,7 @@ public final class SimPd implements SimDriver {
 
     @Override
     public CompletionStage<Optional<Region>> regionById(long regionId) {
-      RegionHeartbeatRequest report = reports.get(regionId);
+      RegionHeartbeatRequest report = regionId == missedRegionId ? null : reports.get(regionId);
       Optional<Region> unreported =
           Optional.ofNullable(firstRegion)
               .filter(first -> first.getId() == regionId && reports.all().isEmpty());
