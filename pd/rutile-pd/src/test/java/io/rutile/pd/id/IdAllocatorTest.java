@@ -8,6 +8,8 @@ import io.rutile.meta.MetaKv;
 import io.rutile.pd.schedule.PeerIds;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
+import java.util.ArrayDeque;
+import java.util.Queue;
 import org.junit.jupiter.api.Test;
 
 class IdAllocatorTest {
@@ -44,11 +46,14 @@ class IdAllocatorTest {
     long highest = lost.allocate(500_000);
     meta.put(PATH, copy);
     IdAllocator restored = leader(10_000);
-    PeerIds prefetched = new PeerIds(restored, Runnable::run);
+    Queue<Runnable> background = new ArrayDeque<>();
+    PeerIds prefetched = new PeerIds(restored, background::add);
+    background.remove().run();
 
     restored.observe(Region.newBuilder().setId(1).addPeers(Peer.newBuilder().setId(first)).build());
 
     assertThat(prefetched.getAsLong()).as("none is left, so the plan waits").isZero();
+    background.remove().run();
     assertThat(prefetched.getAsLong()).isGreaterThan(highest);
     assertThat(restored.allocate()).isGreaterThan(highest);
     assertThat(leader(0).allocate()).as("the next leader").isGreaterThan(highest);
