@@ -35,6 +35,8 @@ class SplitAndScatterTest {
     pd = new PdHarness(directory);
     pd.bootstrap(4);
     pd.post("/pd/api/v1/config", "{\"schedule.enable-make-up-replica\": false}");
+    // Otherwise the patrol races with these tests, to split at the default keyspace's boundaries.
+    pd.post("/pd/api/v1/checker/split", "{\"delay\": 3600}");
     pd.report(PdHarness.healthy(PdHarness.region(2, "", "", 1, 1, 2, 3)).build());
   }
 

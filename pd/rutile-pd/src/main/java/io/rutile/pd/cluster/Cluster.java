@@ -57,6 +57,7 @@ public final class Cluster implements AutoCloseable {
   private final MetaPaths paths;
   private final ClusterLoop loop;
   private final StoreRegistry stores;
+  private final IdAllocator ids;
   private final SeedRegions seeds;
   private final HeartbeatStreams streams;
   private final MinResolvedTs minResolvedTs;
@@ -87,6 +88,7 @@ public final class Cluster implements AutoCloseable {
     this.meta = meta;
     this.paths = paths;
     this.loop = loop;
+    this.ids = ids;
     this.streams = streams;
     this.scheduling = scheduling;
     this.placement = placement;
@@ -336,7 +338,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Scatters regions that a caller names. */
   public ScatterRounds scattering() {
-    return new ScatterRounds(this);
+    return new ScatterRounds(this, ids);
   }
 
   /** Which schedulers there are. */

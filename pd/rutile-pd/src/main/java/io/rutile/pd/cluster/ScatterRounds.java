@@ -3,6 +3,7 @@ package io.rutile.pd.cluster;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.pd.core.ClusterException;
+import io.rutile.pd.id.IdAllocator;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -20,10 +21,15 @@ public final class ScatterRounds {
 
   private static final MemoryQuota IN_FLIGHT = new MemoryQuota(Share.REQUESTS.bytes() / 4);
 
-  private final Cluster cluster;
+  /** Far more than one region needs, since splits take from the same reserve. */
+  private static final int RESERVED_IDS = 256;
 
-  ScatterRounds(Cluster cluster) {
+  private final Cluster cluster;
+  private final IdAllocator ids;
+
+  ScatterRounds(Cluster cluster, IdAllocator ids) {
     this.cluster = cluster;
+    this.ids = ids;
   }
 
   /**
@@ -85,6 +91,7 @@ public final class ScatterRounds {
 
   /** Why the region is not scattered; empty when it is. */
   private String start(long regionId, String group, boolean skipStoreLimit) {
+    ids.reserve(RESERVED_IDS); // The cluster loop cannot wait for new peers' IDs.
     return cluster.schedule(coordinator -> {
       String why = coordinator.scatter(cluster.image(), regionId, group, skipStoreLimit);
       return why == null ? "" : why;

@@ -84,6 +84,11 @@ public final class RegionScatterer {
       builder.leader(leader);
     }
     Operator operator = builder.build();
+    if (operator == null
+        && builder.isFeasible()
+        && chosen.stream().anyMatch(store -> region.peerOnStore(store) == null)) {
+      return Proposal.nothing("no peer ID is available yet");
+    }
     if (operator != null
         && !skipStoreLimit
         && !planning.operators().isWithinStoreLimits(planning.image(), operator)) {
