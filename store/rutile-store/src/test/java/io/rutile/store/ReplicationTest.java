@@ -1,8 +1,5 @@
 package io.rutile.store;
 
-import java.util.function.BooleanSupplier;
-import io.rutile.store.region.LocalRecords;
-import io.rutile.proto.raftserverpb.PeerState;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.engine.api.Cf;
@@ -19,8 +16,10 @@ import io.rutile.proto.pdpb.ChangePeer;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.TransferLeader;
+import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.region.RegionErrorException;
+import io.rutile.store.region.LocalRecords;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.charset.StandardCharsets;
@@ -31,6 +30,7 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
@@ -355,7 +355,9 @@ class ReplicationTest {
       int store = cluster.indexOf(victim.getStoreId());
       change(cluster, regionId, ConfChangeType.RemoveNode, victim);
       BooleanSupplier buried =
-          () -> LocalRecords.regionState(cluster.engine(store), regionId).getState() == PeerState.Tombstone;
+          () ->
+              LocalRecords.regionState(cluster.engine(store), regionId).getState()
+                  == PeerState.Tombstone;
       assertThat(cluster.runUntil(buried, 20 * SECOND)).isTrue();
       assertThat(cluster.log(store).state(regionId)).as("the log is still there").isNotNull();
       cluster.crash(store);
