@@ -1,5 +1,6 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.base.testing.Nightly;
 import io.rutile.base.testing.SeedRange;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -19,7 +20,7 @@ class StallSimTest {
   @Test
   @Tag("night")
   void replicasSurviveStallsForManySeeds() {
-    run(SeedRange.nightly(100, Duration.ofMinutes(5)));
+    run(SeedRange.nightly(Nightly.rounds(30, 100), Duration.ofMinutes(5)));
   }
 
   private void run(SeedRange range) {

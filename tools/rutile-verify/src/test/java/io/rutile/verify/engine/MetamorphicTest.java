@@ -3,6 +3,7 @@ package io.rutile.verify.engine;
 import io.rutile.base.file.Directories;
 import io.rutile.base.mutant.DrawsThresholds;
 import io.rutile.base.mutant.Thresholds;
+import io.rutile.base.testing.Nightly;
 import io.rutile.base.testing.SeedRange;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
@@ -40,13 +41,13 @@ class MetamorphicTest {
   @Test
   @Tag("night")
   void transactionsEqualTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(3, NIGHT), directory, true, 400);
+    run(SeedRange.nightly(Nightly.rounds(1, 3), NIGHT), directory, true, 400);
   }
 
   @Test
   @Tag("night")
   void rawKeysEqualTheModelInLongHistories(@TempDir Path directory) {
-    run(SeedRange.nightly(4, NIGHT), directory, false, 400);
+    run(SeedRange.nightly(Nightly.rounds(1, 4), NIGHT), directory, false, 400);
   }
 
   private static void run(SeedRange seeds, Path root, boolean transactional, int steps) {
