@@ -123,7 +123,10 @@ class PdDiscoveryTest {
   }
 
   private static boolean blamesTheLeader(LeaderTracker leaders) {
-    return leaders.discover().handle((_, _) -> leaders.leaderFailure().isPresent()).join();
+    return leaders
+        .discover()
+        .handle((found, failure) -> leaders.leaderFailure().isPresent())
+        .join();
   }
 
   @Test
