@@ -62,6 +62,9 @@ final class MergeChecks {
     if (view == null || !view.image().epoch().equals(target.getRegionEpoch())) {
       return "the target region's epoch does not match";
     }
+    if (view.flashbackStartTs() != 0) {
+      return "the target region is in a flashback";
+    }
     return lag(replica, node.status());
   }
 

@@ -1,7 +1,11 @@
 package io.rutile.store.region;
 
 import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.pdpb.ChangePeer;
+import io.rutile.proto.pdpb.ChangePeerV2;
+import io.rutile.proto.pdpb.TransferLeader;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.store.settings.RaftstoreConfig.Split;
 
 /**
  * Which commands look at which half of an epoch, and which change it. Every peer must decide the
@@ -36,7 +40,8 @@ public final class Epochs {
 
   /**
    * Whether a region in flashback refuses the command: it keeps its range and its peers. The second
-   * half of a merge that began before is let through.
+   * half of a merge that began before is let through, or a flashback of both regions would
+   * deadlock: its source can be prepared only after the merge.
    */
   public static boolean isHeldByFlashback(AdminCmdType type) {
     return switch (type) {

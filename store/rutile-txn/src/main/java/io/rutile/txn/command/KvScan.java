@@ -46,7 +46,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   }
 
   /** An empty bound is no bound and has no encoded form. */
-  static byte[] encodeBound(byte[] rawKey) {
+  public static byte[] encodeBound(byte[] rawKey) {
     return rawKey.length == 0 ? Bytes.EMPTY : KeyCodec.encode(rawKey);
   }
 

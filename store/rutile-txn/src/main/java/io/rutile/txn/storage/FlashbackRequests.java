@@ -1,5 +1,6 @@
 package io.rutile.txn.storage;
 
+import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.Async;
@@ -13,8 +14,10 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.txn.command.Command;
 import io.rutile.txn.command.FlashbackRewrite;
 import io.rutile.txn.command.FlashbackRollbackLocks;
+import io.rutile.txn.command.KvScan;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
+import io.rutile.txn.gc.RetentionGuard;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
@@ -29,11 +32,13 @@ import org.jspecify.annotations.Nullable;
 final class FlashbackRequests {
   private final RaftKv raftKv;
   private final TxnGate checks;
+  private final RetentionGuard retention;
   private final Clock clock;
 
-  FlashbackRequests(RaftKv raftKv, TxnGate checks, Clock clock) {
+  FlashbackRequests(RaftKv raftKv, TxnGate checks, RetentionGuard retention, Clock clock) {
     this.raftKv = raftKv;
     this.checks = checks;
+    this.retention = retention;
     this.clock = clock;
   }
 
@@ -46,11 +51,10 @@ final class FlashbackRequests {
   CompletionStage<PrepareFlashbackToVersionResponse> prepare(
       PrepareFlashbackToVersionRequest request, Runner runner) {
     FlashbackRollbackLocks command = new FlashbackRollbackLocks(request);
-    TxnError refusal =
-        checks.range(
-            command.tag(), request.getContext(), request.getStartKey(), request.getEndKey());
+    PrepareFlashbackToVersionResponse refusal =
+        refusal(command, request.getStartKey(), request.getEndKey(), request.getVersion());
     if (refusal != null) {
-      return CompletableFuture.completedFuture(command.failure(refusal.exception()));
+      return CompletableFuture.completedFuture(refusal);
     }
     try {
       command.check();
@@ -73,11 +77,10 @@ final class FlashbackRequests {
   CompletionStage<FlashbackToVersionResponse> finish(
       FlashbackToVersionRequest request, Runner runner) {
     FlashbackRewrite command = new FlashbackRewrite(request);
-    TxnError refusal =
-        checks.range(
-            command.tag(), request.getContext(), request.getStartKey(), request.getEndKey());
+    FlashbackToVersionResponse refusal =
+        refusal(command, request.getStartKey(), request.getEndKey(), request.getVersion());
     if (refusal != null) {
-      return CompletableFuture.completedFuture(command.failure(refusal.exception()));
+      return CompletableFuture.completedFuture(refusal);
     }
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
@@ -98,6 +101,24 @@ final class FlashbackRequests {
               });
         });
     return reply;
+  }
+
+  /** Checks the range, and that GC has not passed the version. The caller has to keep it so. */
+  private <R extends Message> @Nullable R refusal(
+      Command<R> command, ByteString start, ByteString end, long version) {
+    TxnError error = checks.range(command.tag(), command.context(), start, end);
+    if (error != null) {
+      return command.failure(error.exception());
+    }
+    try {
+      retention.check(
+          version, KvScan.encodeBound(start.toByteArray()), KvScan.encodeBound(end.toByteArray()));
+      return null;
+    } catch (TxnException e) {
+      return command.failure(e);
+    } catch (RegionErrorException e) {
+      return command.regionError(e.error());
+    }
   }
 
   private CompletionStage<Void> change(Command<?> command, long startTs) {

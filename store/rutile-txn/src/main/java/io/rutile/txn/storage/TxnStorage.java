@@ -197,7 +197,7 @@ public final class TxnStorage implements AutoCloseable {
                 lockManager,
                 checks,
                 new RangeRequests(options.raftKv(), destroyer, checks, options.clock()),
-                new FlashbackRequests(options.raftKv(), checks, options.clock()),
+                new FlashbackRequests(options.raftKv(), checks, retention, options.clock()),
                 options.clock(),
                 metrics));
     registerGauges(options.metrics());

@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
 import java.time.Duration;
@@ -72,6 +73,27 @@ class CommandRefusalTest {
         .setStartVersion(startTs)
         .setCommitVersion(commitTs)
         .build();
+  }
+
+  @Test
+  void aFlashbackBelowTheRetentionIsRefusedAndLeavesTheRegionOpen() {
+    long version = store.tso();
+    SafePoints passed = SafePoints.ofCluster(store.tso()).withRetention(Duration.ofMinutes(10));
+    await(
+        store
+            .storage()
+            .retention()
+            .watching(() -> CompletableFuture.completedFuture(passed))
+            .newest());
+    var prepare =
+        PrepareFlashbackToVersionRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartTs(store.tso())
+            .setVersion(version)
+            .build();
+    assertThat(await(txn().prepareFlashbackToVersion(prepare)).getError())
+        .contains("below the GC safe point");
+    assertThat(prewrite(store.tso()).hasRegionError()).isFalse();
   }
 
   @Test

@@ -6,7 +6,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 import com.google.protobuf.ByteString;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
@@ -169,58 +168,6 @@ class TikvCtlOnlineTest {
     assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), split)))
         .matches("split region " + region + " success, regions: \\d+, \\d+\n");
     assertThat(Ctl.run(split).code()).as("--pd is needed").isEqualTo(2);
-  }
-
-  @Test
-  void aRegionGoesBackToWhatItWas() {
-    try (OneNode.Client client = node.client()) {
-      ByteString key = ByteString.copyFromUtf8("yy"); // in a region without the keys above
-      Context context = client.context(key.toByteArray());
-      put(client, context, key, "old");
-      long then = client.pdClient.tso().join();
-      put(client, context, key, "new");
-      String[] back = {
-        "flashback", "-v", Long.toString(then), "-r", Long.toString(context.getRegionId())
-      };
-      assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), back)))
-          .isEqualTo("region " + context.getRegionId() + " flashed back to " + then + "\n");
-      GetRequest get =
-          GetRequest.newBuilder()
-              .setContext(context)
-              .setKey(key)
-              .setVersion(client.pdClient.tso().join())
-              .build();
-      assertThat(client.tikv().kvGet(get).getValue().toStringUtf8()).isEqualTo("old");
-      String[] ahead = {"reset-to-version", "-v", Long.toString(Long.MAX_VALUE)};
-      assertThat(Ctl.run(with("--pd", node.pd.clientUrl(), ahead)).err())
-          .contains("is in the future");
-    }
-  }
-
-  private static void put(OneNode.Client client, Context context, ByteString key, String value) {
-    long start = client.pdClient.tso().join();
-    Mutation put =
-        Mutation.newBuilder()
-            .setOp(Op.Put)
-            .setKey(key)
-            .setValue(ByteString.copyFromUtf8(value))
-            .build();
-    PrewriteRequest prewrite =
-        PrewriteRequest.newBuilder()
-            .setContext(context)
-            .setStartVersion(start)
-            .setPrimaryLock(key)
-            .addMutations(put)
-            .build();
-    assertThat(client.tikv().kvPrewrite(prewrite).getErrorsList()).isEmpty();
-    CommitRequest commit =
-        CommitRequest.newBuilder()
-            .setContext(context)
-            .setStartVersion(start)
-            .setCommitVersion(client.pdClient.tso().join())
-            .addKeys(key)
-            .build();
-    assertThat(client.tikv().kvCommit(commit).hasError()).isFalse();
   }
 
   @Test

@@ -1,0 +1,117 @@
+package io.rutile.cli.tikvctl;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.debug.DebugClient;
+import io.rutile.client.internal.route.Cluster;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.Keyspace;
+import io.rutile.client.internal.route.RegionWalk.Slice;
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.txn.LockResolver;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.ScanLockRequest;
+import io.rutile.proto.kvrpcpb.ScanLockResponse;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicBoolean;
+
+/**
+ * Resolves the locks in a flashback's ranges by their primaries, and aborts the transactions that
+ * are still running. Stores roll back every lock that is left, even of a committed transaction.
+ *
+ * <p>A region that an interrupted run has left in flashback cannot resolve anything, and need not:
+ * that run did so before it closed the first region.
+ */
+final class FlashbackLocks {
+  private static final int PAGE_LOCKS = 256;
+
+  private final Leaders leaders;
+  private final List<KeyRange> ranges;
+  private final Router router;
+  private final LockResolver resolver;
+  private final long maxStartTs;
+
+  FlashbackLocks(Leaders leaders, List<KeyRange> ranges) {
+    this.leaders = leaders;
+    this.ranges = ranges;
+    this.router =
+        new Router(new Cluster(leaders.channels(), leaders.pd(), Clock.system()), Keyspace.TXN_V1);
+    this.resolver = LockResolver.ignoringTtls(router);
+    this.maxStartTs = PdClient.await(leaders.pd().tso());
+  }
+
+  void resolve() {
+    ranges.forEach(range -> leaders.forEach(range, this::resolve));
+  }
+
+  /** The last, empty page also proves that the region has not split meanwhile. */
+  private Optional<String> resolve(DebugClient store, Slice slice) {
+    ScanLockResponse page = scan(store, slice, Leaders.startKey(slice));
+    while (page.getLocksCount() > 0) {
+      Set<Long> seen = new HashSet<>();
+      for (LockInfo lock : page.getLocksList()) {
+        if (mayBeCommitted(lock) && seen.add(lock.getLockVersion()) && !tryResolve(lock)) {
+          return Optional.of("transaction " + lock.getLockVersion() + " is still running");
+        }
+      }
+      byte[] last = page.getLocksList().getLast().getKey().toByteArray();
+      page = scan(store, slice, ByteString.copyFrom(Bytes.next(last)));
+    }
+    return refusal(page);
+  }
+
+  private static boolean mayBeCommitted(LockInfo lock) {
+    return lock.getLockType() != Op.PessimisticLock && lock.getSharedLockInfosCount() == 0;
+  }
+
+  private boolean tryResolve(LockInfo lock) {
+    return isLeftInFlashback(lock.getPrimaryLock())
+        || Futures.await(resolver.resolveRegion(lock, router.backoff(Leaders.PATIENCE)));
+  }
+
+  private boolean isLeftInFlashback(ByteString key) {
+    byte[] user = key.toByteArray();
+    KeyRange point = new KeyRange(KeyCodec.encode(user), KeyCodec.encode(Bytes.next(user)));
+    AtomicBoolean closed = new AtomicBoolean();
+    if (ranges.stream().anyMatch(point::overlaps)) {
+      leaders.forEach(
+          point,
+          (store, slice) -> {
+            ScanLockResponse page = scan(store, slice, Leaders.startKey(slice));
+            closed.set(page.getRegionError().hasFlashbackInProgress());
+            return refusal(page);
+          });
+    }
+    return closed.get();
+  }
+
+  private ScanLockResponse scan(DebugClient store, Slice slice, ByteString from) {
+    ScanLockRequest request =
+        ScanLockRequest.newBuilder()
+            .setContext(slice.context())
+            .setStartKey(from)
+            .setEndKey(Leaders.endKey(slice))
+            .setMaxVersion(maxStartTs)
+            .setLimit(PAGE_LOCKS)
+            .build();
+    return store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.PATIENCE).kvScanLock(request));
+  }
+
+  private static Optional<String> refusal(ScanLockResponse page) {
+    if (page.hasRegionError() && !page.getRegionError().hasFlashbackInProgress()) {
+      return Optional.of(page.getRegionError().getMessage());
+    }
+    if (page.getError().hasLocked()) {
+      return Optional.of("a commit is in flight");
+    }
+    return page.hasError() ? Optional.of(page.getError().getAbort()) : Optional.empty();
+  }
+}

@@ -1,0 +1,70 @@
+package io.rutile.cli.tikvctl;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.debug.DebugClient;
+import io.rutile.client.debug.DebugException;
+import io.rutile.client.internal.route.RegionWalk;
+import io.rutile.client.internal.route.RegionWalk.Slice;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.metapb.Store;
+import io.rutile.rpc.channel.ChannelPool;
+import java.time.Duration;
+import java.util.Optional;
+
+/** Calls the leaders of a range of encoded keys, through splits, merges and failovers. */
+record Leaders(PdClient pd, ChannelPool channels) {
+  /** Longer than a region needs for a new leader. */
+  static final Duration PATIENCE = Duration.ofSeconds(25);
+
+  /** The work on one region. It must be idempotent. */
+  @FunctionalInterface
+  interface Call {
+    /** Returns why it has to be retried; empty on success. */
+    Optional<String> send(DebugClient store, Slice slice);
+  }
+
+  /**
+   * @throws TikvCtlException if a region keeps refusing
+   */
+  void forEach(KeyRange range, Call call) {
+    Optional<String> refusal = walk().run(range.start(), range.end(), slice -> send(slice, call));
+    if (refusal.isPresent()) {
+      throw new TikvCtlException(refusal.get());
+    }
+  }
+
+  private Optional<String> send(Slice slice, Call call) {
+    Store leader = PdClient.await(pd.getStore(slice.leader().getStoreId()));
+    try {
+      return call.send(new DebugClient(channels, pd.clusterId(), leader), slice);
+    } catch (DebugException e) {
+      return Optional.of(String.valueOf(e.getMessage()));
+    }
+  }
+
+  private RegionWalk walk() {
+    return new RegionWalk(
+        (from, to, limit) -> PdClient.await(pd.scanRegions(from, to, limit)),
+        Clock.system(),
+        PATIENCE);
+  }
+
+  /** The slice's start as a user key; empty for that of its region. */
+  static ByteString startKey(Slice slice) {
+    return userKey(slice.start(), slice.region().getStartKey());
+  }
+
+  /** The slice's end as a user key; empty for that of its region. */
+  static ByteString endKey(Slice slice) {
+    return userKey(slice.end(), slice.region().getEndKey());
+  }
+
+  private static ByteString userKey(ByteString bound, ByteString regionBound) {
+    return bound.equals(regionBound)
+        ? ByteString.EMPTY
+        : ByteString.copyFrom(KeyCodec.decodeBound(bound.toByteArray()));
+  }
+}

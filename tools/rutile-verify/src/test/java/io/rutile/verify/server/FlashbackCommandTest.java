@@ -1,0 +1,168 @@
+package io.rutile.verify.server;
+
+import static com.google.protobuf.ByteString.copyFromUtf8;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.kvrpcpb.GetResponse;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** {@code tikv-ctl flashback}. Keys that start with a, t and z are in different regions. */
+class FlashbackCommandTest {
+  @TempDir static Path directory;
+  private static OneNode node;
+  private static OneNode.Client client;
+
+  @BeforeAll
+  static void start() {
+    node = OneNode.start(directory, Map.of());
+    client = node.client();
+  }
+
+  @AfterAll
+  static void stop() {
+    client.close();
+    node.close();
+    assertThat(node.fatal).isEmpty();
+  }
+
+  @Test
+  void onlyTheListedRegionsGoBack() {
+    List<String> keys = List.of("a1", "t1", "z1");
+    keys.forEach(key -> put(key, "old"));
+    long then = now();
+    keys.forEach(key -> put(key, "new"));
+    long first = context("a1").getRegionId();
+    long last = context("z1").getRegionId();
+    assertThat(flashback(then, "-r", last + "," + first).out().lines())
+        .containsExactly(
+            "region " + first + " flashed back to " + then,
+            "region " + last + " flashed back to " + then);
+    assertThat(keys).map(FlashbackCommandTest::get).containsExactly("old", "new", "old");
+  }
+
+  @Test
+  void aCommittedTransactionKeepsTheKeysThatItLeftLocked() {
+    long startTs = now();
+    prewrite("a2", "kept", "a2", startTs);
+    prewrite("z2", "kept", "a2", startTs);
+    commit("a2", startTs);
+    prewrite("t2", "running", "t2", now());
+    assertThat(flashback(now()).err()).isEmpty();
+    assertThat(List.of("a2", "t2", "z2"))
+        .map(FlashbackCommandTest::get)
+        .containsExactly("kept", "", "kept");
+  }
+
+  @Test
+  void anInterruptedRunIsRepeatedThoughItHasClosedTheRegionOfAPrimary() {
+    put("z3", "old");
+    long then = now();
+    long startTs = now();
+    prewrite("a3", "new", "a3", startTs);
+    prewrite("z3", "new", "a3", startTs);
+    commit("a3", startTs);
+    var prepare =
+        PrepareFlashbackToVersionRequest.newBuilder()
+            .setContext(context("a3"))
+            .setStartTs(now())
+            .setVersion(then);
+    assertThat(client.tikv().kvPrepareFlashbackToVersion(prepare.build()).toString()).isEmpty();
+    assertThat(flashback(then).err()).isEmpty();
+    assertThat(List.of("a3", "z3")).map(FlashbackCommandTest::get).containsExactly("", "old");
+  }
+
+  @Test
+  void aTimestampThatGcHasPassedIsRefused() {
+    put("a4", "old");
+    long then = now();
+    put("a4", "new");
+    client.pdClient.updateGcSafePoint(now()).join();
+    assertThat(flashback(then).err()).contains("GC safe point", "has passed");
+    assertThat(get("a4")).isEqualTo("new");
+    assertThat(client.pdClient.gcStates().join().toString()).doesNotContain("rutile-flashback");
+  }
+
+  @Test
+  void aFutureTimestampIsRefused() {
+    assertThat(
+            Ctl.run("--pd", node.pd.clientUrl(), "reset-to-version", "-v", "" + Long.MAX_VALUE)
+                .err())
+        .contains("is in the future");
+  }
+
+  private static Ctl flashback(long version, String... flags) {
+    Stream<String> command =
+        Stream.of("--pd", node.pd.clientUrl(), "flashback", "-v", "" + version);
+    return Ctl.run(Stream.concat(command, Stream.of(flags)).toArray(String[]::new));
+  }
+
+  private static long now() {
+    return client.pdClient.tso().join();
+  }
+
+  private static Context context(String key) {
+    return client.context(key.getBytes(UTF_8));
+  }
+
+  private static String get(String key) {
+    GetResponse response =
+        client
+            .tikv()
+            .kvGet(
+                GetRequest.newBuilder()
+                    .setContext(context(key))
+                    .setKey(copyFromUtf8(key))
+                    .setVersion(now())
+                    .build());
+    assertThat(response.hasError() || response.hasRegionError()).as("%s", response).isFalse();
+    return response.getValue().toStringUtf8();
+  }
+
+  private static void put(String key, String value) {
+    long startTs = now();
+    prewrite(key, value, key, startTs);
+    commit(key, startTs);
+  }
+
+  private static void prewrite(String key, String value, String primary, long startTs) {
+    PrewriteRequest request =
+        PrewriteRequest.newBuilder()
+            .setContext(context(key))
+            .setStartVersion(startTs)
+            .setLockTtl(600_000)
+            .setPrimaryLock(copyFromUtf8(primary))
+            .addMutations(
+                Mutation.newBuilder()
+                    .setOp(Op.Put)
+                    .setKey(copyFromUtf8(key))
+                    .setValue(copyFromUtf8(value)))
+            .build();
+    assertThat(client.tikv().kvPrewrite(request).getErrorsList()).isEmpty();
+  }
+
+  private static void commit(String key, long startTs) {
+    CommitRequest request =
+        CommitRequest.newBuilder()
+            .setContext(context(key))
+            .setStartVersion(startTs)
+            .setCommitVersion(now())
+            .addKeys(copyFromUtf8(key))
+            .build();
+    assertThat(client.tikv().kvCommit(request).hasError()).isFalse();
+  }
+}
