@@ -89,7 +89,12 @@ final class RegionRead implements ReadCommand<Response> {
 
   @Override
   public long readTs() {
-    return work.runsInFlashback() ? 0 : startTs;
+    return startTs;
+  }
+
+  @Override
+  public boolean runsInFlashback() {
+    return work.runsInFlashback();
   }
 
   @Override

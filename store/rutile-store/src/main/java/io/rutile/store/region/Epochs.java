@@ -1,11 +1,7 @@
 package io.rutile.store.region;
 
 import io.rutile.proto.metapb.RegionEpoch;
-import io.rutile.proto.pdpb.ChangePeer;
-import io.rutile.proto.pdpb.ChangePeerV2;
-import io.rutile.proto.pdpb.TransferLeader;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
-import io.rutile.store.settings.RaftstoreConfig.Split;
 
 /**
  * Which commands look at which half of an epoch, and which change it. Every peer must decide the

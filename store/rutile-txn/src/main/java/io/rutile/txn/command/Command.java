@@ -20,6 +20,7 @@ public abstract sealed class Command<R extends Message>
         Cleanup,
         Commit,
         FlashbackCommit,
+        FlashbackEndCheck,
         FlashbackPrepare,
         FlashbackRewrite,
         FlashbackRollbackLocks,

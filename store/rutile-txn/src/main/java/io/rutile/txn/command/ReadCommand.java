@@ -30,6 +30,11 @@ public interface ReadCommand<R> {
     return readTs() != 0;
   }
 
+  /** Whether a region in flashback serves it at any timestamp. */
+  default boolean runsInFlashback() {
+    return false;
+  }
+
   /** Whether the answer lists pessimistic locks, which may be in the leader's memory only. */
   default boolean listsLocks() {
     return false;

@@ -12,6 +12,7 @@ import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
 import io.rutile.txn.command.Command;
+import io.rutile.txn.command.FlashbackEndCheck;
 import io.rutile.txn.command.FlashbackRewrite;
 import io.rutile.txn.command.FlashbackRollbackLocks;
 import io.rutile.txn.command.KvScan;
@@ -84,9 +85,19 @@ final class FlashbackRequests {
     }
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
     Async.whenComplete(
-        runner.run(command),
+        runner
+            .run(command)
+            .thenCompose(response ->
+                isOk(response)
+                    ? runner.run(new FlashbackEndCheck(request))
+                    : CompletableFuture.completedFuture(response)),
         (response, failure) -> {
-          if (response == null || response.hasRegionError() || !response.getError().isEmpty()) {
+          if (response != null && response.getRegionError().hasFlashbackInProgress()) {
+            // This range is done, and the request for the last one will reopen the region.
+            reply.complete(FlashbackToVersionResponse.getDefaultInstance());
+            return;
+          }
+          if (response == null || !isOk(response)) {
             settle(response, failure, reply);
             return;
           }
@@ -101,6 +112,10 @@ final class FlashbackRequests {
               });
         });
     return reply;
+  }
+
+  private static boolean isOk(FlashbackToVersionResponse response) {
+    return !response.hasRegionError() && response.getError().isEmpty();
   }
 
   /** Checks the range, and that GC has not passed the version. The caller has to keep it so. */

@@ -83,7 +83,9 @@ final class TxnRead<R> implements Read<R> {
   @Override
   public R read(RequestSnapshot snapshot, RequestMemory memory) {
     long flashback = snapshot.flashbackStartTs();
-    if (flashback != 0 && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
+    if (flashback != 0
+        && !command.runsInFlashback()
+        && Long.compareUnsigned(command.readTs(), flashback) >= 0) {
       throw RegionErrors.flashbackInProgress(snapshot.regionId(), flashback);
     }
     tracker.startProcessing();

@@ -4,7 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
-import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.RutileException;
 import io.rutile.client.debug.DebugClient;
 import io.rutile.client.internal.route.Cluster;
 import io.rutile.client.internal.route.Futures;
@@ -21,34 +21,28 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
-import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
  * Resolves the locks in a flashback's ranges by their primaries, and aborts the transactions that
  * are still running. Stores roll back every lock that is left, even of a committed transaction.
- *
- * <p>A region that an interrupted run has left in flashback cannot resolve anything, and need not:
- * that run did so before it closed the first region.
  */
 final class FlashbackLocks {
   private static final int PAGE_LOCKS = 256;
 
   private final Leaders leaders;
-  private final List<KeyRange> ranges;
   private final Router router;
   private final LockResolver resolver;
   private final long maxStartTs;
 
-  FlashbackLocks(Leaders leaders, List<KeyRange> ranges) {
+  FlashbackLocks(Leaders leaders) {
     this.leaders = leaders;
-    this.ranges = ranges;
     this.router =
         new Router(new Cluster(leaders.channels(), leaders.pd(), Clock.system()), Keyspace.TXN_V1);
     this.resolver = LockResolver.ignoringTtls(router);
     this.maxStartTs = PdClient.await(leaders.pd().tso());
   }
 
-  void resolve() {
+  void resolve(List<KeyRange> ranges) {
     ranges.forEach(range -> leaders.forEach(range, this::resolve));
   }
 
@@ -73,24 +67,15 @@ final class FlashbackLocks {
   }
 
   private boolean tryResolve(LockInfo lock) {
-    return isLeftInFlashback(lock.getPrimaryLock())
-        || Futures.await(resolver.resolveRegion(lock, router.backoff(Leaders.PATIENCE)));
-  }
-
-  private boolean isLeftInFlashback(ByteString key) {
-    byte[] user = key.toByteArray();
-    KeyRange point = new KeyRange(KeyCodec.encode(user), KeyCodec.encode(Bytes.next(user)));
-    AtomicBoolean closed = new AtomicBoolean();
-    if (ranges.stream().anyMatch(point::overlaps)) {
-      leaders.forEach(
-          point,
-          (store, slice) -> {
-            ScanLockResponse page = scan(store, slice, Leaders.startKey(slice));
-            closed.set(page.getRegionError().hasFlashbackInProgress());
-            return refusal(page);
-          });
+    try {
+      return Futures.await(resolver.resolveRegion(lock, router.backoff(Leaders.PATIENCE)));
+    } catch (RutileException e) { // The resolver has already retried.
+      throw new TikvCtlException(
+          "failed to resolve the locks of transaction "
+              + lock.getLockVersion()
+              + ": "
+              + e.getMessage());
     }
-    return closed.get();
   }
 
   private ScanLockResponse scan(DebugClient store, Slice slice, ByteString from) {

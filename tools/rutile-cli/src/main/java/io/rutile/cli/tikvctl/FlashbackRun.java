@@ -1,8 +1,10 @@
 package io.rutile.cli.tikvctl;
 
+import com.google.protobuf.ByteString;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.RutileException;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.debug.DebugClient;
@@ -12,58 +14,116 @@ import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
+import io.rutile.proto.kvrpcpb.IsolationLevel;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
+import io.rutile.proto.kvrpcpb.ScanRequest;
+import io.rutile.proto.kvrpcpb.ScanResponse;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
-import java.util.function.LongConsumer;
+import java.util.function.Consumer;
+import java.util.function.Supplier;
 
 /**
  * Flashes key ranges back to a version. It closes all their regions before it rewrites any, so that
  * no reader sees old rows beside new ones. Each request names its keys, because a region may have
  * absorbed a neighbor since it was listed.
  *
- * <p>An interrupted run leaves regions closed, and is repeated whole. Its service safe point
- * therefore outlives it.
+ * <p>An interrupted run leaves regions closed. Its {@link FlashbackJob} and its service safe point
+ * outlive it, so the same command resumes it on the same keys, and skips the regions that are done.
  *
- * @param ranges of encoded keys; none may touch another, since finishing one reopens its regions
+ * @param flags those that select the regions
+ * @param out takes the lines for the user
  */
-record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
+record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String> out) {
   private static final Duration GC_HOLD = Duration.ofHours(24);
 
   /**
-   * @param done is told the ID of each region that has been flashed back
+   * @param selection the ranges of encoded keys, unless a flashback is resumed
    */
-  void run(LongConsumer done) {
+  void run(Supplier<List<KeyRange>> selection) {
     if (Long.compareUnsigned(version, timestamp()) >= 0) {
       throw new TikvCtlException(
           "timestamp " + Long.toUnsignedString(version) + " is in the future");
     }
-    requireApiV1();
-    holdGc();
+    PdClient pd = leaders.pd();
+    FlashbackJob job =
+        FlashbackJob.load(pd).map(this::resume).orElseGet(() -> begin(selection.get()));
     try {
-      new FlashbackLocks(leaders, ranges).resolve();
+      List<KeyRange> ranges = job.prepared() ? stillClosed(job.ranges()) : job.ranges();
       long startTs = timestamp();
-      forEachRegion((store, slice) -> prepare(store, slice, startTs));
+      forEachRegion(ranges, (store, slice) -> prepare(store, slice, startTs));
+      FlashbackJob prepared = new FlashbackJob(version, flags, job.ranges(), true).save(pd, job);
       long commitTs = timestamp();
-      forEachRegion((store, slice) -> {
-        holdGc();
-        Optional<String> refusal = finish(store, slice, startTs, commitTs);
-        if (refusal.isEmpty()) {
-          done.accept(slice.region().getId());
-        }
-        return refusal;
-      });
+      forEachRegion(ranges, (store, slice) -> finish(store, slice, startTs, commitTs));
+      prepared.delete(pd);
     } catch (RutileException e) {
       throw new TikvCtlException(
-          "flashback failed, and regions may stay closed until you run the command again: "
-              + e.getMessage());
+          e.getMessage() + "; regions stay closed until you resume with: " + job.command());
     }
-    setServiceSafePoint(Duration.ZERO);
+    setServiceSafePoint(version, Duration.ZERO);
   }
 
-  private void forEachRegion(Leaders.Call call) {
+  /** Locks are resolved only here: once a region is closed, its transactions cannot be. */
+  private FlashbackJob begin(List<KeyRange> ranges) {
+    requireApiV1(ranges.getFirst().start());
+    holdGc();
+    try {
+      new FlashbackLocks(leaders).resolve(ranges);
+    } catch (RutileException e) {
+      setServiceSafePoint(version, Duration.ZERO);
+      throw e;
+    }
+    return new FlashbackJob(version, flags, ranges, false).save(leaders.pd(), null);
+  }
+
+  /** Another version is accepted only if GC has left no other way to reopen the regions. */
+  private FlashbackJob resume(FlashbackJob job) {
+    if (!job.flags().equals(flags)
+        || (job.version() != version && tryHoldGc(job.version()) <= job.version())) {
+      throw new TikvCtlException(
+          "another flashback is unfinished; resume it with: " + job.command());
+    }
+    holdGc();
+    out.accept("resuming " + job.command() + "; the regions that it has reopened stay as they are");
+    return new FlashbackJob(version, flags, job.ranges(), job.prepared()).save(leaders.pd(), job);
+  }
+
+  private List<KeyRange> stillClosed(List<KeyRange> ranges) {
+    List<KeyRange> closed = new ArrayList<>();
+    forEachRegion(
+        ranges,
+        (store, slice) -> {
+          Error error = probe(store, slice);
+          if (!error.hasFlashbackInProgress()) {
+            return refusal(error, "");
+          }
+          closed.add(new KeyRange(slice.start().toByteArray(), slice.end().toByteArray()));
+          return Optional.empty();
+        });
+    return closed;
+  }
+
+  /** The region's error for a current read that no lock can block; the default one for none. */
+  private Error probe(DebugClient store, Slice slice) {
+    ScanRequest request =
+        ScanRequest.newBuilder()
+            .setContext(slice.context().toBuilder().setIsolationLevel(IsolationLevel.RC))
+            .setStartKey(ByteString.copyFrom(KeyCodec.decodeBound(slice.start().toByteArray())))
+            .setVersion(timestamp())
+            .setKeyOnly(true)
+            .setLimit(1)
+            .build();
+    ScanResponse response =
+        store.tikv(tikv -> tikv.withDeadlineAfter(Leaders.PATIENCE).kvScan(request));
+    return response.hasError()
+        ? Error.newBuilder().setMessage(response.getError().toString()).build()
+        : response.getRegionError();
+  }
+
+  private void forEachRegion(List<KeyRange> ranges, Leaders.Call call) {
     ranges.forEach(range -> leaders.forEach(range, call));
   }
 
@@ -71,9 +131,8 @@ record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
     return PdClient.await(leaders.pd().tso());
   }
 
-  private void requireApiV1() {
+  private void requireApiV1(byte[] first) {
     BulkClient stores = new BulkClient(leaders.channels(), leaders.pd());
-    byte[] first = ranges.getFirst().start();
     leaders.forEach(
         new KeyRange(first, Bytes.next(first)),
         (_, slice) -> {
@@ -87,11 +146,8 @@ record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
 
   /** A collected version looks like a row that did not exist, which a flashback would delete. */
   private void holdGc() {
-    // A client may advance the safe point without regard to service safe points.
-    long safePoint =
-        Math.max(setServiceSafePoint(GC_HOLD), PdClient.await(leaders.pd().getGcSafePoint()));
+    long safePoint = tryHoldGc(version);
     if (safePoint > version) {
-      setServiceSafePoint(Duration.ZERO);
       throw new TikvCtlException(
           "GC safe point "
               + Timestamps.format(safePoint)
@@ -101,11 +157,22 @@ record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
     }
   }
 
-  private long setServiceSafePoint(Duration ttl) {
+  /** Returns the safe point, which is above the timestamp if it is too late. */
+  private long tryHoldGc(long timestamp) {
+    // A client may advance the safe point without regard to service safe points.
+    long safePoint =
+        Math.max(
+            setServiceSafePoint(timestamp, GC_HOLD), PdClient.await(leaders.pd().getGcSafePoint()));
+    if (safePoint > timestamp) {
+      setServiceSafePoint(timestamp, Duration.ZERO);
+    }
+    return safePoint;
+  }
+
+  private long setServiceSafePoint(long timestamp, Duration ttl) {
+    String service = "rutile-flashback-" + timestamp;
     return PdClient.await(
-        leaders
-            .pd()
-            .updateServiceGcSafePoint("rutile-flashback-" + version, ttl.toSeconds(), version));
+        leaders.pd().updateServiceGcSafePoint(service, ttl.toSeconds(), timestamp));
   }
 
   private Optional<String> prepare(DebugClient store, Slice slice, long startTs) {
@@ -123,6 +190,7 @@ record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
   }
 
   private Optional<String> finish(DebugClient store, Slice slice, long startTs, long commitTs) {
+    holdGc();
     FlashbackToVersionRequest request =
         FlashbackToVersionRequest.newBuilder()
             .setContext(slice.context())
@@ -133,7 +201,14 @@ record FlashbackRun(Leaders leaders, List<KeyRange> ranges, long version) {
             .setVersion(version)
             .build();
     FlashbackToVersionResponse response = store.tikv(tikv -> tikv.kvFlashbackToVersion(request));
-    return refusal(response.getRegionError(), response.getError());
+    // "Not prepared" from an open region follows an attempt whose response was lost.
+    Error error = response.getRegionError();
+    Optional<String> refusal =
+        refusal(error.hasFlashbackNotPrepared() ? probe(store, slice) : error, response.getError());
+    if (refusal.isEmpty()) {
+      out.accept("region " + slice.region().getId() + " flashed back to " + version);
+    }
+    return refusal;
   }
 
   private static Optional<String> refusal(Error region, String text) {

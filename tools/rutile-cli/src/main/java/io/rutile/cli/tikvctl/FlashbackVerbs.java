@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.Callable;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
@@ -66,10 +67,24 @@ final class FlashbackVerbs {
       return ctl.withPd(pd ->
           ctl.withChannels(channels -> {
             Leaders leaders = new Leaders(pd, channels);
-            new FlashbackRun(leaders, ids == null ? span(leaders) : listed(pd, ids), version)
-                .run(id -> ctl.print("region " + id + " flashed back to " + version));
+            new FlashbackRun(leaders, version, flags(), ctl::print)
+                .run(() -> ids == null ? span(leaders) : listed(pd, ids));
             return 0;
           }));
+    }
+
+    private String flags() {
+      if (ids != null) {
+        return ids.stream()
+            .sorted()
+            .map(String::valueOf)
+            .collect(Collectors.joining(",", "-r ", ""));
+      }
+      return (keyFlag("--start", start) + " " + keyFlag("--end", end)).strip();
+    }
+
+    private static String keyFlag(String name, String hex) {
+      return hex.isEmpty() ? "" : name + " " + Bytes.hex(KeyText.ofHex(hex));
     }
 
     /** The given range, widened to whole regions. It covers any hole in PD's region map. */

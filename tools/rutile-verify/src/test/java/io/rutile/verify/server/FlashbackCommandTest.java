@@ -69,21 +69,70 @@ class FlashbackCommandTest {
   }
 
   @Test
-  void anInterruptedRunIsRepeatedThoughItHasClosedTheRegionOfAPrimary() {
-    put("z3", "old");
+  void aResumedRunKeepsItsKeysAndNeedsNoClosedPrimary() {
+    List<String> keys = List.of("a3", "t3", "z3");
+    keys.forEach(key -> put(key, "old"));
     long then = now();
+    put("z3", "new");
     long startTs = now();
     prewrite("a3", "new", "a3", startTs);
-    prewrite("z3", "new", "a3", startTs);
+    prewrite("t3", "new", "a3", startTs);
     commit("a3", startTs);
-    var prepare =
-        PrepareFlashbackToVersionRequest.newBuilder()
-            .setContext(context("a3"))
-            .setStartTs(now())
-            .setVersion(then);
-    assertThat(client.tikv().kvPrepareFlashbackToVersion(prepare.build()).toString()).isEmpty();
+    // Region 999 had the keys below z, and has since been merged.
+    interrupt(then, "-r 999\nfalse\n-7A00000000000000F8", "a3");
+    assertThat(flashback(then).err()).contains("resume it with: flashback -v " + then + " -r 999");
+    assertThat(flashback(now(), "-r", "999").err()).contains("another flashback is unfinished");
+    assertThat(flashback(then, "-r", "999").err()).isEmpty();
+    assertThat(keys).map(FlashbackCommandTest::get).containsExactly("old", "old", "new");
+  }
+
+  @Test
+  void aResumedRunLeavesTheReopenedRegionsAlone() {
+    long then = now();
+    put("z5", "bad");
+    interrupt(then, "\ntrue\n-", "z5");
+    put("a5", "since");
     assertThat(flashback(then).err()).isEmpty();
-    assertThat(List.of("a3", "z3")).map(FlashbackCommandTest::get).containsExactly("", "old");
+    assertThat(List.of("a5", "z5")).map(FlashbackCommandTest::get).containsExactly("since", "");
+  }
+
+  @Test
+  void aRunThatGcHasOvertakenIsResumedWithALaterTimestamp() {
+    long then = now();
+    put("z6", "kept");
+    interrupt(then, "\ntrue\n-", "z6");
+    client.pdClient.updateGcSafePoint(now()).join();
+    assertThat(flashback(then).err()).contains("choose a later time");
+    assertThat(flashback(now()).err()).isEmpty();
+    assertThat(get("z6")).isEqualTo("kept");
+  }
+
+  @Test
+  void twoRangesThatNowShareARegionBothGoBack() {
+    List<String> keys = List.of("b7", "c7", "d7");
+    long then = now();
+    keys.forEach(key -> put(key, "new"));
+    interrupt(then, "-r 998,999\nfalse\n62-63\n64-65");
+    assertThat(flashback(then, "-r", "998,999").err()).isEmpty();
+    assertThat(keys).map(FlashbackCommandTest::get).containsExactly("", "new", "");
+  }
+
+  /**
+   * Leaves what an interrupted run would: its record in PD, and the regions of these keys closed.
+   */
+  private static void interrupt(long version, String record, String... closed) {
+    client
+        .pdClient
+        .metaPut("/rutile/flashback/v1".getBytes(UTF_8), (version + "\n" + record).getBytes(UTF_8))
+        .join();
+    for (String key : closed) {
+      var prepare =
+          PrepareFlashbackToVersionRequest.newBuilder()
+              .setContext(context(key))
+              .setStartTs(now())
+              .setVersion(version);
+      assertThat(client.tikv().kvPrepareFlashbackToVersion(prepare.build()).toString()).isEmpty();
+    }
   }
 
   @Test

@@ -1,0 +1,72 @@
+package io.rutile.cli.tikvctl;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.TaskBoard;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.client.pd.PdClient;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The cluster's one unfinished flashback, stored in PD as lines of text.
+ *
+ * @param flags those that selected the regions
+ * @param ranges the encoded keys that they selected when the flashback began
+ * @param prepared whether all ranges have been closed, so that an open region is a finished one
+ */
+record FlashbackJob(long version, String flags, List<KeyRange> ranges, boolean prepared) {
+  private static final String KEY = "/rutile/flashback/v1";
+
+  static Optional<FlashbackJob> load(PdClient pd) {
+    return Optional.ofNullable(new PdTaskBoard(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
+  }
+
+  /** The subcommand that resumes it. */
+  String command() {
+    return ("flashback -v " + version + " " + flags).strip();
+  }
+
+  /**
+   * @param previous what PD must still have; null for nothing
+   */
+  FlashbackJob save(PdClient pd, @Nullable FlashbackJob previous) {
+    // A transaction whose answer was lost is sent again, and then fails its own condition.
+    if (!commit(pd, previous, new TaskBoard.Put(KEY, encode()))
+        && !load(pd).equals(Optional.of(this))) {
+      throw new TikvCtlException("another flashback is running");
+    }
+    return this;
+  }
+
+  void delete(PdClient pd) {
+    commit(pd, this, new TaskBoard.Delete(KEY));
+  }
+
+  private static boolean commit(PdClient pd, @Nullable FlashbackJob expected, TaskBoard.Edit edit) {
+    var unchanged = new TaskBoard.Condition(KEY, expected == null ? null : expected.encode());
+    return new PdTaskBoard(pd).commit(List.of(unchanged), List.of(edit));
+  }
+
+  private ByteString encode() {
+    List<String> lines =
+        new ArrayList<>(List.of(Long.toString(version), flags, Boolean.toString(prepared)));
+    ranges.forEach(range -> lines.add(Bytes.hex(range.start()) + "-" + Bytes.hex(range.end())));
+    return ByteString.copyFromUtf8(String.join("\n", lines));
+  }
+
+  private static FlashbackJob decode(ByteString stored) {
+    List<String> lines = stored.toStringUtf8().lines().toList();
+    List<KeyRange> ranges =
+        lines.stream()
+            .skip(3)
+            .map(line -> line.split("-", -1))
+            .map(bounds -> new KeyRange(KeyText.ofHex(bounds[0]), KeyText.ofHex(bounds[1])))
+            .toList();
+    return new FlashbackJob(
+        Long.parseLong(lines.get(0)), lines.get(1), ranges, Boolean.parseBoolean(lines.get(2)));
+  }
+}
