@@ -16,13 +16,19 @@ import org.jspecify.annotations.Nullable;
  *
  * @param flags those that selected the regions
  * @param ranges the encoded keys that they selected when the flashback began
- * @param prepared whether all ranges have been closed, so that an open region is a finished one
+ * @param commitTs 0 until all ranges are closed
  */
-record FlashbackJob(long version, String flags, List<KeyRange> ranges, boolean prepared) {
+record FlashbackJob(
+    long version, String flags, List<KeyRange> ranges, long startTs, long commitTs) {
   private static final String KEY = "/rutile/flashback/v1";
 
   static Optional<FlashbackJob> load(PdClient pd) {
     return Optional.ofNullable(new PdTaskBoard(pd).get(KEY).get(KEY)).map(FlashbackJob::decode);
+  }
+
+  /** From then on, an open region is one that is done. */
+  boolean isPrepared() {
+    return commitTs != 0;
   }
 
   /** The subcommand that resumes it. */
@@ -53,7 +59,9 @@ record FlashbackJob(long version, String flags, List<KeyRange> ranges, boolean p
 
   private ByteString encode() {
     List<String> lines =
-        new ArrayList<>(List.of(Long.toString(version), flags, Boolean.toString(prepared)));
+        new ArrayList<>(
+            List.of(
+                Long.toString(version), flags, Long.toString(startTs), Long.toString(commitTs)));
     ranges.forEach(range -> lines.add(Bytes.hex(range.start()) + "-" + Bytes.hex(range.end())));
     return ByteString.copyFromUtf8(String.join("\n", lines));
   }
@@ -62,11 +70,15 @@ record FlashbackJob(long version, String flags, List<KeyRange> ranges, boolean p
     List<String> lines = stored.toStringUtf8().lines().toList();
     List<KeyRange> ranges =
         lines.stream()
-            .skip(3)
+            .skip(4)
             .map(line -> line.split("-", -1))
             .map(bounds -> new KeyRange(KeyText.ofHex(bounds[0]), KeyText.ofHex(bounds[1])))
             .toList();
     return new FlashbackJob(
-        Long.parseLong(lines.get(0)), lines.get(1), ranges, Boolean.parseBoolean(lines.get(2)));
+        Long.parseLong(lines.get(0)),
+        lines.get(1),
+        ranges,
+        Long.parseLong(lines.get(2)),
+        Long.parseLong(lines.get(3)));
   }
 }

@@ -32,7 +32,7 @@ import java.util.function.Supplier;
  * absorbed a neighbor since it was listed.
  *
  * <p>An interrupted run leaves regions closed. Its {@link FlashbackJob} and its service safe point
- * outlive it, so the same command resumes it on the same keys, and skips the regions that are done.
+ * outlive it, so the same command resumes it as the same transaction, on the same keys.
  *
  * @param flags those that select the regions
  * @param out takes the lines for the user
@@ -48,22 +48,40 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
       throw new TikvCtlException(
           "timestamp " + Long.toUnsignedString(version) + " is in the future");
     }
-    PdClient pd = leaders.pd();
-    FlashbackJob job =
-        FlashbackJob.load(pd).map(this::resume).orElseGet(() -> begin(selection.get()));
-    try {
-      List<KeyRange> ranges = job.prepared() ? stillClosed(job.ranges()) : job.ranges();
-      long startTs = timestamp();
-      forEachRegion(ranges, (store, slice) -> prepare(store, slice, startTs));
-      FlashbackJob prepared = new FlashbackJob(version, flags, job.ranges(), true).save(pd, job);
-      long commitTs = timestamp();
-      forEachRegion(ranges, (store, slice) -> finish(store, slice, startTs, commitTs));
-      prepared.delete(pd);
-    } catch (RutileException e) {
-      throw new TikvCtlException(
-          e.getMessage() + "; regions stay closed until you resume with: " + job.command());
+    FlashbackJob job = FlashbackJob.load(leaders.pd()).orElse(null);
+    List<KeyRange> closed = job == null ? List.of() : stillClosed(job.ranges());
+    if (job != null && resumes(job, closed)) {
+      complete(job, job.isPrepared() ? closed : job.ranges());
+    } else {
+      FlashbackJob fresh = begin(selection.get());
+      complete(fresh, fresh.ranges());
     }
-    setServiceSafePoint(version, Duration.ZERO);
+  }
+
+  /** Returns false, having dropped the job, if it has no closed region or can never finish. */
+  private boolean resumes(FlashbackJob job, List<KeyRange> closed) {
+    boolean same = job.version() == version && job.flags().equals(flags);
+    if (closed.isEmpty()) {
+      drop(job);
+      if (same && job.isPrepared()) {
+        throw new TikvCtlException(
+            "this flashback has already finished; run it again only to undo the writes made since");
+      }
+      return false;
+    }
+    if (tryHoldGc(job.version()) > job.version()) {
+      drop(job);
+      throw new TikvCtlException(
+          "GC has overtaken the unfinished "
+              + job.command()
+              + ", whose keys may be partly restored; flash them back to the present to reopen their regions, and restore a backup");
+    }
+    if (!same) {
+      throw new TikvCtlException(
+          "another flashback is unfinished; resume it with: " + job.command());
+    }
+    out.accept("resuming; the regions that are already done stay as they are");
+    return true;
   }
 
   /** Locks are resolved only here: once a region is closed, its transactions cannot be. */
@@ -76,19 +94,30 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
       setServiceSafePoint(version, Duration.ZERO);
       throw e;
     }
-    return new FlashbackJob(version, flags, ranges, false).save(leaders.pd(), null);
+    return new FlashbackJob(version, flags, ranges, timestamp(), 0).save(leaders.pd(), null);
   }
 
-  /** Another version is accepted only if GC has left no other way to reopen the regions. */
-  private FlashbackJob resume(FlashbackJob job) {
-    if (!job.flags().equals(flags)
-        || (job.version() != version && tryHoldGc(job.version()) <= job.version())) {
+  private void complete(FlashbackJob job, List<KeyRange> remaining) {
+    try {
+      FlashbackJob prepared = job.isPrepared() ? job : prepareAll(job);
+      forEachRegion(
+          remaining, (store, slice) -> finish(store, slice, job.startTs(), prepared.commitTs()));
+      drop(prepared);
+    } catch (RutileException e) {
       throw new TikvCtlException(
-          "another flashback is unfinished; resume it with: " + job.command());
+          e.getMessage() + "; regions stay closed until you resume with: " + job.command());
     }
-    holdGc();
-    out.accept("resuming " + job.command() + "; the regions that it has reopened stay as they are");
-    return new FlashbackJob(version, flags, job.ranges(), job.prepared()).save(leaders.pd(), job);
+  }
+
+  private FlashbackJob prepareAll(FlashbackJob job) {
+    forEachRegion(job.ranges(), (store, slice) -> prepare(store, slice, job.startTs()));
+    return new FlashbackJob(version, flags, job.ranges(), job.startTs(), timestamp())
+        .save(leaders.pd(), job);
+  }
+
+  private void drop(FlashbackJob job) {
+    setServiceSafePoint(job.version(), Duration.ZERO);
+    job.delete(leaders.pd());
   }
 
   private List<KeyRange> stillClosed(List<KeyRange> ranges) {

@@ -74,13 +74,22 @@ final class FlashbackVerbs {
     }
 
     private String flags() {
-      if (ids != null) {
-        return ids.stream()
-            .sorted()
-            .map(String::valueOf)
-            .collect(Collectors.joining(",", "-r ", ""));
+      String regions =
+          ids == null
+              ? ""
+              : ids.stream()
+                  .sorted()
+                  .map(String::valueOf)
+                  .collect(Collectors.joining(",", "-r ", ""));
+      return (regions + keyFlag(" --start", start) + keyFlag(" --end", end)).strip();
+    }
+
+    private KeyRange given() {
+      KeyRange given = new KeyRange(KeyText.ofHex(start), KeyText.ofHex(end));
+      if (given.isEmpty()) {
+        throw new TikvCtlException("--start must be before --end");
       }
-      return (keyFlag("--start", start) + " " + keyFlag("--end", end)).strip();
+      return given;
     }
 
     private static String keyFlag(String name, String hex) {
@@ -89,13 +98,9 @@ final class FlashbackVerbs {
 
     /** The given range, widened to whole regions. It covers any hole in PD's region map. */
     private List<KeyRange> span(Leaders leaders) {
-      KeyRange given = new KeyRange(KeyText.ofHex(start), KeyText.ofHex(end));
-      if (given.isEmpty()) {
-        throw new TikvCtlException("--start must be before --end");
-      }
       List<Region> regions = new ArrayList<>();
       leaders.forEach(
-          given,
+          given(),
           (_, slice) -> {
             regions.add(slice.region());
             return Optional.empty();
@@ -106,16 +111,20 @@ final class FlashbackVerbs {
               regions.getLast().getEndKey().toByteArray()));
     }
 
-    /** The ranges of these regions, with adjacent ones joined. */
-    private static List<KeyRange> listed(PdClient pd, Set<Long> ids) {
+    /** The ranges of those regions that overlap the given range, with adjacent ones joined. */
+    private List<KeyRange> listed(PdClient pd, Set<Long> ids) {
       List<KeyRange> sorted =
           ids.stream()
               .map(id -> Led.region(pd, id).region())
               .map(region ->
                   new KeyRange(
                       region.getStartKey().toByteArray(), region.getEndKey().toByteArray()))
+              .filter(given()::overlaps)
               .sorted(Comparator.comparing(KeyRange::start, Bytes.ORDER))
               .toList();
+      if (sorted.isEmpty()) {
+        throw new TikvCtlException("none of the regions overlaps the key range");
+      }
       List<KeyRange> joined = new ArrayList<>();
       for (KeyRange range : sorted) {
         boolean adjacent =

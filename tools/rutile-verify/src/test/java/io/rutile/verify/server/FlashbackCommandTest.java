@@ -79,7 +79,7 @@ class FlashbackCommandTest {
     prewrite("t3", "new", "a3", startTs);
     commit("a3", startTs);
     // Region 999 had the keys below z, and has since been merged.
-    interrupt(then, "-r 999\nfalse\n-7A00000000000000F8", "a3");
+    interrupt(then, "-r 999", false, "-7A00000000000000F8", "a3");
     assertThat(flashback(then).err()).contains("resume it with: flashback -v " + then + " -r 999");
     assertThat(flashback(now(), "-r", "999").err()).contains("another flashback is unfinished");
     assertThat(flashback(then, "-r", "999").err()).isEmpty();
@@ -90,21 +90,36 @@ class FlashbackCommandTest {
   void aResumedRunLeavesTheReopenedRegionsAlone() {
     long then = now();
     put("z5", "bad");
-    interrupt(then, "\ntrue\n-", "z5");
+    interrupt(then, "", true, "-", "z5");
     put("a5", "since");
+    long during = now();
     assertThat(flashback(then).err()).isEmpty();
+    assertThat(get("z5", during)).as("it keeps its commit ts").isEmpty();
     assertThat(List.of("a5", "z5")).map(FlashbackCommandTest::get).containsExactly("since", "");
   }
 
   @Test
-  void aRunThatGcHasOvertakenIsResumedWithALaterTimestamp() {
+  void aRunThatGcHasOvertakenIsGivenUp() {
     long then = now();
     put("z6", "kept");
-    interrupt(then, "\ntrue\n-", "z6");
+    interrupt(then, "", true, "-", "z6");
     client.pdClient.updateGcSafePoint(now()).join();
-    assertThat(flashback(then).err()).contains("choose a later time");
+    assertThat(flashback(then).err()).contains("GC has overtaken");
     assertThat(flashback(now()).err()).isEmpty();
     assertThat(get("z6")).isEqualTo("kept");
+  }
+
+  @Test
+  void aRunThatDiedInItsLastRegionDoesNotAffectLaterOnes() {
+    long first = now();
+    interrupt(first, "", true, "-");
+    put("a8", "since");
+    assertThat(flashback(first).err()).contains("has already finished");
+    interrupt(first, "", true, "-");
+    long second = now();
+    put("a8", "bad");
+    assertThat(flashback(second).err()).isEmpty();
+    assertThat(get("a8")).isEqualTo("since");
   }
 
   @Test
@@ -112,7 +127,7 @@ class FlashbackCommandTest {
     List<String> keys = List.of("b7", "c7", "d7");
     long then = now();
     keys.forEach(key -> put(key, "new"));
-    interrupt(then, "-r 998,999\nfalse\n62-63\n64-65");
+    interrupt(then, "-r 998,999", false, "62-63\n64-65\n7A-", "z7");
     assertThat(flashback(then, "-r", "998,999").err()).isEmpty();
     assertThat(keys).map(FlashbackCommandTest::get).containsExactly("", "new", "");
   }
@@ -120,19 +135,21 @@ class FlashbackCommandTest {
   /**
    * Leaves what an interrupted run would: its record in PD, and the regions of these keys closed.
    */
-  private static void interrupt(long version, String record, String... closed) {
-    client
-        .pdClient
-        .metaPut("/rutile/flashback/v1".getBytes(UTF_8), (version + "\n" + record).getBytes(UTF_8))
-        .join();
+  private static void interrupt(
+      long version, String flags, boolean prepared, String ranges, String... closed) {
+    long startTs = now();
     for (String key : closed) {
       var prepare =
           PrepareFlashbackToVersionRequest.newBuilder()
               .setContext(context(key))
-              .setStartTs(now())
+              .setStartKey(copyFromUtf8(key.substring(0, 1)))
+              .setStartTs(startTs)
               .setVersion(version);
       assertThat(client.tikv().kvPrepareFlashbackToVersion(prepare.build()).toString()).isEmpty();
     }
+    String job =
+        String.join("\n", "" + version, flags, "" + startTs, prepared ? "" + now() : "0", ranges);
+    client.pdClient.metaPut("/rutile/flashback/v1".getBytes(UTF_8), job.getBytes(UTF_8)).join();
   }
 
   @Test
@@ -169,6 +186,10 @@ class FlashbackCommandTest {
   }
 
   private static String get(String key) {
+    return get(key, now());
+  }
+
+  private static String get(String key, long timestamp) {
     GetResponse response =
         client
             .tikv()
@@ -176,7 +197,7 @@ class FlashbackCommandTest {
                 GetRequest.newBuilder()
                     .setContext(context(key))
                     .setKey(copyFromUtf8(key))
-                    .setVersion(now())
+                    .setVersion(timestamp)
                     .build());
     assertThat(response.hasError() || response.hasRegionError()).as("%s", response).isFalse();
     return response.getValue().toStringUtf8();
