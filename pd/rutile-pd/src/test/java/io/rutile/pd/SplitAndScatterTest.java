@@ -3,6 +3,7 @@ package io.rutile.pd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.proto.pdpb.AllocIDRequest;
 import io.rutile.proto.pdpb.GetOperatorRequest;
 import io.rutile.proto.pdpb.OperatorStatus;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
@@ -135,6 +136,18 @@ class SplitAndScatterTest {
                     .build());
     assertThat(answer.getFinishedPercentage()).isEqualTo(50);
     assertThat(answer.getFailedRegionsIdList()).containsExactly(77L);
+  }
+
+  @Test
+  void anOrderWaitsForPeerIds() {
+    // An allocation beyond the reserve leaves 999 IDs in it.
+    for (int count : List.of(5_000, 999)) {
+      var request = AllocIDRequest.newBuilder().setHeader(pd.header()).setCount(count).build();
+      assertThat(pd.stub().allocID(request).getId()).isPositive();
+    }
+    String order = "{\"name\": \"add-peer\", \"region_id\": 2, \"store_id\": 4}";
+    assertThat(pd.send("POST", "/pd/api/v1/operators", order).body())
+        .contains("The operator is created");
   }
 
   @Test

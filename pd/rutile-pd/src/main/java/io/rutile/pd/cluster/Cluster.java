@@ -17,6 +17,7 @@ import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.recovery.RecoveryCluster;
 import io.rutile.pd.recovery.UnsafeRecovery;
 import io.rutile.pd.replication.ReplicationMode;
+import io.rutile.pd.schedule.AdminOperators;
 import io.rutile.pd.schedule.PeerIds;
 import io.rutile.pd.schedule.SchedulerTable;
 import io.rutile.pd.schedule.SchedulingCoordinator;
@@ -35,6 +36,7 @@ import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.StoreStats;
 import java.util.List;
+import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
@@ -57,7 +59,7 @@ public final class Cluster implements AutoCloseable {
   private final MetaPaths paths;
   private final ClusterLoop loop;
   private final StoreRegistry stores;
-  private final IdAllocator ids;
+  private final PeerIds peerIds;
   private final SeedRegions seeds;
   private final HeartbeatStreams streams;
   private final MinResolvedTs minResolvedTs;
@@ -83,12 +85,13 @@ public final class Cluster implements AutoCloseable {
       PlacementRules placement,
       RegionLabeler labeler,
       IdAllocator ids,
+      PeerIds peerIds,
       HotHistory hotHistory) {
     this.clock = clock;
     this.meta = meta;
     this.paths = paths;
     this.loop = loop;
-    this.ids = ids;
+    this.peerIds = peerIds;
     this.streams = streams;
     this.scheduling = scheduling;
     this.placement = placement;
@@ -186,10 +189,12 @@ public final class Cluster implements AutoCloseable {
             records.operators());
     PlacementRules placement = new PlacementRules(meta, paths, config.replication(), loop::image);
     RegionLabeler labeler = new RegionLabeler(clock, meta, paths);
+    PeerIds peerIds =
+        new PeerIds(ids, work -> surroundings.threads().background("pd-peer-ids", work));
     SchedulingCoordinator scheduling =
         new SchedulingCoordinator(
             operators,
-            new PeerIds(ids, work -> surroundings.threads().background("pd-peer-ids", work)),
+            peerIds,
             surroundings.random(),
             placement::current,
             labeler::current,
@@ -206,6 +211,7 @@ public final class Cluster implements AutoCloseable {
             placement,
             labeler,
             ids,
+            peerIds,
             records.hotHistory());
     cluster.stores.load();
     loop.seed(cluster.seeds.regions());
@@ -319,6 +325,13 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
+  /** Starts an order's operators, waiting for peer IDs if needed. Returns why it was refused. */
+  public Optional<String> submit(AdminOperators.Order order) {
+    return peerIds.retryIfExhausted(() ->
+        schedule(
+            coordinator -> Optional.ofNullable(AdminOperators.start(coordinator, image(), order))));
+  }
+
   /** Regions are about to come out of a split; they are not to be merged for a while. */
   public void noteSplit(long oldRegion, LongStream newRegions) {
     loop.offer(
@@ -338,7 +351,7 @@ public final class Cluster implements AutoCloseable {
 
   /** Scatters regions that a caller names. */
   public ScatterRounds scattering() {
-    return new ScatterRounds(this, ids);
+    return new ScatterRounds(this);
   }
 
   /** Which schedulers there are. */

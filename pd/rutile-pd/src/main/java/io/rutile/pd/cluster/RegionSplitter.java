@@ -95,10 +95,7 @@ public final class RegionSplitter {
     Map<Long, TreeSet<byte[]>> started = new TreeMap<>();
     byRegion.forEach((id, keys) -> {
       AdminOperators.Order order = new AdminOperators.Split(id, "usekey", List.copyOf(keys));
-      boolean runs =
-          cluster.schedule(
-              coordinator -> AdminOperators.start(coordinator, cluster.image(), order) == null);
-      if (runs) {
+      if (cluster.submit(order).isEmpty()) {
         started.put(id, keys);
       }
     });

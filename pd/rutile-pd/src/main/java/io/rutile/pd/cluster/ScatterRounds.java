@@ -3,7 +3,7 @@ package io.rutile.pd.cluster;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.pd.core.ClusterException;
-import io.rutile.pd.id.IdAllocator;
+import io.rutile.pd.schedule.AdminOperators;
 import java.util.Collection;
 import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
@@ -21,15 +21,10 @@ public final class ScatterRounds {
 
   private static final MemoryQuota IN_FLIGHT = new MemoryQuota(Share.REQUESTS.bytes() / 4);
 
-  /** Far more than one region needs, since splits take from the same reserve. */
-  private static final int RESERVED_IDS = 256;
-
   private final Cluster cluster;
-  private final IdAllocator ids;
 
-  ScatterRounds(Cluster cluster, IdAllocator ids) {
+  ScatterRounds(Cluster cluster) {
     this.cluster = cluster;
-    this.ids = ids;
   }
 
   /**
@@ -79,22 +74,12 @@ public final class ScatterRounds {
       }
       failures.clear();
       for (long id : open) {
-        String refusal = start(id, group, skipStoreLimit);
-        if (!refusal.isEmpty()) {
-          failures.put(id, refusal);
-        }
+        cluster
+            .submit(new AdminOperators.Scatter(id, group, skipStoreLimit))
+            .ifPresent(refusal -> failures.put(id, refusal));
       }
       open.retainAll(failures.keySet());
     }
     return new Outcome(wanted, failures);
-  }
-
-  /** Why the region is not scattered; empty when it is. */
-  private String start(long regionId, String group, boolean skipStoreLimit) {
-    ids.reserve(RESERVED_IDS); // The cluster loop cannot wait for new peers' IDs.
-    return cluster.schedule(coordinator -> {
-      String why = coordinator.scatter(cluster.image(), regionId, group, skipStoreLimit);
-      return why == null ? "" : why;
-    });
   }
 }

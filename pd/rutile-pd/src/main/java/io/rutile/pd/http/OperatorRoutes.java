@@ -18,6 +18,7 @@ import java.util.HexFormat;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
@@ -156,14 +157,9 @@ public final class OperatorRoutes {
   private static HttpResponse add(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     AdminOperators.Order order = order(body);
-    Cluster cluster = session.cluster();
-    String refusal =
-        cluster.schedule(coordinator -> {
-          String refused = AdminOperators.start(coordinator, cluster.image(), order);
-          return refused == null ? "" : refused;
-        });
-    if (!refusal.isEmpty()) {
-      throw ClusterException.unknown(refusal);
+    Optional<String> refusal = session.cluster().submit(order);
+    if (refusal.isPresent()) {
+      throw ClusterException.unknown(refusal.get());
     }
     return HttpResponse.json("The operator is created.");
   }
@@ -201,7 +197,9 @@ public final class OperatorRoutes {
               Body.number(body, "region_id"), Body.text(body, "policy"), keys(body));
       case "scatter-region" ->
           new AdminOperators.Scatter(
-              Body.number(body, "region_id"), String.valueOf(body.getOrDefault("group", "")));
+              Body.number(body, "region_id"),
+              String.valueOf(body.getOrDefault("group", "")),
+              false);
       default -> throw new HttpException(400, "unknown operator " + name);
     };
   }

@@ -50,7 +50,7 @@ public final class AdminOperators {
    */
   public record Split(long regionId, String policy, List<byte[]> keys) implements Order {}
 
-  public record Scatter(long regionId, String group) implements Order {}
+  public record Scatter(long regionId, String group, boolean skipStoreLimit) implements Order {}
 
   /** Why the wish cannot be fulfilled; an expected outcome, not a failure of the program. */
   private static final class Refusal extends RuntimeException {
@@ -68,7 +68,8 @@ public final class AdminOperators {
       Planning planning = coordinator.planning(image);
       return switch (order) {
         case Scatter scatter ->
-            coordinator.scatter(image, scatter.regionId(), scatter.group(), false);
+            coordinator.scatter(
+                image, scatter.regionId(), scatter.group(), scatter.skipStoreLimit());
         case Merge merge -> start(coordinator, image, merge(planning, merge));
         case RemoveDamagedPeers wish -> start(coordinator, image, removals(planning, wish.store()));
         case Split split -> start(coordinator, image, List.of(split(planning, split)));

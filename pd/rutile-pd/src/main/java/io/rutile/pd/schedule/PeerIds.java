@@ -2,9 +2,12 @@ package io.rutile.pd.schedule;
 
 import io.rutile.base.error.RutileException;
 import io.rutile.pd.id.IdAllocator;
+import java.util.Optional;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,9 +20,13 @@ public final class PeerIds implements LongSupplier {
   private static final Logger LOG = LoggerFactory.getLogger(PeerIds.class);
   private static final int LOW = 256;
 
+  /** Splits take from the same reserve, and may use it up again before a plan runs. */
+  private static final int ATTEMPTS = 5;
+
   private final IdAllocator ids;
   private final Executor background;
   private final AtomicBoolean fetching = new AtomicBoolean();
+  private final AtomicLong misses = new AtomicLong();
 
   /**
    * @param background runs what may wait for the replicated store
@@ -35,7 +42,29 @@ public final class PeerIds implements LongSupplier {
     if (!ids.hasReserved(LOW)) {
       fetch();
     }
-    return ids.tryAllocate(1);
+    long id = ids.tryAllocate(1);
+    if (id == 0) {
+      misses.incrementAndGet();
+    }
+    return id;
+  }
+
+  /**
+   * Runs a plan, and repeats it with more IDs if it was refused while they ran out. Blocks, so it
+   * is not for the cluster loop.
+   *
+   * @param plan returns why it was refused
+   */
+  public Optional<String> retryIfExhausted(Supplier<Optional<String>> plan) {
+    for (int attempt = 0; attempt < ATTEMPTS; attempt++) {
+      long before = misses.get();
+      Optional<String> refusal = plan.get();
+      if (refusal.isEmpty() || misses.get() == before) {
+        return refusal;
+      }
+      ids.reserve(LOW);
+    }
+    return Optional.of("no peer ID is available yet");
   }
 
   private void fetch() {
