@@ -128,7 +128,7 @@ final class GroupChanges {
 
   /**
    * Gives one learner that has caught up its vote. It must have published its name and URLs: until
-   * then, a process that joins with an empty directory at its peer URL is given its ID.
+   * then, a process that joins with an empty directory at its peer URL replaces it.
    */
   void promote() {
     if (node.confState().getLearnersCount() == 0 || node.hasPendingConf()) {

@@ -25,6 +25,8 @@ public final class MetaStoreException extends RutileException {
     INVALID("PD:etcd:ErrEtcdInvalid", ErrorCategory.CALLER),
     KEY_NOT_FOUND("PD:etcd:ErrEtcdKeyNotFound", ErrorCategory.CALLER),
     MEMBER("PD:member:ErrEtcdMember", ErrorCategory.CALLER),
+    /** This member was removed from the cluster. */
+    REMOVED("PD:member:ErrEtcdMember", ErrorCategory.CALLER),
     CLOSED("PD:server:ErrServerNotStarted", ErrorCategory.RETRY_ELSEWHERE);
 
     private final String code;
@@ -49,7 +51,7 @@ public final class MetaStoreException extends RutileException {
 
   static MetaStoreException removed() {
     return new MetaStoreException(
-        Kind.MEMBER,
+        Kind.REMOVED,
         "this member was removed from the cluster: it can join again with an empty data directory");
   }
 

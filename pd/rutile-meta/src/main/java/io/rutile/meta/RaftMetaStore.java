@@ -73,7 +73,7 @@ public final class RaftMetaStore implements MetaStore {
     return loop.isBlankFounder();
   }
 
-  /** Stops a blank founder that another member knows to have run before. Any thread. */
+  /** Stops a founder that started empty, but is known to have run before. Any thread. */
   public void reportDataLost() {
     loop.offer(new MetaTask.Leave(MetaStoreException.dataLost(loop.directory())));
   }

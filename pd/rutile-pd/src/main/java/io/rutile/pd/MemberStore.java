@@ -19,9 +19,11 @@ import io.rutile.meta.peer.JoinClient;
 import io.rutile.meta.peer.MemberCalls;
 import io.rutile.meta.peer.MemberIdentity;
 import io.rutile.meta.peer.PeerProbes;
+import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.member.EtcdLayout;
 import io.rutile.pd.member.ForcedStart;
 import io.rutile.pd.member.KnownMembers;
+import io.rutile.pd.member.LoneFounder;
 import io.rutile.pd.member.MemberFiles;
 import io.rutile.pd.member.MemberRebuild;
 import io.rutile.pd.member.MemberSetup;
@@ -39,11 +41,23 @@ import java.util.stream.Stream;
  * @param transport closed with the store
  */
 record MemberStore(
-    MemberSetup setup, MemberIdentity identity, GrpcPeerTransport transport, RaftMetaStore store) {
+    MemberSetup setup,
+    MemberIdentity identity,
+    GrpcPeerTransport transport,
+    RaftMetaStore store,
+    LoneFounder founder) {
   private static final long TICK_MILLIS = 100;
   private static final int ELECTION_TICKS = 20;
   private static final long SNAPSHOT_ENTRIES = 10_000;
   private static final RaftLogConfig LOG_CONFIG = new RaftLogConfig(4 << 20, 64 << 20, true, 0);
+
+  PeerService peerService() {
+    return new PeerService(
+        store,
+        identity,
+        transport,
+        sender -> founder.onListedElsewhere(store, identity.clusterId(), sender));
+  }
 
   /**
    * Founds, joins or reopens the replica, and {@linkplain MemberRebuild rebuilds} a corrupt one.
@@ -88,7 +102,8 @@ record MemberStore(
 
     private MemberStore openFiles() {
       MemberFiles.requireComplete(directory());
-      if (config.join().isEmpty() && MemberFiles.isNew(directory())) {
+      boolean founds = config.join().isEmpty() && MemberFiles.isNew(directory());
+      if (founds) {
         requireFirstStart();
       }
       ForcedStart forced = new ForcedStart(directory(), config.forceNewCluster());
@@ -102,18 +117,22 @@ record MemberStore(
               config.founds(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
+      boolean fromNothing = founds && !new Inheritance(directory()).exists();
+      LoneFounder founder = new LoneFounder(directory(), setup.memberId(), fromNothing, clock);
+      founder.requireUnmarked();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
       MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());
       GrpcPeerTransport transport = new GrpcPeerTransport(identity, channels, probes());
       try {
-        forced.run(options(setup, log, transport));
+        forced.run(options(setup, log, transport, founder));
         RaftMetaStore store =
             new RaftMetaStore(
-                options(setup, log, new KnownMembers(directory(), transport)), setup.founding());
+                options(setup, log, new KnownMembers(directory(), transport), founder),
+                setup.founding());
         identity.attach(() -> clusterId(store));
         transport.attach(store);
         MemberRebuild.onStarted(directory());
-        return new MemberStore(setup, identity, transport, store);
+        return new MemberStore(setup, identity, transport, store, founder);
       } catch (RuntimeException e) {
         transport.close();
         log.close();
@@ -149,7 +168,7 @@ record MemberStore(
     }
 
     private MetaStoreOptions options(
-        MemberSetup setup, SegmentRaftLog log, PeerTransport transport) {
+        MemberSetup setup, SegmentRaftLog log, PeerTransport transport, LoneFounder founder) {
       Histogram syncs =
           metrics.histogram(
               "etcd_disk_wal_fsync_duration_seconds",
@@ -166,7 +185,10 @@ record MemberStore(
           SNAPSHOT_ENTRIES,
           Randoms.system().create("pd-election"),
           syncs.labels()::observeNanos,
-          failure -> fatal.stop("PD member " + config.name() + " has stopped serving", failure));
+          failure -> {
+            founder.onStopped();
+            fatal.stop("PD member " + config.name() + " has stopped serving", failure);
+          });
     }
 
     /** How far the other members are, as etcd tells it. */

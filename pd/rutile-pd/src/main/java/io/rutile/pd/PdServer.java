@@ -25,7 +25,6 @@ import io.rutile.meta.etcd.LeaderCalls;
 import io.rutile.meta.etcd.PeerMemberList;
 import io.rutile.meta.etcd.WatchQuota;
 import io.rutile.meta.peer.MemberChannels;
-import io.rutile.meta.peer.PeerService;
 import io.rutile.pd.access.AccessException;
 import io.rutile.pd.access.MemberAccess;
 import io.rutile.pd.access.PolicyChanges;
@@ -198,7 +197,7 @@ public final class PdServer implements AutoCloseable {
       this.meta = new MetaKv(store, quota);
       loadAccessPolicy();
       EtcdNode etcd = new EtcdNode(store, memberId, setup.groupId(), quota);
-      peerServer.addService(new PeerService(store, member.identity(), member.transport()));
+      peerServer.addService(member.peerService());
       peerServer.addService(new PeerMemberList(new EtcdClusterService(etcd, clock)));
       this.hotHistory = new HotHistory(directory.resolve("hot-region"));
       this.regions = opened(new RegionReplica(new RegionFile(directory.resolve("region-meta"))));
@@ -279,7 +278,13 @@ public final class PdServer implements AutoCloseable {
    */
   public static PdServer start(
       PdServerConfig config, Clock clock, MetricRegistry metrics, Fatal fatal) {
-    PdServer started = new PdServer(config, clock, metrics, fatal);
+    CompletableFuture<Throwable> failure = new CompletableFuture<>();
+    Fatal noting =
+        (reason, cause) -> {
+          fatal.stop(reason, cause);
+          failure.complete(cause);
+        };
+    PdServer started = new PdServer(config, clock, metrics, noting);
     if (config.quotaBytes() > Share.PD_METADATA.bytes()) {
       LOG.atWarn()
           .addKeyValue("quota", Share.PD_METADATA.bytes())
@@ -291,7 +296,7 @@ public final class PdServer implements AutoCloseable {
     started.regionSync.start();
     started.drState.start();
     if (started.store.members().size() == 1) {
-      started.awaitServing();
+      started.awaitServing(failure);
     }
     return started;
   }
@@ -302,7 +307,7 @@ public final class PdServer implements AutoCloseable {
    */
   public static Fatal lingerIfRemoved(Fatal fatal) {
     return (reason, cause) -> {
-      if (cause instanceof MetaStoreException e && e.kind() == MetaStoreException.Kind.MEMBER) {
+      if (cause instanceof MetaStoreException e && e.kind() == MetaStoreException.Kind.REMOVED) {
         CompletableFuture.delayedExecutor(LINGER_MILLIS, TimeUnit.MILLISECONDS)
             .execute(() -> fatal.stop(reason, cause));
       } else {
@@ -426,10 +431,12 @@ public final class PdServer implements AutoCloseable {
   }
 
   /** Waits until this member leads and clients can learn of it. */
-  private void awaitServing() {
-    if (!await(() -> isLeader() && publisher.isPublished(), START_MILLIS)) {
+  private void awaitServing(CompletableFuture<Throwable> failure) {
+    boolean settled = await(() -> failure.isDone() || (isLeader() && isPublished()), START_MILLIS);
+    if (!settled || failure.isDone()) {
       close();
-      throw new IllegalStateException("PD member " + config.name() + " did not become leader");
+      throw new IllegalStateException(
+          "PD member " + config.name() + " did not become leader", failure.getNow(null));
     }
   }
 

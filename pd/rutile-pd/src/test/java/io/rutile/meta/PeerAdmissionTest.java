@@ -39,6 +39,7 @@ class PeerAdmissionTest {
   private final List<Message> sent = new ArrayList<>();
   private final PeerLinks<SimTransport.Link> links =
       new PeerLinks<>(1, (_, address) -> new SimTransport.Link(address));
+  private final List<String> listedBy = new ArrayList<>();
   private MetaLoop loop;
   private RaftMetaStore store;
   private PeerAdmission admission;
@@ -81,7 +82,7 @@ class PeerAdmissionTest {
                 _ -> {}),
             Founding.of(FOUNDERS));
     store = new RaftMetaStore(loop);
-    admission = new PeerAdmission(store, new MemberIdentity(GROUP, 1), links);
+    admission = new PeerAdmission(store, new MemberIdentity(GROUP, 1), links, listedBy::add);
     loop.begin();
   }
 
@@ -152,6 +153,31 @@ class PeerAdmissionTest {
   void aBlankFounderThatHasRunStopsWithoutVoting() {
     assertThat(admit(view(2, "http://pd:2").setReceiverHasRun(true)).isOk()).isFalse();
     assertThatThrownBy(loop::turn).hasMessageContaining("has run before");
+  }
+
+  @Test
+  void anotherGroupIsReportedOnlyIfThisNameAndUrlHaveRunInIt() {
+    loop.machine().changeMember(FOUNDERS.getFirst().toBuilder().setName("a").build());
+    PeerView listing =
+        view(9, "http://other:9")
+            .setReceiverHasRun(true)
+            .setReceiverName("a")
+            .addReceiverPeerUrls("http://pd:1")
+            .build();
+    refuseFromAnotherGroup(listing.toBuilder().setReceiverHasRun(false));
+    refuseFromAnotherGroup(listing.toBuilder().setReceiverName("b"));
+    refuseFromAnotherGroup(listing.toBuilder().setReceiverPeerUrls(0, "http://pd:2"));
+    admit(listing.toBuilder());
+    assertThat(listedBy).isEmpty();
+
+    refuseFromAnotherGroup(listing.toBuilder());
+    assertThat(listedBy).containsExactly("http://other:9");
+  }
+
+  private void refuseFromAnotherGroup(PeerView.Builder sender) {
+    PeerFrame frame =
+        frame(message(MessageType.MsgHeartbeat, 9)).setGroupId(GROUP + 1).setSender(sender).build();
+    assertThat(admission.admit(frame, false).getDescription()).contains("cluster ID mismatch");
   }
 
   @Test

@@ -135,7 +135,7 @@ final class SimMember {
     store = new RaftMetaStore(loop);
     transport.identity.attach(this::clusterId);
     transport.identity.describe(store);
-    admission = new PeerAdmission(store, transport.identity, transport.links);
+    admission = new PeerAdmission(store, transport.identity, transport.links, _ -> {});
     MemberRecord.Builder self = SimOperator.record(id, peerUrl).toBuilder().setName("pd" + id);
     publisher = new MemberPublisher(store, transport, self.addClientUrls("http://pd" + id).build());
     publishing = CompletableFuture.completedFuture(null);

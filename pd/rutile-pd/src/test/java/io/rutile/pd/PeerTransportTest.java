@@ -107,7 +107,7 @@ class PeerTransportTest {
                   : Founding.joining(List.of(leader.record, record)));
       opened.push(store);
       transport.attach(store);
-      service = new PeerService(store, identity, transport);
+      service = new PeerService(store, identity, transport, _ -> {});
     }
   }
 

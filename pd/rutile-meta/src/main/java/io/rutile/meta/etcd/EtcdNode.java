@@ -120,7 +120,7 @@ public final class EtcdNode {
               case COMPACTED, FUTURE_REVISION -> Status.Code.OUT_OF_RANGE;
               case TOO_MANY_REQUESTS, NO_SPACE -> Status.Code.RESOURCE_EXHAUSTED;
               case LEASE_NOT_FOUND -> Status.Code.NOT_FOUND;
-              case LEASE_EXISTS, MEMBER -> Status.Code.FAILED_PRECONDITION;
+              case LEASE_EXISTS, MEMBER, REMOVED -> Status.Code.FAILED_PRECONDITION;
               case INVALID, KEY_NOT_FOUND -> Status.Code.INVALID_ARGUMENT;
             };
         boolean full = refused.kind() == MetaStoreException.Kind.NO_SPACE;

@@ -12,6 +12,7 @@ import io.rutile.proto.etcdserverpb.MemberAddRequest;
 import io.rutile.proto.etcdserverpb.MemberAddResponse;
 import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberListResponse;
+import io.rutile.proto.etcdserverpb.MemberRemoveRequest;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import io.rutile.rpc.channel.CallFailures;
@@ -24,8 +25,10 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * Asks a running cluster to take this member in, by etcd's own call on the client port. Blocks. A
- * cluster that does not answer is asked again for a while; a join that was interrupted after the
- * cluster agreed goes on where it was.
+ * cluster that does not answer is asked again for a while.
+ *
+ * <p>An interrupted join leaves a nameless member at this peer URL. It is replaced, not resumed: it
+ * may have acknowledged entries, which the leader would never send to that ID again.
  */
 public final class JoinClient {
   private static final long CALL_SECONDS = 10;
@@ -88,15 +91,17 @@ public final class JoinClient {
   private static MemberIdentity join(
       ChannelPool channels, String url, String name, List<String> peerUrls) {
     MemberListResponse present = members(channels, url, true);
+    List<Long> interrupted = new ArrayList<>();
     for (Member member : present.getMembersList()) {
       boolean sameUrls = member.getPeerURLsList().stream().anyMatch(peerUrls::contains);
       if (member.getName().equals(name) || (sameUrls && !member.getName().isEmpty())) {
         throw refused("missing data or joining a duplicated pd: " + name);
       }
       if (sameUrls) {
-        return identity(present.getHeader().getClusterId(), member, present.getMembersList());
+        interrupted.add(member.getID());
       }
     }
+    interrupted.forEach(id -> remove(channels, url, id));
     MemberAddResponse added =
         ClientCalls.blockingUnaryCall(
             channels.channel(url),
@@ -106,7 +111,15 @@ public final class JoinClient {
     return identity(added.getHeader().getClusterId(), added.getMember(), added.getMembersList());
   }
 
-  static CallOptions options() {
+  static void remove(ChannelPool channels, String url, long memberId) {
+    ClientCalls.blockingUnaryCall(
+        channels.channel(url),
+        ClusterGrpc.getMemberRemoveMethod(),
+        options(),
+        MemberRemoveRequest.newBuilder().setID(memberId).build());
+  }
+
+  private static CallOptions options() {
     return CallOptions.DEFAULT.withDeadlineAfter(CALL_SECONDS, TimeUnit.SECONDS);
   }
 

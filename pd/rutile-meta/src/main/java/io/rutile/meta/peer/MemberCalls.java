@@ -6,7 +6,6 @@ import io.grpc.stub.ClientCalls;
 import io.rutile.proto.etcdserverpb.ClusterGrpc;
 import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.etcdserverpb.MemberListResponse;
-import io.rutile.proto.etcdserverpb.MemberRemoveRequest;
 import io.rutile.rpc.channel.CallFailures;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -61,11 +60,7 @@ public final class MemberCalls implements AutoCloseable {
    */
   public void remove(String url, long memberId) throws IOException {
     try {
-      ClientCalls.blockingUnaryCall(
-          channels.channel(JoinClient.clientUrl(channels, url)),
-          ClusterGrpc.getMemberRemoveMethod(),
-          JoinClient.options(),
-          MemberRemoveRequest.newBuilder().setID(memberId).build());
+      JoinClient.remove(channels, JoinClient.clientUrl(channels, url), memberId);
     } catch (StatusRuntimeException e) {
       throw new IOException(CallFailures.describe(e), e);
     }

@@ -68,7 +68,9 @@ public final class MemberIdentity {
       if (member.getId() == memberId && member.getPeerUrlsCount() > 0) {
         view.setPeerUrl(member.getPeerUrls(0));
       } else if (member.getId() == to) {
-        view.setReceiverHasRun(member.getClientUrlsCount() > 0);
+        view.setReceiverHasRun(member.getClientUrlsCount() > 0)
+            .setReceiverName(member.getName())
+            .addAllReceiverPeerUrls(member.getPeerUrlsList());
       }
     }
     return view;

@@ -8,6 +8,7 @@ import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.proto.pdmetapb.PeerView;
 import io.rutile.rpc.channel.HostPort;
 import java.util.Objects;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -17,7 +18,8 @@ import org.jspecify.annotations.Nullable;
  * that starts for the first time, and would vote as if it had never acknowledged anything. Only the
  * others can tell the difference. A founder publishes its URLs once its log has entries, and each
  * frame says whether its receiver has done so. A founder with an empty log stops at the first such
- * frame, before Raft sees it.
+ * frame, before Raft sees it. A lone founder draws new IDs instead, so only its name and peer URL
+ * show that another group's frame is meant for it.
  *
  * <p>Thread-safe; never blocks.
  */
@@ -32,11 +34,21 @@ public final class PeerAdmission {
   private final RaftMetaStore store;
   private final MemberIdentity self;
   private final PeerLinks<?> links;
+  private final Consumer<String> listedElsewhere;
 
-  public PeerAdmission(RaftMetaStore store, MemberIdentity self, PeerLinks<?> links) {
+  /**
+   * @param listedElsewhere gets the peer URL of a sender from another group, in which a member with
+   *     this one's name and peer URL has run; must not block
+   */
+  public PeerAdmission(
+      RaftMetaStore store,
+      MemberIdentity self,
+      PeerLinks<?> links,
+      Consumer<String> listedElsewhere) {
     this.store = store;
     this.self = self;
     this.links = links;
+    this.listedElsewhere = listedElsewhere;
   }
 
   /** Access control refuses with the same code, and that must not stop a member. */
@@ -51,6 +63,9 @@ public final class PeerAdmission {
    * @param snapshot whether the call carries one snapshot, instead of any other messages
    */
   public Status admit(PeerFrame frame, boolean snapshot) {
+    if (frame.getGroupId() != self.groupId() && listsThisMember(frame.getSender())) {
+      listedElsewhere.accept(frame.getSender().getPeerUrl());
+    }
     boolean wellFormed = !snapshot || frame.getMessagesCount() == 1;
     for (Message message : frame.getMessagesList()) {
       String mismatch = self.mismatch(frame.getGroupId(), frame.getClusterId(), message.getTo());
@@ -86,6 +101,16 @@ public final class PeerAdmission {
       links.heard(sender.getMemberId(), sender.getPeerUrl(), ahead);
     }
     return Status.OK;
+  }
+
+  private boolean listsThisMember(PeerView sender) {
+    return sender.getReceiverHasRun()
+        && isUrl(sender.getPeerUrl())
+        && store.members().stream()
+            .filter(member -> member.getId() == self.memberId())
+            .filter(member -> member.getName().equals(sender.getReceiverName()))
+            .flatMap(member -> member.getPeerUrlsList().stream())
+            .anyMatch(sender.getReceiverPeerUrlsList()::contains);
   }
 
   /**

@@ -13,6 +13,7 @@ import io.rutile.proto.pdmetapb.PeerFrame;
 import io.rutile.proto.pdmetapb.PublishRequest;
 import io.rutile.proto.pdmetapb.SnapshotFileChunk;
 import java.io.IOException;
+import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /** Hands what other members send to the store's thread. Only the snapshot calls block. */
@@ -22,10 +23,15 @@ public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
 
   /**
    * @param transport carries the answers
+   * @param listedElsewhere see {@link PeerAdmission}
    */
-  public PeerService(RaftMetaStore store, MemberIdentity self, GrpcPeerTransport transport) {
+  public PeerService(
+      RaftMetaStore store,
+      MemberIdentity self,
+      GrpcPeerTransport transport,
+      Consumer<String> listedElsewhere) {
     this.store = store;
-    this.admission = new PeerAdmission(store, self, transport.links());
+    this.admission = new PeerAdmission(store, self, transport.links(), listedElsewhere);
   }
 
   @Override

@@ -197,7 +197,7 @@ public final class Gate {
           Status.RESOURCE_EXHAUSTED.withDescription(failure.getMessage()).asRuntimeException();
       case LEASE_NOT_FOUND ->
           Status.NOT_FOUND.withDescription(message(failure)).asRuntimeException();
-      case LEASE_EXISTS, MEMBER ->
+      case LEASE_EXISTS, MEMBER, REMOVED ->
           Status.FAILED_PRECONDITION.withDescription(message(failure)).asRuntimeException();
       case INVALID, KEY_NOT_FOUND ->
           Status.INVALID_ARGUMENT.withDescription(message(failure)).asRuntimeException();

@@ -1,0 +1,92 @@
+package io.rutile.pd.member;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.file.Directories;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.meta.MetaKv;
+import io.rutile.meta.MetaStoreException;
+import io.rutile.meta.RaftMetaStore;
+import io.rutile.pd.meta.MetaPaths;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Stops a second cluster that was founded by accident. The first member of a cluster that grew by
+ * joins founds one if it restarts on an empty volume, and learns of that only when the others dial
+ * it.
+ *
+ * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
+ * process founded its cluster from nothing, and no store or member has joined. Otherwise it logs a
+ * warning. The keys of etcd clients prove nothing, since those of the first cluster write here too.
+ *
+ * <p>A marker file keeps the member from starting again: the others stop dialing once the operator
+ * deletes it there, and a member with data ignores {@code --join}. The file is named after the
+ * member ID, so it does not affect files that are restored beside it.
+ *
+ * <p>Thread-safe.
+ */
+public final class LoneFounder {
+  private static final Logger LOG = LoggerFactory.getLogger(LoneFounder.class);
+
+  private final Path directory;
+  private final Path marker;
+  private final boolean founded;
+  private final LogThrottle warnings;
+  private volatile boolean stopping;
+
+  /**
+   * @param founded whether this process is founding a cluster, without imported data
+   */
+  public LoneFounder(Path directory, long memberId, boolean founded, Clock clock) {
+    this.directory = directory;
+    this.marker = directory.resolve("second-cluster-" + Long.toHexString(memberId));
+    this.founded = founded;
+    this.warnings = new LogThrottle(clock, Duration.ofMinutes(1));
+  }
+
+  /**
+   * @throws MetaStoreException MEMBER if an earlier run was stopped
+   */
+  public void requireUnmarked() {
+    if (Directories.mayExist(marker)) {
+      throw new MetaStoreException(
+          MetaStoreException.Kind.MEMBER,
+          MetaStoreException.dataLost(directory).getMessage()
+              + ". If you meant to create a new cluster, delete "
+              + marker);
+    }
+  }
+
+  /** Handles a frame from another cluster that lists this member. Never blocks. */
+  public void onListedElsewhere(RaftMetaStore store, long clusterId, String senderUrl) {
+    if (warnings.record() > 0) {
+      LOG.atWarn()
+          .addKeyValue("sender", senderUrl)
+          .log(
+              "another PD cluster lists a member with this name and peer URL; check this member's"
+                  + " data directory, or delete the member from that cluster");
+    }
+    boolean bootstrapped = new MetaKv(store).get(new MetaPaths(clusterId).cluster()) != null;
+    if (founded && !bootstrapped && store.members().size() == 1) {
+      stopping = true;
+      store.reportDataLost();
+    }
+  }
+
+  /** Call when the store has stopped, before the process exits. Blocks. */
+  public void onStopped() {
+    if (!stopping) {
+      return;
+    }
+    try {
+      Files.createFile(marker);
+      Directories.force(directory);
+    } catch (IOException e) {
+      LOG.error("failed to create {}; do not restart the member on this directory", marker, e);
+    }
+  }
+}
