@@ -103,6 +103,10 @@ record MemberStore(
     private MemberStore openFiles() {
       MemberFiles.requireComplete(directory());
       boolean founds = config.join().isEmpty() && MemberFiles.isNew(directory());
+      boolean fromNothing = founds && !new Inheritance(directory()).exists();
+      if (fromNothing) {
+        EtcdLayout.requireNoLog(config.dataDir());
+      }
       if (founds) {
         requireFirstStart();
       }
@@ -117,7 +121,6 @@ record MemberStore(
               config.founds(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
-      boolean fromNothing = founds && !new Inheritance(directory()).exists();
       LoneFounder founder = new LoneFounder(directory(), setup.memberId(), fromNothing, clock);
       founder.requireUnmarked();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
@@ -145,9 +148,6 @@ record MemberStore(
      * answers yet, {@link io.rutile.meta.peer.PeerAdmission} stops it later.
      */
     private void requireFirstStart() {
-      if (!new Inheritance(directory()).exists()) {
-        EtcdLayout.requireNoLog(config.dataDir());
-      }
       if (config.initialCluster().size() < 2) {
         return;
       }

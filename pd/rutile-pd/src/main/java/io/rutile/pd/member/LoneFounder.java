@@ -20,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * it.
  *
  * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
- * process founded its cluster from nothing, and no store or member has joined. Otherwise it logs a
- * warning. The keys of etcd clients prove nothing, since those of the first cluster write here too.
+ * process founded its cluster from nothing, and it has no store and no other member. Otherwise it
+ * logs a warning. The keys of etcd clients prove nothing, since those of the first cluster write
+ * here too.
  *
  * <p>A marker file keeps the member from starting again: the others stop dialing once the operator
  * deletes it there, and a member with data ignores {@code --join}. The file is named after the
@@ -67,8 +68,8 @@ public final class LoneFounder {
       LOG.atWarn()
           .addKeyValue("sender", senderUrl)
           .log(
-              "another PD cluster lists a member with this name and peer URL; check this member's"
-                  + " data directory, or delete the member from that cluster");
+              "another PD cluster lists a member with this name and peer URL; if this member"
+                  + " belongs to that cluster, stop it and restore its data directory");
     }
     boolean bootstrapped = new MetaKv(store).get(new MetaPaths(clusterId).cluster()) != null;
     if (founded && !bootstrapped && store.members().size() == 1) {
