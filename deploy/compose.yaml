@@ -1,6 +1,6 @@
 # Three PD members and three stores on one machine, for development: docker compose up --wait
-# The dashboard is at http://127.0.0.1:2379/dashboard. The servers advertise their service names, so clients must run on the
-# network "rutile" and connect to pd0:2379. There is no TLS, so do not publish the ports beyond this machine.
+# The dashboard is at http://127.0.0.1:2379/dashboard. Clients on this machine connect to the gateway at 127.0.0.1:2378, and
+# those on the network "rutile" to pd0:2379. There is no TLS, so do not publish the ports beyond this machine.
 name: rutile
 
 x-server: &server
@@ -72,6 +72,18 @@ services:
     <<: *store
     command: --advertise-addr=store2:20160 --advertise-status-addr=store2:20180
     volumes: ["store2:/var/lib/rutile"]
+  gateway:
+    <<: *server
+    mem_limit: 1536m
+    entrypoint: [/opt/rutile/bin/rutile, gateway]
+    command: --addr=0.0.0.0:2378 --pd=pd0:2379,pd1:2379,pd2:2379
+    # It keeps no data, but the image declares a volume here.
+    volumes: [{type: tmpfs, target: /var/lib/rutile}]
+    ports: ["127.0.0.1:2378:2378"]
+    healthcheck:
+      <<: *healthcheck
+      test: [CMD, curl, -fsS, "http://127.0.0.1:2378/status"]
+    depends_on: [pd0, pd1, pd2]
 
 networks:
   default:

@@ -70,7 +70,7 @@ pd:
   podAnnotations: {}
   extraVolumes: []
   extraVolumeMounts: []
-  # The Service RELEASE-pd. Clients must also be able to reach every server under its pod's name.
+  # The Service RELEASE-pd. Clients must also be able to reach every server under its pod's name, or use the gateway.
   service:
     type: ClusterIP
     annotations: {}
@@ -95,3 +95,24 @@ store:
   extraVolumeMounts: []
   # The content of tikv.toml, as text.
   config: ""
+
+# One address for clients outside Kubernetes: kubectl port-forward service/RELEASE-gateway 2378
+gateway:
+  enabled: false
+  replicas: 1
+  # HOST:PORT, only behind a proxy that rewrites the address that clients have dialed.
+  advertiseAddr: ""
+  # The limit fits the default heap. To change that, set RUTILE_HEAP in env.
+  resources:
+    requests: {cpu: 250m, memory: 512Mi}
+    limits: {memory: 1536Mi}
+  nodeSelector: {}
+  tolerations: []
+  env: []
+  podLabels: {}
+  podAnnotations: {}
+  # Without tlsSecret, anyone who reaches this Service can read and write all data. With it, the certificate must also be
+  # valid for the name that clients dial.
+  service:
+    type: ClusterIP
+    annotations: {}

@@ -52,6 +52,7 @@ public final class Main implements Runnable {
           KvCommand.class,
           TikvServerCommand.class,
           PdServerCommand.class,
+          GatewayCommand.class,
           PdCtlCommand.class,
           TikvCtlCommand.class,
           BackupCommand.class,

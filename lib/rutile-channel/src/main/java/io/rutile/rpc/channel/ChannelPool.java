@@ -173,6 +173,18 @@ public final class ChannelPool implements AutoCloseable {
     });
   }
 
+  /** Ends the channels of a server that has left, and the calls on them. */
+  public void forget(ServerTarget target) {
+    String prefix = keyPrefix(target);
+    lastReconnectNanos.remove(prefix);
+    lastMismatchNanos.remove(prefix);
+    channels.forEach((key, channel) -> {
+      if (key.startsWith(prefix) && channels.remove(key, channel)) {
+        channel.shutdownNow();
+      }
+    });
+  }
+
   private static String keyPrefix(ServerTarget target) {
     return withoutScheme(target.address()) + '#' + target.storeId() + '#';
   }
@@ -242,7 +254,8 @@ public final class ChannelPool implements AutoCloseable {
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
     if (forwarding) {
-      builder.disableRetry();
+      // Stores answer grpc-java's own user agent in a way that only Rutile's client understands.
+      builder.disableRetry().userAgent("rutile-proxy");
     }
     if (loops != null) {
       ChannelFactory<Channel> factory = new ReflectiveChannelFactory<>(loops.channelType());

@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class IdentityCheck implements ServerInterceptor {
   private static final Metadata.Key<String> CLUSTER = key("rutile-cluster-id");
-  private static final Metadata.Key<String> STORE = key("rutile-store-id");
+  public static final Metadata.Key<String> STORE = key("rutile-store-id");
   private static final Metadata.Key<String> MEMBER = key("rutile-member-id");
 
   /** Our refusals, and those of servers that ignore the headers but check each message. */

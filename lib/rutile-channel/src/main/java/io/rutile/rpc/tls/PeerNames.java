@@ -1,7 +1,6 @@
 package io.rutile.rpc.tls;
 
 import io.rutile.base.tls.AllowedNames;
-import java.security.cert.Certificate;
 import java.security.cert.CertificateParsingException;
 import java.security.cert.X509Certificate;
 import java.util.ArrayList;
@@ -63,16 +62,23 @@ public final class PeerNames {
 
   /** Whether the certificate of the session's peer has names that are allowed. */
   public static boolean admitted(SSLSession session, AllowedNames allowed) {
-    if (allowed.isAny()) {
-      return true;
-    }
+    return allowed.isAny() || admitted(allNames(session), allowed);
+  }
+
+  /** The same for a result of {@link #allNames}. */
+  public static boolean admitted(List<String> names, AllowedNames allowed) {
+    return !names.isEmpty() && allowed.admit(names.get(0), names.subList(1, names.size()));
+  }
+
+  /** The peer's Common Name, then its alternative names; empty without a usable certificate. */
+  public static List<String> allNames(SSLSession session) {
     try {
-      Certificate[] chain = session.getPeerCertificates();
-      return chain.length > 0
-          && chain[0] instanceof X509Certificate certificate
-          && allowed.admit(commonName(certificate), alternativeNames(certificate));
+      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+      List<String> names = alternativeNames(certificate);
+      names.add(0, commonName(certificate));
+      return names;
     } catch (SSLPeerUnverifiedException | InvalidNameException | CertificateParsingException e) {
-      return false;
+      return List.of();
     }
   }
 

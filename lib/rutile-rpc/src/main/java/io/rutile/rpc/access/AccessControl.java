@@ -68,13 +68,15 @@ public final class AccessControl implements ServerInterceptor {
    * @param chain the names of a {@link CallerChain}
    */
   public Caller caller(List<String> chain) {
-    return new Caller(this, chain);
+    return new Caller(this, chain, false);
   }
 
   @Override
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
-    Caller caller = caller(CallerChain.of(call, headers));
+    Caller caller =
+        new Caller(
+            this, CallerChain.of(call, headers), headers.containsKey(CallerChain.GATEWAY_CALLER));
     GuardedCall<Q, R> guarded = new GuardedCall<>(call, caller, streams::remove);
     if (call.getMethodDescriptor().getType() == MethodType.UNARY) {
       return guarded.start(headers, next);

@@ -17,12 +17,14 @@ public final class Caller {
 
   private final AccessControl control;
   private final List<String> chain;
+  private final boolean viaGateway;
   private volatile Resolved resolved;
 
-  Caller(AccessControl control, List<String> chain) {
+  Caller(AccessControl control, List<String> chain, boolean viaGateway) {
     this.control = control;
     this.chain = chain;
-    this.resolved = resolve(control.policy(), chain);
+    this.viaGateway = viaGateway;
+    this.resolved = resolve(control.policy());
   }
 
   /** The caller of the stream that this thread is starting; null on a server without TLS. */
@@ -30,16 +32,22 @@ public final class Caller {
     return OF_STREAM.get();
   }
 
-  private static Resolved resolve(AccessPolicy policy, List<String> chain) {
+  private Resolved resolve(AccessPolicy policy) {
     String name = policy.principal(chain);
-    return new Resolved(policy, name, policy.privilegesOf(name));
+    return new Resolved(
+        policy, name, isUntrustedGateway(name) ? Privileges.NONE : policy.privilegesOf(name));
+  }
+
+  /** A gateway that may not speak for its caller must not lend it its own rights instead. */
+  private boolean isUntrustedGateway(String principal) {
+    return viaGateway && !principal.equals(chain.getFirst());
   }
 
   private Resolved current() {
     Resolved known = resolved;
     AccessPolicy policy = control.policy();
     if (known.policy != policy) {
-      known = resolve(policy, chain);
+      known = resolve(policy);
       resolved = known;
     }
     return known;
@@ -71,6 +79,9 @@ public final class Caller {
 
   /** As {@link #deny(String)}, for an action that needs a right. */
   public AccessDeniedException deny(String action, Right needed) {
+    if (isUntrustedGateway(current().name)) {
+      return deny("act as a gateway: it needs the cluster role");
+    }
     return deny(
         privileges().has(Right.CLIENT)
             ? action + ": it needs the " + needed.name().toLowerCase(Locale.ROOT) + " role"

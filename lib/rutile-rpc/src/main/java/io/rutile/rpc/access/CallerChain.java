@@ -22,8 +22,15 @@ public final class CallerChain {
   /** The same in gRPC and HTTP: URL-encoded names, separated by commas. */
   public static final String HEADER = "rutile-caller";
 
-  private static final Metadata.Key<String> KEY =
+  public static final Metadata.Key<String> KEY =
       Metadata.Key.of(HEADER, Metadata.ASCII_STRING_MARSHALLER);
+
+  /**
+   * A gateway's header with {@link PeerNames#allNames} of its caller, encoded like the chain. It
+   * only ever takes rights away, so it is believed whoever sends it.
+   */
+  public static final Metadata.Key<String> GATEWAY_CALLER =
+      Metadata.Key.of("rutile-gateway-caller", Metadata.ASCII_STRING_MARSHALLER);
 
   private CallerChain() {}
 

@@ -166,6 +166,10 @@ public final class CallProxy {
     public void onClose(Status status, Metadata trailers) {
       boolean open = !ended;
       ended = true;
+      // The account may outlive this call, if the caller's stream has several targets.
+      partial.release();
+      requests.buffers.release();
+      responses.buffers.release();
       // A refused request ends the call by itself.
       if (open && !call.isCancelled() && memory.refusal() == null) {
         call.close(status, trailers);

@@ -7,6 +7,7 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.rutile.base.tls.AllowedNames;
+import io.rutile.rpc.access.CallerChain;
 import io.rutile.rpc.tls.PeerNames;
 import javax.net.ssl.SSLSession;
 
@@ -22,7 +23,11 @@ final class PeerNameInterceptor implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     SSLSession session = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION);
-    if (session == null || !PeerNames.admitted(session, allowedNames)) {
+    String behindGateway = headers.get(CallerChain.GATEWAY_CALLER);
+    if (session == null
+        || !PeerNames.admitted(session, allowedNames)
+        || (behindGateway != null
+            && !PeerNames.admitted(CallerChain.parse(behindGateway), allowedNames))) {
       call.close(
           Status.PERMISSION_DENIED.withDescription(
               "the name in the client certificate is not allowed by this server"),

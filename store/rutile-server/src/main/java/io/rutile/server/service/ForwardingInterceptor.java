@@ -12,7 +12,6 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.server.CallProxy;
-import io.rutile.rpc.server.DeferredListener;
 import java.util.Set;
 import java.util.concurrent.atomic.AtomicInteger;
 

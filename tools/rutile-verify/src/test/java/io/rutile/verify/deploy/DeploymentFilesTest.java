@@ -4,6 +4,7 @@ import static io.rutile.verify.deploy.Programs.DISTRIBUTION;
 import static io.rutile.verify.deploy.Programs.PROJECT;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.cli.Main;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -116,6 +117,28 @@ class DeploymentFilesTest {
     Path reused = directory.resolve(CHART.getFileName());
     Programs.run("cp", Manifests.RELEASED_CHART.resolve("values.yaml"), reused);
     assertThat(Manifests.render(reused, "")).isEqualTo(Manifests.render(CHART, ""));
+    String gateway = "gateway.enabled=true";
+    assertThat(Manifests.render(reused, gateway)).isEqualTo(Manifests.render(CHART, gateway));
+  }
+
+  @Test
+  @Tag("night")
+  void theGatewaysServiceLeadsToAValidCommand() throws Exception {
+    Programs.assumeInstalled("helm");
+    Manifests chart =
+        Manifests.render(CHART, "gateway.enabled=true,gateway.advertiseAddr=db:1,tlsSecret=tls");
+    JsonNode service = chart.get("Service", "db-gateway").get("spec");
+    JsonNode pod = chart.get("Deployment", "db-gateway").at("/spec/template");
+    String[] arguments =
+        pod.at("/spec/containers/0/command")
+            .valueStream()
+            .skip(1)
+            .map(JsonNode::asString)
+            .toArray(String[]::new);
+
+    assertThat(pod.at("/metadata/labels")).isEqualTo(service.get("selector"));
+    assertThat(arguments).contains("--addr=0.0.0.0:" + service.at("/ports/0/port"));
+    assertThat(Main.commandLine().parseArgs(arguments).subcommand().matchedOptions()).hasSize(6);
   }
 
   @ParameterizedTest
@@ -131,6 +154,7 @@ class DeploymentFilesTest {
           db   | pd.storage=10GB                  | storage
           db   | pd.podLabels.rutile/revision=a   | pd.podLabels cannot set
           db   | serviceAccount.annotations.a=b   | needs serviceAccount.create
+          db   | gateway.enable=true              | enable
           1db  | pd.replicas=3                    | must begin with a letter
           a-release-name-of-forty-seven-characters-in-all | pd.replicas=3 | at most 46
           """)

@@ -123,6 +123,7 @@ class LayeringTest {
               "io.rutile.cdc.service",
               "io.rutile.server.service",
               "io.rutile.server.node",
+              "io.rutile.server.gateway",
               "io.rutile.pd.service",
               "io.rutile.pd.takeover",
               "io.rutile.meta.peer",

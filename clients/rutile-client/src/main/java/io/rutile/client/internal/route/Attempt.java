@@ -30,7 +30,8 @@ import org.jspecify.annotations.Nullable;
  */
 final class Attempt<Q extends MessageLite, A> {
   private static final String STORE_REMEDY =
-      "; if the store is up, give it an --advertise-addr that clients can reach";
+      "; if the store is up, connect through `rutile gateway`, or give it an"
+          + " --advertise-addr that clients can reach";
 
   private static final long STALLED_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);

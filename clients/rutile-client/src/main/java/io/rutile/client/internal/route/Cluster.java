@@ -125,7 +125,8 @@ public final class Cluster {
         .map(failure ->
             "cannot reach PD's leader at "
                 + failure
-                + "; if it is up, give it --advertise-client-urls that clients can reach")
+                + "; if it is up, connect through `rutile gateway`, or give it"
+                + " --advertise-client-urls that clients can reach")
         .orElse(otherwise);
   }
 

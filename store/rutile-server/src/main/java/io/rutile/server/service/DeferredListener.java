@@ -1,4 +1,4 @@
-package io.rutile.rpc.server;
+package io.rutile.server.service;
 
 import io.grpc.ServerCall;
 import java.util.ArrayDeque;
@@ -11,13 +11,13 @@ import org.jspecify.annotations.Nullable;
  * No message arrives before the handler requests one, so only a few events can queue up. Safe for
  * use by any thread.
  */
-public final class DeferredListener<Q> extends ServerCall.Listener<Q> {
+final class DeferredListener<Q> extends ServerCall.Listener<Q> {
   // Guarded by this.
   private final Deque<Consumer<ServerCall.Listener<Q>>> held = new ArrayDeque<>();
   private ServerCall.@Nullable Listener<Q> handler;
 
   /** Replays the held events to {@code listener}, which gets all later ones directly. */
-  public void handTo(ServerCall.Listener<Q> listener) {
+  void handTo(ServerCall.Listener<Q> listener) {
     for (var event = nextHeld(listener); event != null; event = nextHeld(listener)) {
       event.accept(listener);
     }

@@ -1,0 +1,121 @@
+package io.rutile.server.gateway;
+
+import com.google.protobuf.ByteString;
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.CodedOutputStream;
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+import com.google.protobuf.WireFormat;
+import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * One request of a {@code BatchCommands} frame, and the encoding of frames.
+ *
+ * @param command its field number, which is also that of its response
+ * @param storeId 0 if it names no store
+ */
+record BatchItem(long id, int command, long storeId, ByteString encoded) {
+  /** Far above any client's batches. It bounds the objects and refusals that a frame turns into. */
+  static final int PER_FRAME_MAX = 1 << 15;
+
+  // The tags are the same in requests and responses.
+  private static final int ITEM = 1 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+  private static final int ID = 2 << 3 | WireFormat.WIRETYPE_VARINT;
+  private static final int PACKED_IDS = 2 << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED;
+
+  /** Each item is a copy, so that one that has to wait does not pin its frame. */
+  static List<BatchItem> split(byte[] frame) throws IOException {
+    List<Long> ids = ids(frame);
+    List<BatchItem> items = new ArrayList<>(ids.size());
+    CodedInputStream in = CodedInputStream.newInstance(frame);
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag != ITEM) {
+        in.skipField(tag);
+      } else if (items.size() < ids.size()) {
+        items.add(of(ids.get(items.size()), in.readBytes()));
+      } else {
+        throw new IOException("more requests than IDs");
+      }
+    }
+    if (items.size() < ids.size()) {
+      throw new IOException("more IDs than requests");
+    }
+    return items;
+  }
+
+  private static BatchItem of(long id, ByteString encoded) throws IOException {
+    CodedInputStream in = encoded.newCodedInput();
+    int command = WireFormat.getTagFieldNumber(in.readTag());
+    if (command != 0) {
+      var _ = in.pushLimit(in.readRawVarint32());
+    }
+    return new BatchItem(id, command, Messages.storeId(in), encoded);
+  }
+
+  /** The IDs in a frame of requests or responses. */
+  static List<Long> ids(byte[] frame) throws IOException {
+    List<Long> ids = new ArrayList<>();
+    CodedInputStream in = CodedInputStream.newInstance(frame);
+    for (int tag = in.readTag(); tag != 0; tag = in.readTag()) {
+      if (tag == ID) {
+        readId(in, ids);
+      } else if (tag == PACKED_IDS) {
+        int outer = in.pushLimit(in.readRawVarint32());
+        while (!in.isAtEnd()) {
+          readId(in, ids);
+        }
+        in.popLimit(outer);
+      } else {
+        in.skipField(tag);
+      }
+    }
+    return ids;
+  }
+
+  private static void readId(CodedInputStream in, List<Long> ids) throws IOException {
+    if (ids.size() == PER_FRAME_MAX) {
+      throw new IOException("more than " + PER_FRAME_MAX + " requests");
+    }
+    ids.add(in.readUInt64());
+  }
+
+  static byte[] join(List<BatchItem> items) {
+    int itemBytes = 0;
+    int idBytes = 0;
+    for (BatchItem item : items) {
+      itemBytes += 1 + CodedOutputStream.computeBytesSizeNoTag(item.encoded);
+      idBytes += CodedOutputStream.computeUInt64SizeNoTag(item.id);
+    }
+    byte[] frame =
+        new byte[itemBytes + 1 + CodedOutputStream.computeUInt32SizeNoTag(idBytes) + idBytes];
+    CodedOutputStream out = CodedOutputStream.newInstance(frame);
+    try {
+      for (BatchItem item : items) {
+        out.writeUInt32NoTag(ITEM);
+        out.writeBytesNoTag(item.encoded);
+      }
+      out.writeUInt32NoTag(PACKED_IDS);
+      out.writeUInt32NoTag(idBytes);
+      for (BatchItem item : items) {
+        out.writeUInt64NoTag(item.id);
+      }
+    } catch (IOException e) {
+      throw new UncheckedIOException(e);
+    }
+    return frame;
+  }
+
+  /** A command that has no region error gets an empty item, which is a transport error. */
+  Response refusal(Error error) {
+    FieldDescriptor field = Response.getDescriptor().findFieldByNumber(command);
+    Message response = field == null ? null : Messages.withError(field.getMessageType(), error);
+    return response == null
+        ? Response.getDefaultInstance()
+        : Response.newBuilder().setField(field, response).build();
+  }
+}

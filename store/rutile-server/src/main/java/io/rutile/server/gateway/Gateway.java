@@ -1,0 +1,154 @@
+package io.rutile.server.gateway;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.ThreadTimers;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.base.tls.TlsFiles;
+import io.rutile.client.pd.GrpcPdClient;
+import io.rutile.client.pd.PdClient;
+import io.rutile.client.pd.PdException;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.HostPort;
+import io.rutile.rpc.channel.IdentityCheck;
+import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.Router;
+import io.rutile.rpc.netty.EventLoops;
+import io.rutile.rpc.server.CallProxy;
+import io.rutile.rpc.server.GrpcServerConfig;
+import io.rutile.rpc.server.OnePortServer;
+import io.rutile.rpc.tls.TlsIdentity;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A running gateway. One event loop serves the clients' connections and the servers', so a request
+ * never changes threads, and only one message at a time is on the heap outside the quota.
+ *
+ * <p>Owned by the thread that starts it.
+ */
+public final class Gateway implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(Gateway.class);
+  private static final Duration PD_ATTEMPT = Duration.ofSeconds(5);
+  private static final long SHUTDOWN_GRACE_MILLIS = 1_000;
+
+  /**
+   * @param listen port 0 picks a free one
+   * @param advertised {@code host:port} for clients; null for the one that each has dialed
+   */
+  public record Config(
+      HostPort listen,
+      @Nullable String advertised,
+      List<String> pdEndpoints,
+      @Nullable TlsFiles tls) {}
+
+  private final Deque<Runnable> stops = new ArrayDeque<>();
+  private int port;
+
+  private Gateway() {}
+
+  /** Waits for PD, however long that takes, and only then opens the port. */
+  public static Gateway start(Config config) {
+    return start(config, new MemoryQuota(GrpcServerConfig.defaults().memoryQuotaBytes()));
+  }
+
+  static Gateway start(Config config, MemoryQuota quota) {
+    Gateway gateway = new Gateway();
+    try {
+      gateway.open(config, quota);
+      return gateway;
+    } catch (RuntimeException e) {
+      gateway.close();
+      throw e;
+    }
+  }
+
+  private void open(Config config, MemoryQuota quota) {
+    TlsIdentity tls = config.tls() == null ? null : TlsIdentity.load(config.tls());
+    if (tls != null) {
+      stops.push(tls::close);
+    }
+    EventLoops loop = EventLoops.create("gateway", 1);
+    stops.push(loop::close);
+    ChannelPool own = new ChannelPool(ChannelOptions.of(tls), loop);
+    stops.push(own::close);
+    PdClient pd = awaitPd(own, config.pdEndpoints());
+    stops.push(pd::close);
+    ChannelPool onward = ChannelPool.forForwarding(forwardingOptions(tls, quota), loop);
+    stops.push(onward::close);
+    ThreadTimers timers = new ThreadTimers("gateway-timer");
+    stops.push(timers::close);
+    Topology topology = Topology.follow(pd, onward, timers);
+
+    OnePortServer.Builder builder =
+        OnePortServer.builder()
+            .address(config.listen().host(), config.listen().port())
+            .eventLoops(loop)
+            .onEventLoop()
+            .tls(tls)
+            .memoryQuota(quota)
+            .routes(routes())
+            .interceptor(new IdentityCheck(pd::clusterId, () -> 0))
+            .interceptor(new CallerHeaders());
+    new PdCalls(topology, config.advertised()).services().forEach(builder::service);
+    new StoreCalls(topology, quota, loop.current()).services().forEach(builder::service);
+    OnePortServer server = builder.start();
+    stops.push(() -> server.shutdown(SHUTDOWN_GRACE_MILLIS));
+    port = server.port();
+    LOG.atInfo()
+        .addKeyValue("address", config.listen().host() + ":" + port)
+        .addKeyValue("cluster_id", pd.clusterId())
+        .log("gateway is serving");
+  }
+
+  private static PdClient awaitPd(ChannelPool channels, List<String> endpoints) {
+    while (true) {
+      try {
+        return GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_ATTEMPT);
+      } catch (PdException e) {
+        if (e.kind() != PdException.Kind.UNAVAILABLE) {
+          throw e;
+        }
+        LOG.warn("waiting for PD: {}", e.getMessage());
+      }
+    }
+  }
+
+  private static ChannelOptions forwardingOptions(@Nullable TlsIdentity tls, MemoryQuota quota) {
+    ChannelOptions usual = ChannelOptions.of(tls);
+    return new ChannelOptions(
+        usual.keepAliveMillis(),
+        usual.keepAliveTimeoutMillis(),
+        CallProxy.WINDOW_BYTES,
+        Math.clamp(quota.messageLimitBytes(), 1, Integer.MAX_VALUE),
+        usual.ssl(),
+        null);
+  }
+
+  private static Router routes() {
+    Router router = new Router().get("/status", _ -> HttpResponse.empty(200));
+    for (String method : List.of("GET", "POST", "PUT", "DELETE")) {
+      router.route(
+          method,
+          "/{path...}",
+          _ -> HttpResponse.text(501, "the gateway does not forward HTTP; connect to PD itself"));
+    }
+    return router;
+  }
+
+  public int port() {
+    return port;
+  }
+
+  @Override
+  public void close() {
+    while (!stops.isEmpty()) {
+      stops.pop().run();
+    }
+  }
+}

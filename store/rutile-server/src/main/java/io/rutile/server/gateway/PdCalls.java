@@ -1,0 +1,155 @@
+package io.rutile.server.gateway;
+
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.Grpc;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerMethodDefinition;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.ServiceDescriptor;
+import io.grpc.Status;
+import io.rutile.proto.etcdserverpb.ClusterGrpc;
+import io.rutile.proto.etcdserverpb.KVGrpc;
+import io.rutile.proto.etcdserverpb.LeaseGrpc;
+import io.rutile.proto.etcdserverpb.MemberListResponse;
+import io.rutile.proto.etcdserverpb.WatchGrpc;
+import io.rutile.proto.keyspacepb.KeyspaceGrpc;
+import io.rutile.proto.metapb.Store;
+import io.rutile.proto.metastoragepb.MetaStorageGrpc;
+import io.rutile.proto.pdpb.GetAllStoresResponse;
+import io.rutile.proto.pdpb.GetMembersResponse;
+import io.rutile.proto.pdpb.GetStoreResponse;
+import io.rutile.proto.pdpb.Member;
+import io.rutile.proto.pdpb.PDGrpc;
+import io.rutile.proto.resourcemanager.ResourceManagerGrpc;
+import io.rutile.rpc.access.Right;
+import io.rutile.rpc.access.RpcRights;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.function.BiFunction;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Forwards clients' calls to PD's leader, and puts the gateway's address into the responses that
+ * name servers. That address is the call's {@code :authority}, the one that the client has dialed,
+ * since the gateway cannot know the near end of a port-forward. Clients see a PD with one member.
+ *
+ * @param advertised overrides the authority
+ */
+record PdCalls(Topology topology, @Nullable String advertised) {
+  private static final List<ServiceDescriptor> FORWARDED =
+      List.of(
+          PDGrpc.getServiceDescriptor(),
+          KeyspaceGrpc.getServiceDescriptor(),
+          MetaStorageGrpc.getServiceDescriptor(),
+          ResourceManagerGrpc.getServiceDescriptor(),
+          KVGrpc.getServiceDescriptor(),
+          LeaseGrpc.getServiceDescriptor(),
+          WatchGrpc.getServiceDescriptor());
+
+  private static final Pattern HAS_PORT = Pattern.compile(".{1,255}:\\d{1,5}");
+
+  List<ServerServiceDefinition> services() {
+    List<ServerServiceDefinition> services = new ArrayList<>();
+    for (ServiceDescriptor descriptor : FORWARDED) {
+      var service = ServerServiceDefinition.builder(descriptor.getName());
+      descriptor.getMethods().stream()
+          .filter(method -> RpcRights.of(method.getFullMethodName()) != Right.CLUSTER)
+          .forEach(method -> service.addMethod(define(method)));
+      services.add(service.build());
+    }
+    services.add(
+        ServerServiceDefinition.builder(ClusterGrpc.SERVICE_NAME)
+            .addMethod(rewriting(ClusterGrpc.getMemberListMethod(), Address::inEtcdMembers))
+            .build());
+    return services;
+  }
+
+  private ServerMethodDefinition<?, ?> define(MethodDescriptor<?, ?> method) {
+    return switch (method.getFullMethodName()) {
+      case "pdpb.PD/GetMembers" -> rewriting(PDGrpc.getGetMembersMethod(), Address::inMembers);
+      case "pdpb.PD/GetStore" -> rewriting(PDGrpc.getGetStoreMethod(), Address::inStore);
+      case "pdpb.PD/GetAllStores" -> rewriting(PDGrpc.getGetAllStoresMethod(), Address::inStores);
+      default ->
+          ServerMethodDefinition.create(
+              Messages.opaque(method),
+              (call, headers) -> topology.pdLeader().forward(call, headers));
+    };
+  }
+
+  private <Q, R> ServerMethodDefinition<Q, R> rewriting(
+      MethodDescriptor<Q, R> method, BiFunction<Address, R, R> rewrite) {
+    return ServerMethodDefinition.create(
+        method,
+        (call, headers) -> {
+          String dialed = advertised == null ? call.getAuthority() : advertised;
+          if (dialed == null || !HAS_PORT.matcher(dialed).matches()) {
+            return Messages.refuse(
+                call,
+                Status.FAILED_PRECONDITION,
+                "the call's authority \""
+                    + dialed
+                    + "\" is not HOST:PORT; start the gateway with --advertise-addr");
+          }
+          boolean tls = call.getAttributes().get(Grpc.TRANSPORT_ATTR_SSL_SESSION) != null;
+          Address address = new Address(dialed, (tls ? "https://" : "http://") + dialed);
+          ServerCall<Q, R> rewritten =
+              new SimpleForwardingServerCall<>(call) {
+                @Override
+                public void sendMessage(R response) {
+                  super.sendMessage(rewrite.apply(address, response));
+                }
+              };
+          return topology.pdLeader().forward(rewritten, headers);
+        });
+  }
+
+  private record Address(String hostPort, String url) {
+    GetMembersResponse inMembers(GetMembersResponse response) {
+      var result = GetMembersResponse.newBuilder().setHeader(response.getHeader());
+      if (response.hasLeader()) {
+        Member leader = in(response.getLeader());
+        result.addMembers(leader).setLeader(leader).setEtcdLeader(leader);
+      } else if (response.getMembersCount() > 0) {
+        result.addMembers(in(response.getMembers(0)));
+      }
+      return result.build();
+    }
+
+    MemberListResponse inEtcdMembers(MemberListResponse response) {
+      var result = response.toBuilder().clearMembers();
+      response.getMembersList().stream()
+          .filter(member -> !member.getIsLearner() && !member.getName().isEmpty())
+          .limit(1)
+          .forEach(member ->
+              result.addMembers(
+                  member.toBuilder().clearPeerURLs().clearClientURLs().addClientURLs(url)));
+      return result.build();
+    }
+
+    GetStoreResponse inStore(GetStoreResponse response) {
+      return response.hasStore()
+          ? response.toBuilder().setStore(in(response.getStore())).build()
+          : response;
+    }
+
+    GetAllStoresResponse inStores(GetAllStoresResponse response) {
+      var result = response.toBuilder().clearStores();
+      response.getStoresList().forEach(store -> result.addStores(in(store)));
+      return result.build();
+    }
+
+    private Member in(Member member) {
+      return member.toBuilder().clearPeerUrls().clearClientUrls().addClientUrls(url).build();
+    }
+
+    private Store in(Store store) {
+      return store.toBuilder()
+          .setAddress(hostPort)
+          .setPeerAddress(hostPort)
+          .setStatusAddress(hostPort)
+          .build();
+    }
+  }
+}

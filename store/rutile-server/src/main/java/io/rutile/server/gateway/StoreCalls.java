@@ -1,0 +1,149 @@
+package io.rutile.server.gateway;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.Descriptors;
+import com.google.protobuf.Message;
+import io.grpc.ForwardingServerCall.SimpleForwardingServerCall;
+import io.grpc.ForwardingServerCallListener;
+import io.grpc.Metadata;
+import io.grpc.MethodDescriptor;
+import io.grpc.ServerCall;
+import io.grpc.ServerServiceDefinition;
+import io.grpc.Status;
+import io.rutile.base.memory.MemoryQuota;
+import io.rutile.proto.cdcpb.ChangeDataGrpc;
+import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.proto.tikvpb.TikvpbProto;
+import io.rutile.rpc.access.Right;
+import io.rutile.rpc.access.RpcRights;
+import io.rutile.rpc.channel.IdentityCheck;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.Executor;
+
+/**
+ * Forwards the calls that name a store: requests by the peer in their context, and change feeds by
+ * the header that Rutile's client sends. Runs on the event loop.
+ */
+record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
+  static final String NO_STORE = "the gateway cannot route a request that names no store";
+
+  /**
+   * These get a transport error even if they were not sent. The Rust client judges a commit by its
+   * last attempt alone, so a region error would hide that an earlier one has an unknown outcome.
+   */
+  private static final Set<String> DECIDING = Set.of("KvPrewrite", "KvCommit");
+
+  List<ServerServiceDefinition> services() {
+    var tikv = ServerServiceDefinition.builder(TikvGrpc.SERVICE_NAME);
+    var schemas = TikvpbProto.getDescriptor().findServiceByName("Tikv");
+    for (MethodDescriptor<?, ?> method : TikvGrpc.getServiceDescriptor().getMethods()) {
+      var schema = schemas.findMethodByName(method.getBareMethodName());
+      if (method.getType().clientSendsOneMessage()
+          && schema.getInputType().findFieldByName("context") != null
+          && RpcRights.of(method.getFullMethodName()) != Right.CLUSTER) {
+        tikv.addMethod(
+            Messages.opaque(method),
+            (call, headers) -> {
+              call.request(1);
+              return new SingleRequest(call, headers, schema);
+            });
+      }
+    }
+    tikv.addMethod(
+        Messages.opaque(TikvGrpc.getBatchCommandsMethod()),
+        (call, headers) -> new BatchSplitter(call, headers, topology, quota, loop).start());
+    return List.of(
+        tikv.build(),
+        ServerServiceDefinition.builder(ChangeDataGrpc.SERVICE_NAME)
+            .addMethod(Messages.opaque(ChangeDataGrpc.getEventFeedV2Method()), this::startFeed)
+            .build());
+  }
+
+  private ServerCall.Listener<byte[]> startFeed(ServerCall<byte[], byte[]> call, Metadata headers) {
+    long storeId;
+    try {
+      storeId = Long.parseUnsignedLong(String.valueOf(headers.get(IdentityCheck.STORE)));
+    } catch (NumberFormatException e) {
+      return Messages.refuse(call, Status.INVALID_ARGUMENT, NO_STORE);
+    }
+    Backend store = topology.store(storeId);
+    return store == null
+        ? Messages.refuse(call, Status.UNAVAILABLE, topology.unreachable(storeId))
+        : store.forward(call, headers);
+  }
+
+  /** Starts the onward call when the request has arrived. */
+  private final class SingleRequest extends ForwardingServerCallListener<byte[]> {
+    private final ServerCall<byte[], byte[]> call;
+    private final Metadata headers;
+    private final Descriptors.MethodDescriptor schema;
+    private ServerCall.Listener<byte[]> onward = new ServerCall.Listener<>() {};
+    private boolean received;
+
+    SingleRequest(
+        ServerCall<byte[], byte[]> call, Metadata headers, Descriptors.MethodDescriptor schema) {
+      this.call = call;
+      this.headers = headers;
+      this.schema = schema;
+    }
+
+    @Override
+    protected ServerCall.Listener<byte[]> delegate() {
+      return onward;
+    }
+
+    @Override
+    public void onMessage(byte[] request) {
+      if (!received) {
+        received = true;
+        route(Messages.storeId(CodedInputStream.newInstance(request)));
+        onward.onMessage(request);
+        onward.onHalfClose();
+      }
+    }
+
+    @Override
+    public void onHalfClose() {
+      if (!received) {
+        route(0);
+      }
+    }
+
+    private void route(long storeId) {
+      if (storeId == 0) {
+        onward = Messages.refuse(call, Status.INVALID_ARGUMENT, NO_STORE);
+        return;
+      }
+      Backend store = topology.store(storeId);
+      if (store == null) {
+        refuseUnsent(storeId);
+        return;
+      }
+      ServerCall<byte[], byte[]> watched =
+          new SimpleForwardingServerCall<>(call) {
+            @Override
+            public void close(Status status, Metadata trailers) {
+              if (Backend.neverArrived(status)) {
+                refuseUnsent(storeId);
+              } else {
+                super.close(status, trailers);
+              }
+            }
+          };
+      onward = store.forward(watched, headers);
+    }
+
+    private void refuseUnsent(long storeId) {
+      String reason = topology.unreachable(storeId);
+      Message response = Messages.withError(schema.getOutputType(), Messages.notLeader(reason));
+      if (response == null || DECIDING.contains(schema.getName())) {
+        call.close(Status.UNAVAILABLE.withDescription(reason), new Metadata());
+      } else {
+        call.sendHeaders(new Metadata());
+        call.sendMessage(response.toByteArray());
+        call.close(Status.OK, new Metadata());
+      }
+    }
+  }
+}

@@ -1,0 +1,131 @@
+package io.rutile.server.gateway;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.clock.Timers;
+import io.rutile.base.error.Async;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.client.pd.PdClient;
+import io.rutile.proto.metapb.Store;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.channel.ServerTarget;
+import java.time.Duration;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * PD's leader and the stores that PD lists, which are all that the gateway forwards to. It polls
+ * once a second, and on every tick while calls fail. While PD is down, the last list stays in use.
+ *
+ * <p>Thread-safe; lookups never wait.
+ */
+final class Topology {
+  private static final Logger LOG = LoggerFactory.getLogger(Topology.class);
+  private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
+  private static final int TICKS_PER_POLL = 10;
+
+  private final PdClient pd;
+  private final ChannelPool channels;
+  private final Timers timers;
+  private final LogThrottle warnings = new LogThrottle(Clock.system(), Duration.ofSeconds(30));
+  private final AtomicBoolean suspected = new AtomicBoolean();
+  private volatile Map<Long, Backend> stores = Map.of();
+
+  /** Guarded by {@code this}. */
+  private Backend leader;
+
+  // Owned by the timer thread.
+  private int ticks;
+  private CompletableFuture<Void> listing = CompletableFuture.completedFuture(null);
+
+  private Topology(PdClient pd, ChannelPool channels, Timers timers) {
+    this.pd = pd;
+    this.channels = channels;
+    this.timers = timers;
+    this.leader = backend(0, pd.leaderAddress());
+  }
+
+  /** Returns after the first attempt to list the stores. Polling ends with the timers. */
+  static Topology follow(PdClient pd, ChannelPool channels, Timers timers) {
+    Topology topology = new Topology(pd, channels, timers);
+    topology.listStores().join();
+    timers.after(0, topology::tick);
+    return topology;
+  }
+
+  /** During an election, the last leader, whose refusal makes clients retry. */
+  synchronized Backend pdLeader() {
+    String address = pd.leaderAddress();
+    if (!address.isEmpty() && !address.equals(leader.target.address())) {
+      leader.retire();
+      leader = backend(0, address);
+    }
+    return leader;
+  }
+
+  /** Null unless PD lists the store and it is up. */
+  @Nullable Backend store(long id) {
+    Backend store = stores.get(id);
+    if (store != null && store.isUp()) {
+      return store;
+    }
+    suspected.set(true);
+    return null;
+  }
+
+  /** The message for a request that did not get to its store. */
+  String unreachable(long storeId) {
+    Backend store = stores.get(storeId);
+    return "the gateway cannot reach store "
+        + Long.toUnsignedString(storeId)
+        + (store == null ? ": PD does not list it" : " at " + store.target.address());
+  }
+
+  private Backend backend(long storeId, String address) {
+    return new Backend(
+        new ServerTarget(pd.clusterId(), storeId, address), channels, () -> suspected.set(true));
+  }
+
+  private void tick() {
+    timers.after(TICK_NANOS, this::tick);
+    if (suspected.getAndSet(false) || ticks++ % TICKS_PER_POLL == 0) {
+      stores.values().forEach(Backend::probe);
+      if (listing.isDone()) {
+        listing = listStores(); // This also makes the PD client look for a new leader.
+      }
+    }
+  }
+
+  private CompletableFuture<Void> listStores() {
+    return pd.getAllStores(true)
+        .thenAccept(this::update)
+        .exceptionally(failure -> {
+          if (warnings.record() > 0) {
+            LOG.warn("failed to list the stores: {}", Async.unwrap(failure).getMessage());
+          }
+          return null;
+        });
+  }
+
+  private void update(List<Store> listed) {
+    Map<Long, Backend> before = stores;
+    Map<Long, Backend> now = new HashMap<>();
+    for (Store store : listed) {
+      Backend known = before.get(store.getId());
+      boolean same = known != null && known.target.address().equals(store.getAddress());
+      now.put(store.getId(), same ? known : backend(store.getId(), store.getAddress()));
+    }
+    stores = now;
+    before.forEach((id, store) -> {
+      if (!store.equals(now.get(id))) {
+        store.retire();
+      }
+    });
+  }
+}

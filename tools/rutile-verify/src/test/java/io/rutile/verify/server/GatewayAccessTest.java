@@ -1,0 +1,98 @@
+package io.rutile.verify.server;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+
+import com.google.protobuf.ByteString;
+import io.grpc.Status;
+import io.rutile.base.tls.TlsFiles;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.PermissionDeniedException;
+import io.rutile.client.Rutile;
+import io.rutile.client.Watch;
+import io.rutile.pd.PdServer;
+import io.rutile.proto.kvrpcpb.GetRequest;
+import io.rutile.proto.pdpb.AllocIDRequest;
+import io.rutile.rpc.channel.HostPort;
+import io.rutile.server.gateway.Gateway;
+import io.rutile.server.node.StoreNode;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** With TLS, the servers judge the gateway's callers, whatever the gateway itself may do. */
+@Tag("night")
+class GatewayAccessTest {
+  private static final Bytes OWN = Bytes.of("a/1");
+  private static final Bytes FOREIGN = Bytes.of("b/1");
+
+  @Test
+  void aCallerHasItsOwnRightsAndNeverTheGateways(@TempDir Path directory) throws Exception {
+    try (SecuredCluster cluster = new SecuredCluster(directory)) {
+      String anyPort = "https://127.0.0.1:0";
+      PdServer pd =
+          cluster.opened(PdServer.start(cluster.member("pd", anyPort, anyPort, List.of())));
+      StoreNode store =
+          cluster.startStore(
+              "store", pd, Map.of("security.cert-allowed-cn", "pd,tikv,root,gateway,alice,nobody"));
+      var config =
+          new Gateway.Config(
+              new HostPort("127.0.0.1", 0),
+              null,
+              List.of(pd.clientUrl()),
+              cluster.as("gateway").identity().files());
+      String gateway = "127.0.0.1:" + cluster.opened(Gateway.start(config)).port();
+      Reader reader = new Reader(cluster, gateway, store.storeId());
+      assertThat(reader.denial("stranger", "rutile-gateway-caller", "root"))
+          .contains("not allowed by this server");
+
+      cluster.change(
+          pd,
+          "grant pd cluster",
+          "grant tikv cluster",
+          "grant gateway cluster",
+          "grant root admin",
+          "grant alice read-write --prefix=a/",
+          "enable");
+      cluster.awaitPolicy(pd, store.address());
+      TlsFiles files = cluster.as("alice").identity().files();
+      Rutile db =
+          cluster.opened(
+              Rutile.connect(
+                  gateway, ClientOptions.DEFAULT.withTls(files.ca(), files.cert(), files.key())));
+      Watch watch = db.watch(OWN, db.timestamp());
+      db.update(txn -> txn.put(OWN, OWN));
+      assertThat(watch.take().key()).isEqualTo(OWN);
+      assertThatThrownBy(() -> db.snapshot().get(FOREIGN))
+          .hasMessageContaining("\"alice\" may not");
+      assertThatThrownBy(db.watch(FOREIGN)::take).isInstanceOf(PermissionDeniedException.class);
+      assertThat(reader.denial("alice", "rutile-caller", "root"))
+          .startsWith("\"alice\" may not read");
+      assertThat(reader.denial("nobody")).contains("no access rule names it");
+      OpenCall administration = new OpenCall(cluster.as("alice").to(gateway), "pdpb.PD/AllocID");
+      assertThat(administration.finish(AllocIDRequest.getDefaultInstance()).getDescription())
+          .contains("it needs the admin role");
+
+      cluster.change(pd, "revoke gateway", "grant gateway admin");
+      cluster.awaitPolicy(pd, store.address());
+      assertThat(reader.denial("alice")).contains("may not act as a gateway");
+      assertThatThrownBy(() -> db.raw().get(FOREIGN)).isInstanceOf(PermissionDeniedException.class);
+    }
+  }
+
+  private record Reader(SecuredCluster cluster, String gateway, long storeId) {
+    String denial(String caller, String... headers) throws Exception {
+      var get = GetRequest.newBuilder().setKey(ByteString.copyFromUtf8(FOREIGN.toString()));
+      get.getContextBuilder().getPeerBuilder().setStoreId(storeId);
+      Status status =
+          new OpenCall(cluster.as(caller).to(gateway), "tikvpb.Tikv/KvGet", headers)
+              .finish(get.build());
+      assertThat(status.getCode()).isEqualTo(Status.Code.PERMISSION_DENIED);
+      return status.getDescription();
+    }
+  }
+}
