@@ -30,6 +30,10 @@ spec:
       labels: {{ merge dict $selector ($values.podLabels | default dict) | toJson }}
       annotations: {{ merge dict ($values.podAnnotations | default dict) (dict "cluster-autoscaler.kubernetes.io/safe-to-evict-local-volumes" "tmp") | toJson }}
     spec:
+      {{- with include "rutile.serviceAccount" . }}
+      serviceAccountName: {{ quote . }}
+      serviceAccount: {{ quote . }}
+      {{- end }}
       automountServiceAccountToken: false
       enableServiceLinks: false
       {{- with .Values.priorityClassName }}

@@ -160,11 +160,12 @@ final class LeaderTracker {
   }
 
   private CompletableFuture<GetMembersResponse> askForMembers(String url) {
+    Channel member = channel(url); // The first one loads gRPC, which must not use up the deadline.
     CallOptions options =
         CallOptions.DEFAULT.withDeadlineAfter(DISCOVERY_MILLIS, TimeUnit.MILLISECONDS);
     return Futures.of(
         ClientCalls.futureUnaryCall(
-            channel(url).newCall(PDGrpc.getGetMembersMethod(), options),
+            member.newCall(PDGrpc.getGetMembersMethod(), options),
             GetMembersRequest.getDefaultInstance()));
   }
 

@@ -44,6 +44,12 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   /** The calls of each connection that are admitted without being counted. */
   static final int FREE_CALLS = 4;
 
+  /**
+   * When PD ends this stream, the Rust client waits forever unless its own half is reset too, as
+   * grpc-go does and grpc-java does not.
+   */
+  private static final String TSO_PATH = "/pdpb.PD/Tso";
+
   private static final int MAX_HEADERS = 128;
   private static final int CHECKS_PER_TIMEOUT = 3;
 
@@ -82,6 +88,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
     private boolean counted;
+    private boolean resetAfterTrailers;
     private int sendWindow;
 
     /** The checks in a row that have found responses queued and none of their bytes sent since. */
@@ -126,8 +133,14 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
         var _ = grpc.encoder().writeHeaders(ctx, stream.id(), trailers, 0, true, ctx.newPromise());
         reset = Http2Error.NO_ERROR;
       }
-      var _ = grpc.resetStream(ctx, stream.id(), reset.code(), ctx.newPromise());
-      stream.close(); // drops its data even if the socket has no room for the reset
+      reset(reset);
+    }
+
+    private void reset(Http2Error error) {
+      if (stream.state() != Http2Stream.State.CLOSED) {
+        var _ = grpc.resetStream(ctx, stream.id(), error.code(), ctx.newPromise());
+        stream.close(); // drops its data even if the socket has no room for the reset
+      }
       grpc.flush(ctx);
     }
 
@@ -200,6 +213,14 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     http2.addListener(
         new Http2ConnectionAdapter() {
           @Override
+          public void onStreamHalfClosed(Http2Stream stream) {
+            Call call = stream.state().localSideOpen() ? null : calls.get(stream.id());
+            if (call != null && call.resetAfterTrailers) {
+              channel.eventLoop().execute(() -> call.reset(Http2Error.NO_ERROR));
+            }
+          }
+
+          @Override
           public void onStreamClosed(Http2Stream stream) {
             Call call = calls.remove(stream.id());
             if (call != null) {
@@ -234,7 +255,9 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     }
     Call call = new Call(ctx, http2.stream(streamId));
     calls.put(streamId, call);
-    if (limits.peerPaths().contains(String.valueOf(headers.path()))) {
+    String path = String.valueOf(headers.path());
+    call.resetAfterTrailers = path.equals(TSO_PATH);
+    if (limits.peerPaths().contains(path)) {
       call.buffers.markPeer();
     } else if (http2.numActiveStreams() > FREE_CALLS && !tryCount(call)) {
       call.end(TOO_MANY_CALLS);

@@ -2,6 +2,7 @@ package io.rutile.rpc.server;
 
 import io.grpc.Context;
 import io.rutile.base.memory.MemoryQuota;
+import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -28,6 +29,11 @@ public final class UnsentResponses {
   public static UnsentResponses ofCurrentCall(MemoryQuota quota) {
     UnsentResponses current = KEY.get();
     return current == null ? new UnsentResponses(quota, new AtomicLong()) : current;
+  }
+
+  /** Leaves the current call's responses to the limit on network buffers alone. */
+  public static void exemptCurrentCall() {
+    Objects.requireNonNull(KEY.get()).onCallEnded();
   }
 
   public void charge(long bytes) {

@@ -20,6 +20,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.channel.WrongServerException;
 import io.rutile.rpc.server.CallProxy;
+import io.rutile.rpc.server.UnsentResponses;
 import java.io.IOException;
 import java.net.ConnectException;
 import java.net.UnknownHostException;
@@ -46,7 +47,7 @@ final class Backend {
 
   final ServerTarget target;
 
-  /** What all batch streams hold of the quota for this store. Owned by the event loop. */
+  /** What requests for this store hold of the quota. Owned by the event loop. */
   long heldBytes;
 
   private final ChannelPool channels;
@@ -81,6 +82,8 @@ final class Backend {
 
   /** Must run in the caller's gRPC context. */
   <Q, R> ServerCall.Listener<Q> forward(ServerCall<Q, R> call, Metadata headers) {
+    // They are not on the heap, and a slow link would hold the quota against all other clients.
+    UnsentResponses.exemptCurrentCall();
     int slot = takeSlot();
     Channel channel = ClientInterceptors.intercept(connection(slot), new SlotHolder(slot));
     return CallProxy.start(call, headers, channel, CallProxy.WINDOW_BYTES);
@@ -184,8 +187,13 @@ final class Backend {
       };
     }
 
-    /** A cause is not sent, and gRPC's "io exception" would seem to concern the caller's link. */
+    /** gRPC's own descriptions would seem to concern the caller's connection. */
     private Status explain(Status status) {
+      String text = String.valueOf(status.getDescription());
+      if (text.contains("gRPC message exceeds maximum size")) {
+        return Status.OUT_OF_RANGE.withDescription(
+            text + "; use smaller requests (the gateway's own limit grows with RUTILE_HEAP)");
+      }
       return status.getCause() instanceof IOException
           ? status.withDescription(
               "the gateway's connection to "

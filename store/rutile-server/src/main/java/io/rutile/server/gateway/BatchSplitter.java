@@ -47,14 +47,16 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private static final int FRAME_BYTES = 256 << 10;
   private static final int FRAME_ITEMS = 128;
 
-  /** A store's verdicts on the caller, which another stream would only get again. */
+  /** The client has to see these, since another stream would only get them again. */
   private static final Set<Status.Code> FINAL =
       Set.of(
-          Status.Code.PERMISSION_DENIED, Status.Code.UNAUTHENTICATED, Status.Code.INVALID_ARGUMENT);
+          Status.Code.PERMISSION_DENIED,
+          Status.Code.UNAUTHENTICATED,
+          Status.Code.INVALID_ARGUMENT,
+          Status.Code.OUT_OF_RANGE);
 
   private static final Error NO_STORE = Error.newBuilder().setMessage(StoreCalls.NO_STORE).build();
-  private static final Error BUSY =
-      Messages.busy("the gateway's memory for this store's requests is full; retry later");
+  private static final Error BUSY = Messages.busy(StoreCalls.FULL);
 
   private final ServerCall<byte[], byte[]> call;
   private final Metadata headers;

@@ -27,6 +27,8 @@ import java.util.concurrent.Executor;
  */
 record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
   static final String NO_STORE = "the gateway cannot route a request that names no store";
+  static final String FULL =
+      "the gateway's memory for this store's requests is full (RUTILE_HEAP); retry later";
 
   /**
    * These get a transport error even if they were not sent. The Rust client judges a commit by its
@@ -79,6 +81,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     private final Metadata headers;
     private final Descriptors.MethodDescriptor schema;
     private ServerCall.Listener<byte[]> onward = new ServerCall.Listener<>() {};
+    private Runnable release = () -> {};
     private boolean received;
 
     SingleRequest(
@@ -97,7 +100,7 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     public void onMessage(byte[] request) {
       if (!received) {
         received = true;
-        route(Messages.storeId(CodedInputStream.newInstance(request)));
+        route(request);
         onward.onMessage(request);
         onward.onHalfClose();
       }
@@ -106,11 +109,24 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
     @Override
     public void onHalfClose() {
       if (!received) {
-        route(0);
+        route(new byte[0]);
       }
     }
 
-    private void route(long storeId) {
+    @Override
+    public void onCancel() {
+      release.run();
+      super.onCancel();
+    }
+
+    @Override
+    public void onComplete() {
+      release.run();
+      super.onComplete();
+    }
+
+    private void route(byte[] request) {
+      long storeId = Messages.storeId(CodedInputStream.newInstance(request));
       if (storeId == 0) {
         onward = Messages.refuse(call, Status.INVALID_ARGUMENT, NO_STORE);
         return;
@@ -120,6 +136,15 @@ record StoreCalls(Topology topology, MemoryQuota quota, Executor loop) {
         refuseUnsent(storeId);
         return;
       }
+      // The server has charged the request to the quota, until the call ends.
+      int bytes = request.length;
+      if (!MemoryQuota.fitsShare(
+          store.heldBytes, bytes, quota.limitBytes() - quota.usedBytes() + bytes)) {
+        onward = Messages.refuse(call, Status.RESOURCE_EXHAUSTED, FULL);
+        return;
+      }
+      store.heldBytes += bytes;
+      release = () -> store.heldBytes -= bytes;
       ServerCall<byte[], byte[]> watched =
           new SimpleForwardingServerCall<>(call) {
             @Override

@@ -7,6 +7,8 @@ import static org.awaitility.Awaitility.await;
 import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
+import io.grpc.ClientCall;
+import io.grpc.Metadata;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -147,6 +149,46 @@ class GatewayTest {
   }
 
   @Test
+  void unaryRequestsForAHungStoreLeaveRoomForOthers() {
+    first.answers = false;
+    var large = put(1).toBuilder().setValue(ByteString.copyFrom(new byte[3 << 20])).build();
+    var _ = TikvGrpc.newFutureStub(channel).rawPut(large);
+    until(() -> first.received.get() == 1);
+
+    assertThat(catchThrowable(() -> tikv().rawPut(large))).hasMessageContaining(StoreCalls.FULL);
+    assertThat(tikv().rawPut(put(2)).getError()).isEqualTo("2");
+  }
+
+  @Test
+  void anUnreadResponseLeavesRoomForOthers() {
+    first.signed = RawPutResponse.newBuilder().setError("x".repeat(17 << 20)).build();
+    CompletableFuture<Metadata> started = new CompletableFuture<>();
+    try (ChannelPool slow = new ChannelPool(ChannelOptions.DEFAULT)) {
+      var unread = slow.channel(dialed).newCall(TikvGrpc.getRawPutMethod(), CallOptions.DEFAULT);
+      unread.start(
+          new ClientCall.Listener<>() {
+            @Override
+            public void onHeaders(Metadata headers) {
+              started.complete(headers); // They are flushed with the response.
+            }
+          },
+          new Metadata());
+      unread.sendMessage(put(1));
+      unread.halfClose();
+      started.join();
+
+      assertThat(tikv().rawPut(put(2)).getError()).isEqualTo("2");
+    }
+  }
+
+  @Test
+  void anOversizedResponseNamesTheRemedy() {
+    first.signed = RawPutResponse.newBuilder().setError("x".repeat(32 << 20)).build();
+    assertThat(catchThrowable(() -> tikv().rawPut(put(1))))
+        .hasMessageContainingAll("OUT_OF_RANGE", "RUTILE_HEAP");
+  }
+
+  @Test
   void oneStoresRefusalDoesNotCoverAnothersWrites() {
     first.answers = false;
     second.refusal = Status.PERMISSION_DENIED;
@@ -276,7 +318,7 @@ class GatewayTest {
     final OnePortServer server = OnePortServer.builder().service(this).start();
     final String address = address(server);
     final AtomicInteger received = new AtomicInteger();
-    private final RawPutResponse signed;
+    volatile RawPutResponse signed;
     volatile boolean reads = true;
     volatile boolean answers = true;
     volatile Status refusal = Status.OK;
