@@ -7,6 +7,7 @@ import io.grpc.ClientInterceptor;
 import io.grpc.ClientInterceptors;
 import io.grpc.ForwardingClientCall.SimpleForwardingClientCall;
 import io.grpc.ForwardingClientCallListener.SimpleForwardingClientCallListener;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
 import io.grpc.MethodDescriptor;
 import io.grpc.ServerCall;
@@ -23,10 +24,12 @@ import io.rutile.rpc.server.CallProxy;
 import io.rutile.rpc.server.UnsentResponses;
 import java.io.IOException;
 import java.net.ConnectException;
+import java.net.SocketAddress;
 import java.net.UnknownHostException;
-import java.util.BitSet;
+import java.util.Objects;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
+import java.util.function.IntSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,9 +45,6 @@ final class Backend {
   private static final Logger LOG = LoggerFactory.getLogger(Backend.class);
   private static final long PROBE_TIMEOUT_MILLIS = 2_000;
 
-  /** Well below a server's limit of streams, beyond which calls would wait for others to end. */
-  private static final int CALLS_PER_CONNECTION = 64;
-
   final ServerTarget target;
 
   /** What requests for this store hold of the quota. Owned by the event loop. */
@@ -53,18 +53,20 @@ final class Backend {
   private final ChannelPool channels;
   private final Runnable onSuspected;
   private final AtomicBoolean probing = new AtomicBoolean();
-
-  /** A bit for each open call, whose index picks its connection. Guarded by {@code this}. */
-  private final BitSet slots = new BitSet();
-
+  private final ConnectionLeases leases = new ConnectionLeases();
+  private final IntSupplier connectionsMax;
+  private volatile boolean heardDuringProbe;
   private volatile boolean up = true;
 
   /**
+   * @param connectionsMax beyond this many, clients have to share connections
    * @param onSuspected runs when a call fails as if the server had stopped, moved or stepped down
    */
-  Backend(ServerTarget target, ChannelPool channels, Runnable onSuspected) {
+  Backend(
+      ServerTarget target, ChannelPool channels, IntSupplier connectionsMax, Runnable onSuspected) {
     this.target = target;
     this.channels = channels;
+    this.connectionsMax = connectionsMax;
     this.onSuspected = onSuspected;
   }
 
@@ -84,25 +86,17 @@ final class Backend {
   <Q, R> ServerCall.Listener<Q> forward(ServerCall<Q, R> call, Metadata headers) {
     // They are not on the heap, and a slow link would hold the quota against all other clients.
     UnsentResponses.exemptCurrentCall();
-    int slot = takeSlot();
-    Channel channel = ClientInterceptors.intercept(connection(slot), new SlotHolder(slot));
+    SocketAddress client =
+        Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+    String connection = Integer.toString(leases.acquire(client) % connectionsMax.getAsInt());
+    Channel channel =
+        ClientInterceptors.intercept(
+            channels.channel(target, connection), new CallObserver(client));
     return CallProxy.start(call, headers, channel, CallProxy.WINDOW_BYTES);
   }
 
-  private Channel connection(int slot) {
-    return channels.channel(target, Integer.toString(slot / CALLS_PER_CONNECTION));
-  }
-
-  private synchronized int takeSlot() {
-    int slot = slots.nextClearBit(0);
-    slots.set(slot);
-    return slot;
-  }
-
-  private void onCallClosed(int slot, Status status) {
-    synchronized (this) {
-      slots.clear(slot);
-    }
+  private void onCallClosed(SocketAddress client, Status status) {
+    leases.release(client);
     boolean follower =
         target.storeId() == 0 && String.valueOf(status.getDescription()).contains("not leader");
     if (follower) {
@@ -116,7 +110,8 @@ final class Backend {
   /** Starts a health check, unless one is in flight. */
   void probe() {
     if (probing.compareAndSet(false, true)) {
-      HealthGrpc.newStub(connection(0))
+      heardDuringProbe = false;
+      HealthGrpc.newStub(channels.channel(target, "probe"))
           .withDeadlineAfter(PROBE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
           .check(HealthCheckRequest.getDefaultInstance(), new Probe());
     }
@@ -144,9 +139,8 @@ final class Backend {
     @Override
     public void onError(Throwable failure) {
       Status.Code code = Status.fromThrowable(failure).getCode();
-      finish(
-          code != Status.Code.UNAVAILABLE && code != Status.Code.DEADLINE_EXCEEDED,
-          CallFailures.describe(failure));
+      boolean silent = code == Status.Code.DEADLINE_EXCEEDED && !heardDuringProbe;
+      finish(code != Status.Code.UNAVAILABLE && !silent, CallFailures.describe(failure));
     }
 
     private void finish(boolean healthy, String reason) {
@@ -161,11 +155,11 @@ final class Backend {
     }
   }
 
-  private final class SlotHolder implements ClientInterceptor {
-    private final int slot;
+  private final class CallObserver implements ClientInterceptor {
+    private final SocketAddress client;
 
-    SlotHolder(int slot) {
-      this.slot = slot;
+    CallObserver(SocketAddress client) {
+      this.client = client;
     }
 
     @Override
@@ -177,8 +171,14 @@ final class Backend {
           super.start(
               new SimpleForwardingClientCallListener<>(listener) {
                 @Override
+                public void onMessage(R response) {
+                  heardDuringProbe = true;
+                  super.onMessage(response);
+                }
+
+                @Override
                 public void onClose(Status status, Metadata trailers) {
-                  onCallClosed(slot, status);
+                  onCallClosed(client, status);
                   super.onClose(explain(status), trailers);
                 }
               },

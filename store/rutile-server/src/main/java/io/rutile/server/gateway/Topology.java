@@ -29,6 +29,8 @@ final class Topology {
   private static final Logger LOG = LoggerFactory.getLogger(Topology.class);
   private static final long TICK_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
   private static final int TICKS_PER_POLL = 10;
+  private static final int HEAP_BYTES_PER_CONNECTION = 256 << 10;
+  private static final int CONNECTIONS_PER_SERVER_MAX = 256;
 
   private final PdClient pd;
   private final ChannelPool channels;
@@ -89,7 +91,15 @@ final class Topology {
 
   private Backend backend(long storeId, String address) {
     return new Backend(
-        new ServerTarget(pd.clusterId(), storeId, address), channels, () -> suspected.set(true));
+        new ServerTarget(pd.clusterId(), storeId, address),
+        channels,
+        this::connectionsPerServer,
+        () -> suspected.set(true));
+  }
+
+  private int connectionsPerServer() {
+    long all = Runtime.getRuntime().maxMemory() / HEAP_BYTES_PER_CONNECTION;
+    return Math.clamp(all / (stores.size() + 1), 1, CONNECTIONS_PER_SERVER_MAX);
   }
 
   private void tick() {

@@ -8,7 +8,11 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.ClientCall;
+import io.grpc.Grpc;
 import io.grpc.Metadata;
+import io.grpc.ServerCall;
+import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.ServerCallStreamObserver;
@@ -41,9 +45,11 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.HostPort;
 import io.rutile.rpc.channel.ServerTarget;
 import io.rutile.rpc.server.OnePortServer;
+import java.net.SocketAddress;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -61,7 +67,8 @@ class GatewayTest {
   private final Map<Long, FakeStore> listed = new ConcurrentHashMap<>();
   private final FakeStore first = new FakeStore(1);
   private final FakeStore second = new FakeStore(2);
-  private final OnePortServer pd = OnePortServer.builder().service(new FakePd()).start();
+  private final OnePortServer pd = OnePortServer.builder().service(new FakePd(true)).start();
+  private volatile OnePortServer leader = pd;
   private final MemoryQuota quota = new MemoryQuota(8 << 20);
   private final Gateway gateway =
       Gateway.start(
@@ -91,6 +98,19 @@ class GatewayTest {
     assertThat(stub.getAllStores(GetAllStoresRequest.getDefaultInstance()).getStoresList())
         .map(Store::getAddress)
         .containsExactly(dialed, dialed);
+  }
+
+  @Test
+  void followsPdsLeader() {
+    try (OnePortServer next = OnePortServer.builder().service(new FakePd(false)).start()) {
+      leader = next;
+      var stub = PDGrpc.newBlockingStub(channel);
+      await()
+          .atMost(PATIENCE)
+          .ignoreExceptions()
+          .until(() ->
+              stub.getAllStores(GetAllStoresRequest.getDefaultInstance()).getStoresCount() == 2);
+    }
   }
 
   @Test
@@ -179,6 +199,20 @@ class GatewayTest {
 
       assertThat(tikv().rawPut(put(2)).getError()).isEqualTo("2");
     }
+  }
+
+  @Test
+  void activeClientsDoNotShareAConnectionToAStore() {
+    Batches batches = new Batches();
+    batches.send(put(1));
+    assertThat(batches.put(0)).isEqualTo(tikv().rawPut(put(1)));
+    assertThat(first.writers).hasSize(1);
+
+    for (int other = 1; other <= 3; other++) {
+      assertThat(TikvGrpc.newBlockingStub(channels.channel(dialed, other)).rawPut(put(1)))
+          .isEqualTo(first.signed);
+    }
+    assertThat(first.writers).as("one after another, the others reuse a second one").hasSize(2);
   }
 
   @Test
@@ -314,8 +348,10 @@ class GatewayTest {
   }
 
   /** Signs each response with its ID, in the error field. */
-  private final class FakeStore extends TikvGrpc.TikvImplBase implements AutoCloseable {
-    final OnePortServer server = OnePortServer.builder().service(this).start();
+  private final class FakeStore extends TikvGrpc.TikvImplBase
+      implements ServerInterceptor, AutoCloseable {
+    final OnePortServer server = OnePortServer.builder().service(this).interceptor(this).start();
+    final Set<SocketAddress> writers = ConcurrentHashMap.newKeySet();
     final String address = address(server);
     final AtomicInteger received = new AtomicInteger();
     volatile RawPutResponse signed;
@@ -326,6 +362,15 @@ class GatewayTest {
     FakeStore(long id) {
       signed = RawPutResponse.newBuilder().setError(Long.toString(id)).build();
       listed.put(id, this);
+    }
+
+    @Override
+    public <Q, R> ServerCall.Listener<Q> interceptCall(
+        ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
+      if (TikvGrpc.SERVICE_NAME.equals(call.getMethodDescriptor().getServiceName())) {
+        writers.add(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
+      }
+      return next.startCall(call, headers);
     }
 
     @Override
@@ -367,9 +412,15 @@ class GatewayTest {
   }
 
   private final class FakePd extends PDGrpc.PDImplBase {
+    private final boolean founder;
+
+    FakePd(boolean founder) {
+      this.founder = founder;
+    }
+
     @Override
     public void getMembers(GetMembersRequest request, StreamObserver<GetMembersResponse> out) {
-      Member self = Member.newBuilder().addClientUrls("http://" + address(pd)).build();
+      Member self = Member.newBuilder().addClientUrls("http://" + address(leader)).build();
       reply(
           out,
           GetMembersResponse.newBuilder()
@@ -382,6 +433,10 @@ class GatewayTest {
     @Override
     public void getAllStores(
         GetAllStoresRequest request, StreamObserver<GetAllStoresResponse> out) {
+      if (founder && !leader.equals(pd)) {
+        out.onError(Status.UNAVAILABLE.withDescription("not leader").asException());
+        return;
+      }
       var response = GetAllStoresResponse.newBuilder();
       listed.forEach(
           (id, store) -> response.addStoresBuilder().setId(id).setAddress(store.address));

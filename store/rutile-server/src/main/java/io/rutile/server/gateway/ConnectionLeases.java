@@ -1,0 +1,38 @@
+package io.rutile.server.gateway;
+
+import java.net.SocketAddress;
+import java.util.BitSet;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.Objects;
+
+/**
+ * Gives each client connection an onward connection of its own while it has calls open. Servers
+ * limit streams and unread responses by connection, so clients that shared one would be refused for
+ * each other. The lowest free number is reused, which keeps the pool small and warm. Thread-safe.
+ */
+final class ConnectionLeases {
+  private record Lease(int number, int calls) {}
+
+  private final Map<SocketAddress, Lease> leases = new HashMap<>();
+  private final BitSet taken = new BitSet();
+
+  /** The number of the connection for one more call. */
+  synchronized int acquire(SocketAddress client) {
+    Lease held = leases.get(client);
+    Lease lease =
+        held == null ? new Lease(taken.nextClearBit(0), 1) : new Lease(held.number, held.calls + 1);
+    leases.put(client, lease);
+    taken.set(lease.number);
+    return lease.number;
+  }
+
+  synchronized void release(SocketAddress client) {
+    Lease lease = Objects.requireNonNull(leases.remove(client));
+    if (lease.calls == 1) {
+      taken.clear(lease.number);
+    } else {
+      leases.put(client, new Lease(lease.number, lease.calls - 1));
+    }
+  }
+}
