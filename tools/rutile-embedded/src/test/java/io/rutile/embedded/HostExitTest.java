@@ -23,7 +23,9 @@ import org.rocksdb.FlushOptions;
 import org.rocksdb.RocksDB;
 
 @Tag("night")
-@EnabledOnOs(value = OS.LINUX, architectures = "amd64")
+@EnabledOnOs(
+    value = OS.LINUX,
+    architectures = {"amd64", "aarch64"})
 class HostExitTest {
   private static final int HANDLER_STATUS = 42;
 

@@ -11,6 +11,7 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.foreign.Linker;
 import java.lang.foreign.MemoryLayout;
 import java.lang.foreign.MemorySegment;
+import java.lang.foreign.SegmentAllocator;
 import java.lang.invoke.MethodHandle;
 import java.lang.invoke.MethodHandles;
 import java.nio.charset.StandardCharsets;
@@ -25,14 +26,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Files of RocksDB that are encrypted on disk. RocksDB has an environment for that, which asks a
- * provider for what a file begins with and for a stream that encrypts its bytes. Neither its Java
- * API nor its C API gives access to it, but its library exports the C++ classes. So one of its own
- * providers is made, and in copies of the tables of its virtual functions stand functions of this
- * class where the provider would use a cipher of its own.
+ * Encrypts RocksDB's files. Its encrypted {@code Env} asks a provider for each file's header and
+ * cipher stream. Neither the Java API nor the C API exposes it, but the library exports the C++
+ * classes. So this class creates RocksDB's CTR provider, and points it at a copy of its vtable in
+ * which upcalls replace the cipher's functions.
  *
- * <p>The tables are searched for the functions to replace by their addresses. Where one is not
- * there, or the machine passes arguments otherwise, encryption is refused, never left out.
+ * <p>Vtable slots are found by address. If one is missing, or the {@link Platform} is unknown, the
+ * engine fails to open; it never falls back to plaintext.
  *
  * <p>Threads: RocksDB's own and all that read. The JVM attaches the former at their first call and
  * cannot let them go once it ends: see {@link ExitHandler}.
@@ -85,6 +85,7 @@ public final class EncryptedEnvironment {
   private static final MethodHandle SET_ENVIRONMENT =
       call(Symbols.find("rocksdb_options_set_env"), null, 2);
 
+  private final Platform platform;
   private final FileKeys keys;
   private final Map<Long, FileCipher> streams = new ConcurrentHashMap<>();
   private final MethodHandle allocate = call(libc("malloc"), JAVA_LONG, 1);
@@ -92,7 +93,8 @@ public final class EncryptedEnvironment {
   private final long streamTable;
   private final long environment;
 
-  private EncryptedEnvironment(FileKeys keys) {
+  private EncryptedEnvironment(Platform platform, FileKeys keys) {
+    this.platform = platform;
     this.keys = keys;
     this.streamTable =
         table(
@@ -100,8 +102,8 @@ public final class EncryptedEnvironment {
             STREAM_FUNCTIONS,
             Map.of(
                 STREAM_FREE, upcall("end", null, 1),
-                STREAM_ENCRYPT, upcall("apply", JAVA_LONG, 5),
-                STREAM_DECRYPT, upcall("apply", JAVA_LONG, 5)));
+                STREAM_ENCRYPT, statusUpcall("apply", 5),
+                STREAM_DECRYPT, statusUpcall("apply", 5)));
     try {
       this.environment = make();
     } catch (Throwable e) {
@@ -113,11 +115,12 @@ public final class EncryptedEnvironment {
    * @throws EngineException on a platform or RocksDB version whose vtables were not audited
    */
   public static EncryptedEnvironment of(FileKeys keys) {
-    String system = System.getProperty("os.name") + " on " + System.getProperty("os.arch");
-    if (!system.equals("Linux on amd64")) {
+    Platform platform = Platform.current();
+    if (platform == null) {
       throw new EngineException(
           EngineException.Kind.INVALID_ARGUMENT,
-          "encryption at rest needs Linux on x86-64, this is " + system);
+          "encryption at rest needs Linux on x86-64 or arm64, but this is "
+              + Platform.describeCurrent());
     }
     if (!RocksLibrary.version().equals(RocksLibrary.AUDITED_VERSION)) {
       throw new EngineException(
@@ -127,7 +130,7 @@ public final class EncryptedEnvironment {
               + ", but the loaded library is "
               + RocksLibrary.version());
     }
-    return new EncryptedEnvironment(keys);
+    return new EncryptedEnvironment(platform, keys);
   }
 
   /** New options for files that are encrypted so; null stands for plain ones. */
@@ -152,13 +155,12 @@ public final class EncryptedEnvironment {
 
   /** The environment lives as long as the process, as RocksDB's own does. */
   private long make() throws Throwable {
-    MemorySegment provider = Arena.global().allocate(2L * Long.BYTES);
-    MemorySegment noCipher = Arena.global().allocate(2L * Long.BYTES);
-    long made =
-        (long)
-            call(Symbols.find(MAKE_PROVIDER), JAVA_LONG, 2)
-                .invokeExact(provider.address(), noCipher.address());
-    long object = MEMORY.get(JAVA_LONG, made);
+    MemorySegment noCipher = Arena.global().allocate(JAVA_LONG, 2);
+    MemorySegment provider =
+        (MemorySegment)
+            call(Symbols.find(MAKE_PROVIDER), IndirectResults.PADDED, 1)
+                .invokeExact((SegmentAllocator) Arena.global(), noCipher.address());
+    long object = provider.get(JAVA_LONG, 0);
     MEMORY.set(
         JAVA_LONG,
         object,
@@ -166,10 +168,10 @@ public final class EncryptedEnvironment {
             PROVIDER,
             PROVIDER_FUNCTIONS,
             Map.of(
-                PREPARE, upcall("accept", JAVA_LONG, 3),
-                VALIDATE, upcall("accept", JAVA_LONG, 4),
-                NEW_PREFIX, upcall("begin", JAVA_LONG, 5),
-                NEW_STREAM, upcall("open", JAVA_LONG, 6))));
+                PREPARE, statusUpcall("accept", 3),
+                VALIDATE, statusUpcall("accept", 4),
+                NEW_PREFIX, statusUpcall("begin", 5),
+                NEW_STREAM, statusUpcall("open", 6))));
     long defaults =
         (long) call(Symbols.find("rocksdb_create_default_env"), JAVA_LONG, 0).invokeExact();
     return (long)
@@ -177,8 +179,7 @@ public final class EncryptedEnvironment {
             .invokeExact(MEMORY.get(JAVA_LONG, defaults), provider.address());
   }
 
-  // The functions below are called by RocksDB. Each has the place for its status as first argument
-  // and gives it back.
+  // RocksDB calls the functions below. Those that return a Status take its address first.
 
   /** The provider would miss its own cipher. */
   private long accept(long status, long provider, long options) {
@@ -315,6 +316,10 @@ public final class EncryptedEnvironment {
   private static MethodHandle call(
       MemorySegment function, @Nullable MemoryLayout result, int arguments) {
     return Linker.nativeLinker().downcallHandle(function, descriptor(result, arguments));
+  }
+
+  private long statusUpcall(String method, int arguments) {
+    return IndirectResults.adaptUpcall(platform, upcall(method, JAVA_LONG, arguments), arguments);
   }
 
   private long upcall(String method, @Nullable MemoryLayout result, int arguments) {

@@ -1,7 +1,6 @@
 package io.rutile.engine.rocks.ffi;
 
 import static java.lang.foreign.ValueLayout.JAVA_BYTE;
-import static java.lang.foreign.ValueLayout.JAVA_INT;
 import static java.lang.foreign.ValueLayout.JAVA_LONG;
 
 import java.lang.foreign.Arena;
@@ -68,11 +67,6 @@ public final class RowPrefix {
   private static final long NAME_FUNCTION_AT = 64;
   private static final long NAME_AT = 96;
 
-  /** A multiple of every page size in use. */
-  private static final long PAGE_BYTES = 64 << 10;
-
-  private static final int PROT_READ_EXEC = 5;
-
   private static final @Nullable MemorySegment PAGE = load();
 
   private RowPrefix() {}
@@ -109,22 +103,13 @@ public final class RowPrefix {
   }
 
   private static @Nullable MemorySegment load() {
-    Code code =
-        switch (System.getProperty("os.name") + " " + System.getProperty("os.arch")) {
-          case "Linux amd64" -> X86_64;
-          case "Linux aarch64" -> AARCH64;
-          default -> null;
-        };
-    if (code == null || !RocksLibrary.version().equals(RocksLibrary.AUDITED_VERSION)) {
+    Platform platform = Platform.current();
+    if (platform == null || !RocksLibrary.version().equals(RocksLibrary.AUDITED_VERSION)) {
       return null;
     }
-    MemorySegment page = Arena.global().allocate(PAGE_BYTES, PAGE_BYTES);
-    put(page, TRANSFORM_AT, code.transform());
-    put(page, IN_DOMAIN_AT, code.inDomain());
-    put(page, NAME_FUNCTION_AT, code.name());
-    page.setString(NAME_AT, NAME);
+    MemorySegment page = MachineCode.load(platform, assemble(platform));
     try {
-      if (makeExecutable(page) && prefixLength(page, 30) == 22 && prefixLength(page, 7) == 0) {
+      if (page != null && prefixLength(page, 30) == 22 && prefixLength(page, 7) == 0) {
         return page;
       }
     } catch (Throwable e) {
@@ -134,18 +119,24 @@ public final class RowPrefix {
     return null;
   }
 
+  private static byte[] assemble(Platform platform) {
+    Code code =
+        switch (platform) {
+          case LINUX_X86_64 -> X86_64;
+          case LINUX_AARCH64 -> AARCH64;
+        };
+    byte[] bytes = new byte[(int) NAME_AT + NAME.length() + 1];
+    MemorySegment page = MemorySegment.ofArray(bytes);
+    put(page, TRANSFORM_AT, code.transform());
+    put(page, IN_DOMAIN_AT, code.inDomain());
+    put(page, NAME_FUNCTION_AT, code.name());
+    page.setString(NAME_AT, NAME);
+    return bytes;
+  }
+
   private static void put(MemorySegment page, long offset, String hex) {
     byte[] code = HexFormat.of().parseHex(hex);
     MemorySegment.copy(code, 0, page, JAVA_BYTE, offset, code.length);
-  }
-
-  private static boolean makeExecutable(MemorySegment page) throws Throwable {
-    Linker linker = Linker.nativeLinker();
-    MethodHandle mprotect =
-        linker.downcallHandle(
-            linker.defaultLookup().findOrThrow("mprotect"),
-            FunctionDescriptor.of(JAVA_INT, JAVA_LONG, JAVA_LONG, JAVA_INT));
-    return (int) mprotect.invokeExact(page.address(), page.byteSize(), PROT_READ_EXEC) == 0;
   }
 
   private static long prefixLength(MemorySegment page, long keyLength) throws Throwable {
