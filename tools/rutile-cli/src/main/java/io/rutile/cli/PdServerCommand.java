@@ -11,6 +11,7 @@ import io.rutile.pd.PdImport;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
 import io.rutile.pd.config.PdFile;
+import io.rutile.pd.member.MemberFiles;
 import io.rutile.rpc.netty.DirectMemory;
 import java.net.InetAddress;
 import java.net.UnknownHostException;
@@ -19,6 +20,7 @@ import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import java.util.concurrent.Callable;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -191,6 +193,9 @@ final class PdServerCommand implements Callable<Integer> {
     }
     List<String> warnings = new ArrayList<>();
     PdFile loaded = PdFile.load(config, items(), hostName(), warnings::add);
+    String directory = Objects.requireNonNull(loaded.dataDir());
+    DataDirectories.refuseEmpty(
+        "data-dir", directory, MemberFiles.raftLog(MemberFiles.in(Path.of(directory))));
     if (configCheck) {
       warnings.forEach(spec.commandLine().getErr()::println);
       spec.commandLine().getOut().println("config check successful");

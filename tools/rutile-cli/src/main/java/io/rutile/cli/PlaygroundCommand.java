@@ -202,6 +202,9 @@ final class PlaygroundCommand implements Callable<Integer> {
   }
 
   private void checkOptions() {
+    if (dataDir != null) {
+      DataDirectories.refuseEmpty("--data-dir", dataDir.toString(), dataDir.resolve(storeName(0)));
+    }
     if (stores < 1) {
       throw refuse("--stores " + stores + ": must be at least 1");
     }

@@ -144,6 +144,7 @@ final class TikvServerCommand implements Callable<Integer> {
     }
     List<String> warnings = new ArrayList<>();
     TikvConfig loaded = TikvConfig.load(config, items(), Machine.here(), warnings::add);
+    DataDirectories.refuseEmpty("storage.data-dir", loaded.storage().dataDir(), loaded.engineDir());
     if (configInfo != null) {
       out.println(ConfigInfo.json(TikvConfig.mapper(), loaded, StoreNode.TIKV_VERSION));
       return 0;

@@ -1,6 +1,7 @@
 package io.rutile.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatNoException;
 
 import io.rutile.base.release.Build;
 import java.io.IOException;
@@ -65,6 +66,25 @@ class CommandErrorsTest {
   void aMistypedSubcommandGetsASuggestion(String words, String advice) {
     assertThat(CommandRun.of(("pd-ctl " + words).split(" ")).err())
         .isEqualTo("Failed! unknown subcommand " + words + "; " + advice + "\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(
+      strings = {
+        "tikv-server --config-info json",
+        "pd-server --config-check",
+        "playground --pd-port 0 --kv-port 0 --status-port 0"
+      })
+  void anEmptyDataDirectoryIsRefused(String command) {
+    CommandRun run = CommandRun.of((command + " --data-dir ").split(" ", -1));
+    assertThat(run.exitCode()).isNotZero();
+    assertThat(run.err()).hasLineCount(1).contains("data-dir is empty");
+  }
+
+  @Test
+  void anEmptyDataDirectoryStillFindsExistingData() {
+    assertThatNoException()
+        .isThrownBy(() -> DataDirectories.refuseEmpty("data-dir", "", directory));
   }
 
   @Test

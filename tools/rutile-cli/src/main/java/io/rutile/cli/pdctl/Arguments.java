@@ -1,9 +1,14 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.backup.coordinator.Timestamps;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.error.RutileException;
+import io.rutile.bench.flags.Seconds;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import picocli.CommandLine.TypeConversionException;
 
 /**
  * What follows the words of a verb: plain arguments, and options as {@code --name=value} or {@code
@@ -76,6 +81,32 @@ final class Arguments {
     } catch (NumberFormatException e) {
       throw new PdCtlException(text + " is not an integer");
     }
+  }
+
+  /** Reads a number of seconds, or a duration such as {@code 1h30m}. */
+  static long seconds(String text) {
+    try {
+      return isInteger(text) ? parse(text) : new Seconds().convert(text);
+    } catch (TypeConversionException e) {
+      throw new PdCtlException(String.valueOf(e.getMessage()));
+    }
+  }
+
+  /** Reads milliseconds since the Unix epoch, or a time with its zone. */
+  static long epochMillis(String text) {
+    if (isInteger(text)) {
+      return parse(text);
+    }
+    try {
+      return TimeStamp.physicalMillis(Timestamps.parse(text));
+    } catch (RutileException e) {
+      throw new PdCtlException(
+          text + " is not a time: use Unix milliseconds, or a value such as 2026-01-31T12:00:00Z");
+    }
+  }
+
+  private static boolean isInteger(String text) {
+    return text.matches("[-+]?\\d+");
   }
 
   double decimal(int index) {

@@ -116,8 +116,9 @@ final class ClusterVerbs {
             (pd, a) -> pd.get(V1 + "/hotspot/buckets" + ids("region_id", a)))
         .add(
             "hot history",
-            "<start millis> <end millis> [<key> <value>...]",
-            "show hot region history, filtered by hot_region_type, region_id, store_id,"
+            "<start time> <end time> [<key> <value>...]",
+            "show hot region history between two times (RFC 3339 or Unix milliseconds),"
+                + " filtered by hot_region_type, region_id, store_id,"
                 + " peer_id, is_leader or is_learner",
             ClusterVerbs::hotHistory)
         .add(
@@ -223,8 +224,8 @@ final class ClusterVerbs {
       throw arguments.wrong();
     }
     Map<String, Object> asked = new LinkedHashMap<>();
-    asked.put("start_time", arguments.number(0));
-    asked.put("end_time", arguments.number(1));
+    asked.put("start_time", Arguments.epochMillis(arguments.text(0)));
+    asked.put("end_time", Arguments.epochMillis(arguments.text(1)));
     for (int i = 2; i < arguments.count(); i += 2) {
       String key = arguments.text(i);
       String list =

@@ -47,9 +47,9 @@ final class SchedulerVerbs {
             (pd, a) -> pd.delete(SCHEDULERS + "/" + PdHttp.encode(a.text(0))))
         .add(
             "scheduler pause",
-            "<name>|all <seconds>",
-            "pause a scheduler",
-            (pd, a) -> pause(pd, a.text(0), a.number(1)))
+            "<name>|all <duration>",
+            "pause a scheduler, for a number of seconds or a duration such as 10m",
+            (pd, a) -> pause(pd, a.text(0), Arguments.seconds(a.text(1))))
         .add(
             "scheduler resume",
             "<name>|all",

@@ -28,7 +28,7 @@ final class UnsafeVerbs {
 
   private static String begin(PdHttp pd, Arguments arguments) {
     Map<String, Object> body = new LinkedHashMap<>();
-    body.put("timeout", Arguments.parse(arguments.option("timeout", TIMEOUT_SECONDS)));
+    body.put("timeout", Arguments.seconds(arguments.option("timeout", TIMEOUT_SECONDS)));
     if (arguments.flag("auto-detect")) {
       body.put("auto-detect", true);
     } else {

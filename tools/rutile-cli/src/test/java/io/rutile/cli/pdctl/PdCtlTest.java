@@ -75,6 +75,17 @@ class PdCtlTest {
   }
 
   @Test
+  void durationsAndTimesAreReadAsPeopleWriteThem() {
+    assertThat(Arguments.seconds("1h30m")).isEqualTo(Arguments.seconds("5400")).isEqualTo(5400);
+    assertThat(Arguments.epochMillis("1970-01-01T01:01+01:00")).isEqualTo(60_000);
+    assertThatThrownBy(() -> run("scheduler pause all soon"))
+        .hasMessageContaining("not a duration");
+    assertThatThrownBy(() -> run("unsafe remove-failed-stores 9 --timeout=soon"))
+        .hasMessageContaining("not a duration");
+    assertThatThrownBy(() -> run("hot history 0 today")).hasMessageContaining("not a time");
+  }
+
+  @Test
   void pdRefusesARuleWithAMisspeltField() {
     try (PdHttp http = new PdHttp(pd.clientUrl(), null)) {
       Map<String, Object> rule = Map.of("group_id", "g", "id", "r", "location_label", "zone");

@@ -1,0 +1,23 @@
+package io.rutile.cli;
+
+import io.rutile.base.config.ConfigException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+
+/** Checks the data directory that a server is given. */
+final class DataDirectories {
+  private DataDirectories() {}
+
+  /**
+   * Refuses an empty path, which usually comes from an unset variable and would put the data into
+   * the working directory. Earlier releases did that, so a server whose data is there still starts.
+   *
+   * @param data a path that exists once the server has run with this setting
+   */
+  static void refuseEmpty(String key, String value, Path data) {
+    if (value.isBlank() && !Files.exists(data)) {
+      throw new ConfigException(
+          key + " is empty: set it to a directory, or to \".\" for the working directory");
+    }
+  }
+}
