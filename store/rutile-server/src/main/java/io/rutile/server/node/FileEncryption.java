@@ -8,6 +8,7 @@ import io.rutile.engine.crypt.TornWrites;
 import io.rutile.engine.raftlog.DirectoryLock;
 import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.engine.rocks.EngineDirectory;
+import io.rutile.engine.rocks.ffi.Platform;
 import io.rutile.importer.StoredFiles;
 import io.rutile.server.config.TikvConfig;
 import io.rutile.store.snapshot.SnapshotFiles;
@@ -39,7 +40,9 @@ public final class FileEncryption {
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
     boolean encrypted = config.encryption().encrypts();
-    if (!encrypted && !FileKeys.exist(dataDir(config)) && !isCurrentEncrypted(config)) {
+    if (encrypted) {
+      Platform.requireForEncryption();
+    } else if (!FileKeys.exist(dataDir(config)) && !isCurrentEncrypted(config)) {
       return null;
     }
     try (DirectoryLock _ = DirectoryLock.take(Files.createDirectories(config.raftLogDir()))) {

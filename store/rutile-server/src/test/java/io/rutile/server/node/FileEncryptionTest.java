@@ -93,6 +93,18 @@ class FileEncryptionTest {
   }
 
   @Test
+  void anUnsupportedPlatformIsRefusedBeforeAnyFileChanges() throws IOException {
+    TikvConfig encrypted = config(encryption("ab"));
+    String architecture = System.setProperty("os.arch", "riscv64");
+    try {
+      assertRefused(encrypted, "needs Linux on x86-64 or arm64");
+    } finally {
+      System.setProperty("os.arch", architecture);
+    }
+    assertThat(directory.resolve("store")).doesNotExist();
+  }
+
+  @Test
   void filesAreConvertedBehindLinksAndOtherFilesAreLeftAlone() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     Files.createDirectories(directory.resolve("store"));

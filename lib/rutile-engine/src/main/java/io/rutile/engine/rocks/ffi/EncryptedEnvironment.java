@@ -106,6 +106,8 @@ public final class EncryptedEnvironment {
                 STREAM_DECRYPT, statusUpcall("apply", 5)));
     try {
       this.environment = make();
+    } catch (EngineException e) {
+      throw e;
     } catch (Throwable e) {
       throw Symbols.failure(e);
     }
@@ -115,13 +117,7 @@ public final class EncryptedEnvironment {
    * @throws EngineException on a platform or RocksDB version whose vtables were not audited
    */
   public static EncryptedEnvironment of(FileKeys keys) {
-    Platform platform = Platform.current();
-    if (platform == null) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT,
-          "encryption at rest needs Linux on x86-64 or arm64, but this is "
-              + Platform.describeCurrent());
-    }
+    Platform platform = Platform.requireForEncryption();
     if (!RocksLibrary.version().equals(RocksLibrary.AUDITED_VERSION)) {
       throw new EngineException(
           EngineException.Kind.INVALID_ARGUMENT,
