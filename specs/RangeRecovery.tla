@@ -10,7 +10,8 @@ log position. A store's rows are a set, so that rows left under a snapshot show.
 at any time, even one with a sound majority: that covers a stuck merge, which is not modeled itself.
 
 Only key 1 is written, released and recovered; key 2 is there to split off and move. A remnant that PD
-released before the loss is deleted in any case, so it does not count as a copy.
+released before the loss is deleted in any case, so it does not count as a copy. Corruption is
+not modeled.
 
 Percolator.tla explains how to read a specification.
 *)
@@ -24,10 +25,11 @@ VARIABLES
   rows,     \* store, key -> the values on its disk
   released, \* the stores that may delete their remnant
   lost,     \* the stores that are gone for good
+  late,     \* the stores whose uninitialized peer of key 1 has a snapshot in flight
   owed,     \* the newest value that a survivor's peer had at the loss; -1 for none
   steps
 
-vars == <<region, copy, rows, released, lost, owed, steps>>
+vars == <<region, copy, rows, released, lost, late, owed, steps>>
 
 Holds(rule) == rule \notin Without
 Keys == {1, 2}
@@ -47,7 +49,7 @@ Init ==
   /\ region = [k \in Keys |-> [version |-> 1, seq |-> 0, value |-> 0, voters |-> Founders]]
   /\ copy = [s \in Stores |-> [k \in Keys |-> IF s \in Founders THEN Current(k) ELSE None]]
   /\ rows = [s \in Stores |-> [k \in Keys |-> IF s \in Founders THEN {0} ELSE {}]]
-  /\ lost = {} /\ released = {} /\ owed = -1 /\ steps = 0
+  /\ lost = {} /\ released = {} /\ late = {} /\ owed = -1 /\ steps = 0
 
 \* Commits an entry in the region of key k.
 Commit(k, version, value, voters) ==
@@ -62,7 +64,7 @@ Commit(k, version, value, voters) ==
                 THEN [is |-> "peer", version |-> version, seq |-> seq] ELSE copy[s][j]]]
           /\ rows' = [s \in Stores |-> IF s \in Q /\ value # region[k].value
                 THEN [rows[s] EXCEPT ![k] = {value}] ELSE rows[s]]
-  /\ UNCHANGED <<released, lost, owed>>
+  /\ UNCHANGED <<late, released, lost, owed>>
 
 Write == Commit(1, region[1].version, region[1].value + 1, region[1].voters)
 Split == region[1].version = 1 /\ Commit(1, 2, region[1].value, region[1].voters)
@@ -79,6 +81,7 @@ Change(s, left, taken, keeps) ==
           {region[j].value} \cup (IF Holds("a snapshot clears its range") THEN {} ELSE @[j])
         ELSE IF j \in left /\ ~keeps THEN {} ELSE @[j]]]
   /\ released' = IF 1 \in taken /\ Holds("a snapshot ends the remnants under it") THEN released \ {s} ELSE released
+  /\ late' = IF 1 \in taken THEN late \ {s} ELSE late
   /\ UNCHANGED <<region, lost, owed, steps>>
 
 Owned(s, k) == IF copy[s][k].is = "peer" THEN Range(copy[s][k].version, k) ELSE {}
@@ -96,13 +99,13 @@ Release(s, k) ==
   /\ copy[s][k].is = "remnant"
   /\ IsMajority(UpToDate(k), k) \/ ~Holds("PD releases only keys that are alive elsewhere")
   /\ released' = released \cup {s}
-  /\ UNCHANGED <<region, copy, rows, lost, owed, steps>>
+  /\ UNCHANGED <<late, region, copy, rows, lost, owed, steps>>
 
 Delete(s, k) ==
   /\ s \in released /\ released' = released \ {s}
   /\ copy' = [copy EXCEPT ![s][k] = IF @.is = "remnant" THEN None ELSE @]
   /\ rows' = [rows EXCEPT ![s][k] = {}]
-  /\ UNCHANGED <<region, lost, owed, steps>>
+  /\ UNCHANGED <<late, region, lost, owed, steps>>
 
 Lose ==
   /\ lost = {} /\ \E S \in SUBSET Stores : Cardinality(S) = 2 /\ lost' = S
@@ -110,11 +113,27 @@ Lose ==
   /\ copy' = [s \in Stores |-> IF s \in lost' THEN [k \in Keys |-> None] ELSE copy[s]]
   /\ rows' = [s \in Stores |-> IF s \in lost' THEN [k \in Keys |-> {}] ELSE rows[s]]
   /\ released' = released \ lost'
-  /\ UNCHANGED <<region, steps>>
+  /\ UNCHANGED <<late, region, steps>>
 
 Stop(s, k) ==
   /\ lost # {} /\ copy[s][k].is = "peer" /\ region[k].version < Founded
   /\ Change(s, Owned(s, k), {}, TRUE)
+
+\* A snapshot can outlive its sender. Its contents matter only before the key is recovered.
+Send(s) ==
+  /\ lost # {} /\ region[1].version < Founded /\ UpToDate(1) # {}
+  /\ s \in region[1].voters /\ copy[s][1] = None /\ late' = late \cup {s}
+  /\ UNCHANGED <<region, copy, rows, released, lost, owed, steps>>
+
+Arrive(s) ==
+  /\ s \in late
+  /\ IF region[1].version < Founded THEN Change(s, {}, Range(region[1].version, 1), TRUE)
+     ELSE /\ copy' = [copy EXCEPT ![s][1].is = "peer"] /\ late' = late \ {s}
+          /\ UNCHANGED <<region, rows, released, lost, owed, steps>>
+
+StopUninitialized(s) ==
+  /\ s \in late /\ late' = late \ {s}
+  /\ UNCHANGED <<region, copy, rows, released, lost, owed, steps>>
 
 IsAtLeast(a, b) ==
   IF a.version = b.version \/ ~Holds("the version counts before the log")
@@ -123,15 +142,17 @@ IsAtLeast(a, b) ==
 Found(s, k) ==
   /\ lost # {} /\ region[k].version < Founded /\ s \in Holders(k) /\ copy[s][k].is = "remnant"
   /\ \A t \in Holders(k) : copy[t][k].is = "remnant" \/ ~Holds("all peers stop first")
+  /\ late = {} \/ ~Holds("uninitialized peers stop too")
   /\ \A t \in Holders(k) : copy[t][k].is = "remnant" => IsAtLeast(copy[s][k], copy[t][k])
   /\ region' = [region EXCEPT ![k] = [version |-> Founded, seq |-> 0, value |-> Max(rows[s][k]), voters |-> {s}]]
   /\ copy' = [copy EXCEPT ![s][k] = [is |-> "peer", version |-> Founded, seq |-> 0]]
-  /\ UNCHANGED <<rows, released, lost, owed, steps>>
+  /\ UNCHANGED <<late, rows, released, lost, owed, steps>>
 
 Next ==
   \/ Write \/ Split \/ Lose
   \/ \E k \in Keys : Move(k) \/ \E s \in Up : Snapshot(s, k) \/ Remove(s, k)
   \/ \E s \in Up : Release(s, 1) \/ Delete(s, 1) \/ Stop(s, 1) \/ Found(s, 1)
+  \/ \E s \in Up : Send(s) \/ Arrive(s) \/ StopUninitialized(s)
 
 Spec == Init /\ [][Next]_vars
 
@@ -142,6 +163,10 @@ LastCopyStays == owed <= Max(UNION {rows[s][1] : s \in Holders(1)})
 
 \* A recovered region starts from that value, or a later one.
 RecoversTheNewest == region[1].version = Founded => region[1].value >= owed
+
+\* No peer of the old region exists beside the recovered one.
+NoRevival == region[1].version = Founded =>
+  \A s \in Up : copy[s][1].is = "peer" => copy[s][1].version = Founded
 
 \* A replica that is up to date has exactly its region's rows: no remnant shows through, and
 \* deleting one takes nothing away.

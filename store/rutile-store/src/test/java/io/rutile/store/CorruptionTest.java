@@ -13,6 +13,7 @@ import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.ScrubStatus;
@@ -214,6 +215,58 @@ class CorruptionTest {
       removeBadPeer(key);
     }
     assertThat(quarantine.reopenNeeded().toCompletableFuture()).isDone();
+  }
+
+  @Test
+  void corruptMetadataAsksForNoRebuildWhileARecoveryNeedsTheRows() {
+    start(3, true);
+    cluster.pd().keepRemnants(true);
+    KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
+    cluster.data(BAD).corruptFile(Cf.RAFT, local, new KeyRange(new byte[] {1}, new byte[] {1, 0}));
+    cluster.store(BAD).scrubber().request();
+    cluster.runNanos(5 * SECOND);
+
+    var report =
+        UnsafeRecoveryTest.step(
+            cluster, BAD, RecoveryPlan.newBuilder().addAllTombstones(reported()));
+    cluster.runNanos(30 * SECOND);
+
+    assertThat(report.getPeerReportsList()).isEmpty();
+    assertThat(cluster.store(BAD).quarantine().reopenNeeded().toCompletableFuture()).isNotDone();
+  }
+
+  @Test
+  void aRecoveryLearnsWhichQuarantinedRowsAreUnreadable() {
+    startAndReport(false);
+    RecoveryPlan.Builder plan = RecoveryPlan.newBuilder();
+    plan.addChecksBuilder().setEndKey(region("a").getEndKey());
+    plan.addChecksBuilder().setStartKey(region("h").getStartKey());
+
+    var ranges = UnsafeRecoveryTest.step(cluster, BAD, plan).getRanges();
+
+    assertThat(ranges.getQuarantinedList()).hasSize(1);
+    assertThat(ranges.getIntactList()).containsExactly(plan.getChecks(0));
+    assertThat(ranges.getCorruptList()).containsExactly(plan.getChecks(1));
+  }
+
+  @Test
+  void aCorruptReplicaThatMissedASplitKeepsItsRowsWhenItIsRemoved() {
+    config = MergeTest.shortLog();
+    startAndReport(false);
+    cluster.pd().keepRemnants(true);
+    ReplicationTest.isolate(cluster, BAD);
+    MergeTest.split(cluster, "a", "b");
+    for (int i = 0; i < 100; i++) {
+      client.put("c" + i, "v");
+    }
+    cluster.runNanos(30 * SECOND);
+    cluster.network().heal();
+    cluster.runNanos(30 * SECOND);
+
+    removeBadPeer("c");
+
+    assertThat(cluster.hasPeer(BAD, region("c").getId())).isFalse();
+    assertThat(stored(BAD, "a")).isTrue();
   }
 
   @Test

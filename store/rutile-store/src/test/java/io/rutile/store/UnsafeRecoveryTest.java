@@ -445,6 +445,32 @@ class UnsafeRecoveryTest {
     }
   }
 
+  @Test
+  void aStoppedUninitializedPeerIsNotCreatedAgain() {
+    try (SimCluster cluster = cluster(93, 2)) {
+      new SimClient(cluster).put("a", "1");
+      cluster.pd().keepRemnants(true);
+      cluster.network().damageSnapshots(true);
+      long id = ReplicationTest.where(cluster, "a").getRegion().getId();
+      Peer learner =
+          Peer.newBuilder()
+              .setId(cluster.pd().allocId())
+              .setStoreId(cluster.storeId(1))
+              .setRole(PeerRole.Learner)
+              .build();
+      ReplicationTest.change(cluster, id, ConfChangeType.AddLearnerNode, learner);
+      assertThat(cluster.runUntil(() -> cluster.hasPeer(1, id), 70 * SECOND)).isTrue();
+      assertThat(step(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getUninitializedList())
+          .containsExactly(id);
+
+      step(cluster, 1, RecoveryPlan.newBuilder().addTombstones(id));
+      cluster.crash(1);
+      cluster.start(1);
+
+      assertThat(cluster.runUntil(() -> cluster.hasPeer(1, id), 60 * SECOND)).isFalse();
+    }
+  }
+
   private static boolean led(SimCluster cluster, long regionId) {
     return cluster.store(0).region(regionId).map(RegionStatus::isLeader).orElse(false);
   }

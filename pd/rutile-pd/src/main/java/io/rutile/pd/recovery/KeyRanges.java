@@ -3,6 +3,7 @@ package io.rutile.pd.recovery;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.pdpb.KeyRangeOrBuilder;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
@@ -17,6 +18,10 @@ final class KeyRanges {
 
   static KeyRange of(Region region) {
     return new KeyRange(region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+  }
+
+  static KeyRange of(KeyRangeOrBuilder range) {
+    return new KeyRange(range.getStartKey().toByteArray(), range.getEndKey().toByteArray());
   }
 
   private void put(KeyRange range) {
@@ -42,6 +47,11 @@ final class KeyRanges {
       }
     }
     return found;
+  }
+
+  /** The keys of a range that are here. */
+  List<KeyRange> within(KeyRange range) {
+    return overlapping(range).stream().map(range::intersection).toList();
   }
 
   /** Removes the keys of a range, and returns those that were there. */

@@ -64,6 +64,9 @@ final class PlanDigest {
               "region %d demotes peers %s",
               demote.getRegionId(), peers(demote.getFailedVotersList())));
     }
+    if (plan.getChecksCount() > 0) {
+      sentences.add("quarantined ranges to read: " + plan.getChecksCount());
+    }
     for (long region : plan.getTombstonesList()) {
       sentences.add("tombstone the peer of region " + region);
     }

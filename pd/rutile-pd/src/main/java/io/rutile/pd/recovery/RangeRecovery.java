@@ -1,11 +1,14 @@
 package io.rutile.pd.recovery;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreReport;
 import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -17,8 +20,8 @@ import java.util.TreeMap;
  *
  * <p>Every peer in a range that no working region serves is stopped. Its store applies the rest of
  * its log and keeps its rows as a remnant. Once a range has no peers left, each of its keys gets a
- * new region on the store with the newest remnant. No step deletes rows, and each follows from the
- * latest reports alone, so an interrupted recovery can simply be run again.
+ * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes rows, and
+ * each follows from the latest reports alone, so an interrupted recovery can simply be run again.
  *
  * <p>A region that has a quorum gets time to elect a leader or finish a merge. Replacing it after
  * that is safe too, since the best log of a quorum has every acknowledged write.
@@ -33,7 +36,7 @@ final class RangeRecovery {
   private static final int ACTIONS_PER_STORE = 8192;
 
   /** Clients may have cached versions that only the lost stores knew. */
-  private static final long VERSION_MARGIN = 1000;
+  static final long VERSION_MARGIN = 1000;
 
   /** What the stores do next; without plans, they only report again. */
   record Step(RecoveryStage stage, Map<Long, RecoveryPlan> plans) {}
@@ -43,6 +46,7 @@ final class RangeRecovery {
   private final RecoveryCluster cluster;
   private final AffectedRegions affected;
   private final Map<Long, Long> hopefulSinceNanos = new HashMap<>();
+  private final CopyChoice choice = new CopyChoice();
   private Set<Long> awaited = Set.of();
   private boolean justStopped;
 
@@ -69,15 +73,40 @@ final class RangeRecovery {
     return hopefulSinceNanos.values().stream().anyMatch(since -> nowNanos - since < GRACE_NANOS);
   }
 
+  RangeSurvey survey(Map<Long, StoreReport> reports) {
+    choice.learn(reports);
+    return new RangeSurvey(reports);
+  }
+
+  /** What stores have to read before the copies can be chosen; empty if nothing. */
+  Map<Long, RecoveryPlan> checks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+    Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
+    choice
+        .checks(gaps, copies(reports))
+        .forEach((store, ranges) -> {
+          for (KeyRange range : ranges.stream().limit(ACTIONS_PER_STORE).toList()) {
+            of(plans, store)
+                .addChecksBuilder()
+                .setStartKey(ByteString.copyFrom(range.start()))
+                .setEndKey(ByteString.copyFrom(range.end()));
+          }
+        });
+    return build(plans);
+  }
+
   /** Where each lost range would come from, if all its peers stopped now. */
-  static List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+  List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+    return choice.choose(gaps, copies(reports)).stream().map(choice::describe).toList();
+  }
+
+  private static List<RangeSource.Copy> copies(Map<Long, StoreReport> reports) {
     List<RangeSource.Copy> copies = RangeSource.remnants(reports);
     reports.forEach((store, report) -> {
       for (var peer : report.getPeerReportsList()) {
         copies.add(new RangeSource.Copy(store, new ReportedPeer(store, peer).asRemnant()));
       }
     });
-    return RangeSource.choose(gaps, copies).stream().map(RangeSource::describe).toList();
+    return copies;
   }
 
   Step next(RangeSurvey survey, Map<Long, StoreReport> reports) {
@@ -94,23 +123,23 @@ final class RangeRecovery {
 
   private static Map<Long, RecoveryPlan> stops(RangeSurvey survey) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
-    for (List<ReportedPeer> ofRegion : survey.stranded().values()) {
-      if (ofRegion.stream()
-          .allMatch(peer -> of(plans, peer.storeId()).getTombstonesCount() < ACTIONS_PER_STORE)) {
-        ofRegion.forEach(peer -> of(plans, peer.storeId()).addTombstones(peer.regionId()));
-      }
-    }
+    survey
+        .stranded()
+        .forEach((region, stores) -> {
+          if (stores.stream()
+              .allMatch(store -> of(plans, store).getTombstonesCount() < ACTIONS_PER_STORE)) {
+            stores.forEach(store -> of(plans, store).addTombstones(region));
+          }
+        });
     return build(plans);
   }
 
   private Map<Long, RecoveryPlan> creates(RangeSurvey survey, Map<Long, StoreReport> reports) {
     long version = newVersion(cluster, reports);
-    long anyStore = reports.keySet().iterator().next();
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
-    for (RangeSource source :
-        RangeSource.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
+    for (RangeSource source : choice.choose(survey.vacantGaps(), RangeSource.remnants(reports))) {
       RangeSource.Copy copy = source.copy();
-      long store = copy == null ? anyStore : copy.storeId();
+      long store = copy == null ? storeForEmpty(source.range(), reports.keySet()) : copy.storeId();
       if (of(plans, store).getCreatesCount() < ACTIONS_PER_STORE) {
         Region region = source.region(store, version, cluster::newId);
         of(plans, store).addCreates(region);
@@ -122,6 +151,11 @@ final class RangeRecovery {
       }
     }
     return build(plans);
+  }
+
+  private long storeForEmpty(KeyRange range, Set<Long> stores) {
+    return Collections.min(
+        stores, Comparator.comparing(store -> choice.isQuarantined(store, range)));
   }
 
   /** A version that displaces every older region in PD's map, on the stores and in clients. */

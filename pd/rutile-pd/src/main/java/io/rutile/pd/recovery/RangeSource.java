@@ -25,10 +25,14 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
   /** Rows on a store. */
   record Copy(long storeId, Remnant rows) {
     /** Every split or merge raises the version, and one version of a key has one Raft log. */
-    private static final Comparator<Copy> AGE =
+    static final Comparator<Copy> AGE =
         Comparator.<Copy>comparingLong(copy -> copy.rows.getRegion().getRegionEpoch().getVersion())
             .thenComparingLong(copy -> copy.rows.getTerm())
             .thenComparingLong(copy -> copy.rows.getIndex());
+
+    KeyRange range() {
+      return KeyRanges.of(rows.getRegion());
+    }
   }
 
   static List<Copy> remnants(Map<Long, StoreReport> reports) {
@@ -43,7 +47,7 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     KeyRanges left = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();
     for (Copy copy : copies.stream().sorted(Copy.AGE.reversed()).toList()) {
-      for (KeyRange range : left.take(KeyRanges.of(copy.rows().getRegion()))) {
+      for (KeyRange range : left.take(copy.range())) {
         sources.add(new RangeSource(range, copy));
       }
     }

@@ -12,16 +12,17 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The key ranges that no working region serves, and the peers in them, by the reports of all live
- * stores. A region works if its leader says that it serves and a quorum of its voters has reported.
- * Why another does not is of no interest. Immutable once built.
+ * stores. A region works if its leader says that it serves and a quorum of its voters has reported
+ * and needs no snapshot. Why another does not is of no interest. Immutable once built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
-  private final KeyRanges gaps = new KeyRanges(List.of(KeyRange.ALL));
-  private final Map<Long, List<ReportedPeer>> stranded = new TreeMap<>();
+  private KeyRanges gaps;
+  private final Map<Long, List<Long>> stranded = new TreeMap<>();
   private final Set<Long> hopeful = new TreeSet<>();
 
   /** Peers whose rows are not remnants yet. */
@@ -34,15 +35,21 @@ final class RangeSurvey {
         peers.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
       }
     });
-    Map<Long, Region> working = new HashMap<>();
+    Map<Long, ReportedPeer> working = new HashMap<>();
     for (List<ReportedPeer> ofRegion : peers.values()) {
       for (ReportedPeer peer : ofRegion) {
-        if (peer.report().getIsServing() && hasQuorum(peer.region())) {
-          working.put(peer.regionId(), peer.region());
-          gaps.take(KeyRanges.of(peer.region()));
+        if (peer.report().getIsServing()
+            && hasQuorum(peer.region(), peer.report().getPendingPeersList())) {
+          working.put(peer.regionId(), peer);
         }
       }
     }
+    do {
+      gaps = new KeyRanges(List.of(KeyRange.ALL));
+      for (ReportedPeer leader : working.values()) {
+        gaps.take(KeyRanges.of(leader.region()));
+      }
+    } while (working.values().removeIf(leader -> blocksGap(leader, reports)));
     for (List<ReportedPeer> ofRegion : peers.values()) {
       for (ReportedPeer peer : ofRegion) {
         if (isInGap(peer.region())) {
@@ -50,9 +57,39 @@ final class RangeSurvey {
         }
       }
     }
-    for (StoreReport report : reports.values()) {
+    reports.forEach((store, report) -> {
       report.getRanges().getChangingList().stream().filter(this::isInGap).forEach(occupants::add);
+      // Their ranges are unknown, and snapshots in flight could revive a region after its
+      // replacement.
+      report.getRanges().getUninitializedList().stream()
+          .filter(region -> !working.containsKey(region))
+          .forEach(region -> strand(region, store));
+    });
+  }
+
+  /**
+   * Whether a member holds rows of a gap until it gets a snapshot, which corruption on either side
+   * can prevent. Its region is then replaced too.
+   */
+  private boolean blocksGap(ReportedPeer leader, Map<Long, StoreReport> reports) {
+    for (Peer member : leader.region().getPeersList()) {
+      if (leader.report().getPendingPeersList().contains(member.getId())
+          && (hasCorruption(reports.get(leader.storeId()))
+              || hasCorruption(reports.get(member.getStoreId())))
+          && peers.getOrDefault(leader.regionId(), List.of()).stream()
+              .anyMatch(peer -> peer.is(member) && isInGap(peer.region()))) {
+        return true;
+      }
     }
+    return false;
+  }
+
+  private static boolean hasCorruption(@Nullable StoreReport report) {
+    return report != null && report.getRanges().getQuarantinedCount() > 0;
+  }
+
+  private void strand(long regionId, long storeId) {
+    stranded.computeIfAbsent(regionId, _ -> new ArrayList<>()).add(storeId);
   }
 
   private boolean isInGap(Region region) {
@@ -60,29 +97,31 @@ final class RangeSurvey {
   }
 
   /** A lagging member of a working region must keep its vote; catching up frees the gap's rows. */
-  private void classify(ReportedPeer peer, Map<Long, Region> working) {
+  private void classify(ReportedPeer peer, Map<Long, ReportedPeer> working) {
     occupants.add(peer.region());
-    Region live = working.get(peer.regionId());
-    if (live != null && live.getPeersList().stream().anyMatch(peer::is)) {
+    ReportedPeer live = working.get(peer.regionId());
+    if (live != null && live.region().getPeersList().stream().anyMatch(peer::is)) {
       hopeful.add(peer.regionId());
       return;
     }
-    stranded.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
-    if (live == null && (hasQuorum(peer.region()) || peer.isApplying())) {
+    strand(peer.regionId(), peer.storeId());
+    if (live == null && (hasQuorum(peer.region(), List.of()) || peer.isApplying())) {
       hopeful.add(peer.regionId());
     }
   }
 
-  private boolean hasQuorum(Region region) {
-    return hasQuorum(region, PeerRole.IncomingVoter) && hasQuorum(region, PeerRole.DemotingVoter);
+  private boolean hasQuorum(Region region, List<Long> without) {
+    return hasQuorum(region, without, PeerRole.IncomingVoter)
+        && hasQuorum(region, without, PeerRole.DemotingVoter);
   }
 
-  private boolean hasQuorum(Region region, PeerRole joint) {
+  private boolean hasQuorum(Region region, List<Long> without, PeerRole joint) {
     List<ReportedPeer> reported = peers.getOrDefault(region.getId(), List.of());
     int balance = 0;
     for (Peer voter : region.getPeersList()) {
       if (voter.getRole() == PeerRole.Voter || voter.getRole() == joint) {
-        balance += reported.stream().anyMatch(peer -> peer.is(voter)) ? 1 : -1;
+        boolean there = reported.stream().anyMatch(peer -> peer.is(voter));
+        balance += there && !without.contains(voter.getId()) ? 1 : -1;
       }
     }
     return balance > 0;
@@ -101,8 +140,8 @@ final class RangeSurvey {
     return vacant.all();
   }
 
-  /** The peers in the gaps that belong to no working region, by region. */
-  Map<Long, List<ReportedPeer>> stranded() {
+  /** By region, the stores whose peers have to stop. */
+  Map<Long, List<Long>> stranded() {
     return stranded;
   }
 

@@ -1,7 +1,7 @@
 package io.rutile.pd.recovery;
 
 /**
- * How far a recovery is. After the first reports it takes either the three stages of {@link
+ * How far a recovery is. After the first reports it takes either the four stages of {@link
  * RangeRecovery} or, in a mixed cluster, TiKV's stages that follow them. A stage without work is
  * skipped, and after new facts an earlier one may come again.
  */
@@ -12,6 +12,8 @@ public enum RecoveryStage {
   COLLECT_REPORT("collect report"),
   /** Regions that may still recover by themselves, or are changing, get time. */
   WAIT_FOR_REGIONS("wait for regions"),
+  /** Stores read the quarantined copies that lost ranges would come from. */
+  CHECK_COPIES("check copies"),
   /** The peers in lost ranges stop, and leave their rows. */
   STOP_PEERS("stop peers"),
   /** Lost ranges get new regions on their newest rows. */

@@ -54,7 +54,16 @@ final class RemnantRelease {
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
                     && !countsOnThisStore(region)
+                    && !awaitsSecondReplica(region, remnant)
                     && hasLiveMajority(region));
+  }
+
+  /** Only its first snapshot shows that all rows of a recovered region can be read. */
+  private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
+    return region.epoch().getVersion()
+            >= remnant.getRegionEpoch().getVersion() + RangeRecovery.VERSION_MARGIN
+        && region.voters().size() == 1
+        && image.config().replication().maxReplicas() > 1;
   }
 
   private boolean countsOnThisStore(RegionInfo region) {

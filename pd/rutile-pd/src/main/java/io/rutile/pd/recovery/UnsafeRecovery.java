@@ -2,6 +2,7 @@ package io.rutile.pd.recovery;
 
 import com.google.common.collect.Interner;
 import com.google.common.collect.Interners;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.text.Texts;
 import io.rutile.pd.core.ClusterImage;
@@ -264,33 +265,36 @@ public final class UnsafeRecovery {
     } else if (!RangeRecovery.isSupported(reports)) {
       fail("a store was downgraded");
     } else if (dryRun) {
-      advanceDryRun();
+      advanceDryRun(ranges);
     } else {
       advance(ranges);
     }
   }
 
-  private void advanceDryRun() {
-    RangeSurvey survey = new RangeSurvey(reports);
+  private void advanceDryRun(RangeRecovery recovery) {
+    RangeSurvey survey = recovery.survey(reports);
     if (rounds == null) {
       rounds = new DryRun(survey, clock.monotonicNanos());
     }
     if (rounds.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
-    } else {
-      showPlan(RangeRecovery.preview(rounds.gaps(), reports));
+    } else if (!enterChecks(recovery, rounds.gaps())) {
+      showPlan(recovery.preview(rounds.gaps(), reports));
       finish();
     }
   }
 
   private void advance(RangeRecovery recovery) {
-    RangeSurvey survey = new RangeSurvey(reports);
+    RangeSurvey survey = recovery.survey(reports);
     if (recovery.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
       return;
     }
+    if (enterChecks(recovery, survey.gaps())) {
+      return;
+    }
     if (!planShown) {
-      showPlan(RangeRecovery.preview(survey.gaps(), reports));
+      showPlan(recovery.preview(survey.gaps(), reports));
     }
     if (survey.gaps().isEmpty()) {
       finish();
@@ -298,6 +302,15 @@ public final class UnsafeRecovery {
       RangeRecovery.Step next = recovery.next(survey, reports);
       enter(next.stage(), next.plans());
     }
+  }
+
+  /** Returns whether any copy has to be checked. */
+  private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
+    Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
+    if (!checks.isEmpty()) {
+      enter(RecoveryStage.CHECK_COPIES, checks);
+    }
+    return !checks.isEmpty();
   }
 
   private void showPlan(List<String> lines) {
@@ -364,7 +377,14 @@ public final class UnsafeRecovery {
       case DEMOTE_FAILED_VOTER -> RecoveryPlans.demotions(survey, affected);
       case CREATE_EMPTY_REGION -> emptyRegions(survey);
       case EXIT_FORCE_LEADER -> RecoveryPlans.exits(survey);
-      case IDLE, COLLECT_REPORT, WAIT_FOR_REGIONS, STOP_PEERS, CREATE_REGION, FINISHED, FAILED ->
+      case IDLE,
+          COLLECT_REPORT,
+          WAIT_FOR_REGIONS,
+          CHECK_COPIES,
+          STOP_PEERS,
+          CREATE_REGION,
+          FINISHED,
+          FAILED ->
           throw new IllegalArgumentException("no plans in stage " + next);
     };
   }

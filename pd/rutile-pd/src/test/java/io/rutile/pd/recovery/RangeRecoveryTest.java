@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
+import java.util.function.Supplier;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
@@ -107,7 +108,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aLaggingMemberOfAWorkingRegionIsNeverStopped() {
+  void aLaggingMemberOfAWorkingRegionIsLeftToCatchUp() {
     peer(one, voters(10, "", "", 3, 1, 2, 3));
     peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
 
@@ -163,16 +164,83 @@ class RangeRecoveryTest {
     assertThat(released(imageWith(reported), asked)).containsExactly(0);
   }
 
-  /** A recovered region has one voter, and may have been founded on corrupt rows. */
+  /** A recovered region may have been founded on corrupt rows, known or not. */
   @Test
-  void aRemnantStaysWhileAllOtherCopiesAreCorrupt() {
-    Region region = voters(10, "", "", 1004, 2);
-    RegionInfo recovered = RegionInfo.ofMeta(region, region.getPeers(0));
+  void aRemnantStaysUntilItsRecoveredRegionIsReplicatedAndSound() {
+    Region alone = voters(10, "", "", 1004, 2);
+    Region region = voters(10, "", "", 1004, 2, 3);
+    RegionInfo replicated = RegionInfo.ofMeta(region, region.getPeers(0));
     StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
     asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "", 4));
 
-    assertThat(released(imageWith(recovered), asked)).containsExactly(0);
-    assertThat(released(imageWith(recovered, 10L), asked)).isEmpty();
+    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked)).isEmpty();
+    assertThat(released(imageWith(replicated, 10L), asked)).isEmpty();
+    assertThat(released(imageWith(replicated), asked)).containsExactly(0);
+  }
+
+  @Test
+  void aQuarantinedCopyLosesToAnOlderOneOnlyWhereItIsUnreadable() {
+    remnant(one, voters(10, "", "", 5));
+    remnant(two, voters(8, "", "g", 3));
+    remnant(two, voters(9, "g", "m", 3));
+    one.getRangesBuilder().addQuarantinedBuilder();
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    var checks = round().get(1L).getChecksList();
+    assertThat(checks).as("an only copy is not read").hasSize(2);
+    one.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
+
+    assertThat(round().get(2L).getCreatesList())
+        .extracting(region -> region.getStartKey().toStringUtf8())
+        .containsExactly("g");
+    assertThat(cluster.recovery.show().get(2).details())
+        .startsWith(
+            "[, 67) comes from region 10 on store 1 (version 5, log index 0)",
+            "[67, 6D) comes from region 9 on store 2 (version 3, log index 0); the copy on store 1"
+                + " is corrupt",
+            "[6D, ) comes from region 10 on store 1 (version 5, log index 0); this only copy may"
+                + " be corrupt");
+  }
+
+  @Test
+  void uninitializedPeersStopFirstUnlessTheirRegionWorks() {
+    remnant(one, voters(10, "", "m", 3));
+    peer(one, voters(11, "m", "", 3, 1)).setIsServing(true);
+    two.getRangesBuilder().addUninitialized(10).addUninitialized(11);
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    Map<Long, RecoveryPlan> plans = round();
+
+    assertThat(plans).containsOnlyKeys(2L);
+    assertThat(plans.get(2L).getTombstonesList()).containsExactly(10L);
+  }
+
+  @Test
+  void aRegionWhoseQuorumNeedsASnapshotDoesNotWork() {
+    Region region = voters(10, "", "", 3, 1, 2, 3);
+    peer(one, region).setIsServing(true).addPendingPeers(region.getPeers(1).getId());
+    peer(two, region);
+
+    RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
+
+    assertThat(survey.gaps()).hasSize(1);
+    assertThat(survey.hopeful()).containsExactly(10L);
+  }
+
+  @Test
+  void aWorkingRegionIsReplacedIfCorruptionKeepsAMemberInALostRange() {
+    Region region = voters(10, "m", "", 4, 1, 2, 5);
+    StoreReport.Builder five = StoreReport.newBuilder();
+    peer(one, voters(10, "", "", 3, 1, 2, 5));
+    peer(two, region).setIsServing(true).addPendingPeers(region.getPeers(0).getId());
+    peer(five, region);
+    Supplier<RangeSurvey> survey =
+        () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
+    assertThat(survey.get().stranded()).isEmpty();
+
+    one.getRangesBuilder().addQuarantinedBuilder();
+
+    assertThat(survey.get().stranded().get(10L)).containsExactlyInAnyOrder(1L, 2L, 5L);
   }
 
   /** Stores 2, 3 and 4 were last heard as many seconds ago. */
@@ -214,7 +282,9 @@ class RangeRecoveryTest {
     plans.put(1L, cluster.beat(1));
     plans
         .values()
-        .removeIf(plan -> plan == null || plan.getTombstonesCount() + plan.getCreatesCount() == 0);
+        .removeIf(plan ->
+            plan == null
+                || plan.getTombstonesCount() + plan.getCreatesCount() + plan.getChecksCount() == 0);
     return plans;
   }
 

@@ -349,10 +349,23 @@ public final class Healer implements Agent {
       case Corruption.OfMetadata _ -> {
         // The stored states may be unreadable; the rebuild asks PD before it sets anything aside.
         if (corruption.isRepairable()
-            && parts.directory().images().stream().noneMatch(RegionImage::initialized)) {
+            && parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
+            && !hasRemnants()) {
           quarantine.needReopen();
         }
       }
+    }
+  }
+
+  /** They may be last copies. If their records are corrupt, no recovery could use them. */
+  private boolean hasRemnants() {
+    try {
+      return !Remnants.overlapping(engine, Bytes.EMPTY, Bytes.EMPTY).isEmpty();
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return false;
     }
   }
 

@@ -3,6 +3,7 @@ package io.rutile.store.heal;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineReader;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
@@ -139,6 +140,13 @@ public final class Quarantine {
     return false;
   }
 
+  /** Whether the rows in a range can all be read, and were not outvoted. Blocks on disk. */
+  public boolean isIntact(EngineReader engine, KeyRange range) {
+    return known.stream()
+            .noneMatch(one -> one instanceof Corruption.Outvoted && one.range().overlaps(range))
+        && ReplicaProbe.run(engine, range) == null;
+  }
+
   @Nullable Long takeProbeRequest() {
     return toProbe.pollFirst();
   }
@@ -256,6 +264,10 @@ public final class Quarantine {
     }
     directory.setQuarantined(ranges(current));
     known = List.copyOf(current);
+  }
+
+  public List<KeyRange> ranges() {
+    return ranges(known);
   }
 
   private static List<KeyRange> ranges(List<Corruption> corruptions) {

@@ -1,5 +1,7 @@
 package io.rutile.store.loop;
 
+import com.google.common.primitives.Longs;
+import io.rutile.engine.api.Cf;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.metapb.Region;
@@ -13,10 +15,12 @@ import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.PeerHost;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.Epochs;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.SnapshotFiles;
+import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
@@ -122,7 +126,7 @@ final class MessageFilter {
         return Verdict.DROP;
       }
     }
-    if (message.hasExtraMsg() || !mayCreate(message.getMessage())) {
+    if (message.hasExtraMsg() || !mayCreate(message.getMessage()) || wasStopped(message)) {
       return Verdict.DROP;
     }
     List<RegionImage> blocking = blocking(message);
@@ -132,6 +136,13 @@ final class MessageFilter {
       return Verdict.DROP;
     }
     return Verdict.CREATE;
+  }
+
+  /** An uninitialized peer that unsafe recovery has stopped leaves no tombstone. */
+  private boolean wasStopped(RaftMessage message) {
+    return Arrays.equals(
+        store.engine().get(Cf.RAFT, LocalKeys.stoppedByRecovery(message.getRegionId())),
+        Longs.toByteArray(message.getToPeer().getId()));
   }
 
   private static boolean isMember(Region buried, long peerId) {

@@ -37,11 +37,17 @@ public final class PeerBurial {
 
   private PeerBurial() {}
 
-  /** A corrupt replica that a live leader has removed must not hold up the repair. */
-  static Rows rowsOf(StoreContext store, Peer peer) {
+  /**
+   * A corrupt replica that a live leader has removed must not hold up the repair.
+   *
+   * @param sameRange whether the peer is known to have missed no split, which could leave it with
+   *     the last copy of another region
+   */
+  static Rows rowsOf(StoreContext store, Peer peer, boolean sameRange) {
     ReadView view = peer.handle().view();
     boolean repaired =
-        view != null
+        sameRange
+            && view != null
             && view.leaderId() != 0
             && store.directory().isQuarantined(peer.image().start(), peer.image().end());
     return repaired ? Rows.DELETE : Rows.KEEP;

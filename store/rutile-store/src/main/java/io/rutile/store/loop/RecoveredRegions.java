@@ -1,6 +1,7 @@
 package io.rutile.store.loop;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
@@ -66,13 +67,25 @@ public final class RecoveredRegions {
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() == store.storeId()) {
         RegionImage image = new RegionImage(region, peer);
-        // The healer may be about to delete a quarantined range, unless a remnant is in it.
-        return (!store.directory().isQuarantined(image.start(), image.end())
-                || !remnantsIn(store.engine(), region).isEmpty())
-            && store.directory().claimForRecovery(image);
+        if (!store.directory().claimForRecovery(image)) {
+          return false;
+        }
+        KeyRange wanted = new KeyRange(image.start(), image.end());
+        if (store.quarantine().ranges().stream()
+            .filter(wanted::overlaps)
+            .allMatch(range -> isInUse(store, range))) {
+          return true;
+        }
+        store.directory().releaseClaim(region.getId());
       }
     }
     return false;
+  }
+
+  /** The healer may be about to delete a quarantined range that is not. */
+  private static boolean isInUse(StoreContext store, KeyRange range) {
+    return !store.directory().overlapping(range.start(), range.end()).isEmpty()
+        || !Remnants.overlapping(store.engine(), range.start(), range.end()).isEmpty();
   }
 
   /** Makes the region durable, in place of whatever lies under its keys. Blocks on the disk. */

@@ -1,6 +1,8 @@
 package io.rutile.store.loop;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.DemoteFailedVoters;
@@ -74,7 +76,11 @@ final class RecoveryPlans {
       known = plan.equals(newest);
       newest = plan;
     }
-    List<Consumer<Runnable>> parts = known ? List.of() : parts(plan);
+    List<Consumer<Runnable>> parts = known ? new ArrayList<>() : parts(plan);
+    RangeReport.Builder ranges = RangeReport.newBuilder();
+    if (plan.getChecksCount() > 0) {
+      parts.add(done -> store.workers().scan(() -> check(plan, ranges, done)));
+    }
     if (!parts.isEmpty()) {
       LOG.atWarn()
           .addKeyValue("step", plan.getStep())
@@ -82,7 +88,7 @@ final class RecoveryPlans {
           .log("unsafe recovery: executing plan from PD");
     }
     boolean empty = parts.isEmpty() && !plan.hasForceLeader();
-    Countdown all = new Countdown(parts.size(), () -> collect(plan, empty && !known));
+    Countdown all = new Countdown(parts.size(), () -> collect(plan, ranges, empty && !known));
     parts.forEach(part -> part.accept(all::done));
   }
 
@@ -108,21 +114,35 @@ final class RecoveryPlans {
     return parts;
   }
 
+  private void check(RecoveryPlan plan, RangeReport.Builder ranges, Runnable done) {
+    for (var asked : plan.getChecksList()) {
+      KeyRange range =
+          new KeyRange(asked.getStartKey().toByteArray(), asked.getEndKey().toByteArray());
+      if (store.quarantine().isIntact(store.engine(), range)) {
+        ranges.addIntact(asked);
+      } else {
+        ranges.addCorrupt(asked);
+      }
+    }
+    done.run();
+  }
+
   private void offer(PeerCommand command) {
     loopOf.apply(command.regionId()).offer(command);
   }
 
-  private void collect(RecoveryPlan plan, boolean resign) {
+  private void collect(RecoveryPlan plan, RangeReport.Builder ranges, boolean resign) {
     List<PeerReport> peers = new ArrayList<>();
     Countdown all =
-        new Countdown(loops.size(), () -> store.workers().install(() -> send(plan, peers)));
+        new Countdown(loops.size(), () -> store.workers().install(() -> send(plan, peers, ranges)));
     for (Mailbox<StoreCommand> loop : loops) {
       loop.offer(
           new StoreCommand.ReportPeers(
               resign,
-              found -> {
+              (found, uninitialized) -> {
                 synchronized (peers) {
                   peers.addAll(found);
+                  ranges.addAllUninitialized(uninitialized);
                 }
                 all.done();
               }));
@@ -132,6 +152,7 @@ final class RecoveryPlans {
   /** A loop's part of the report. Regions wake up, so that those with a quorum elect a leader. */
   static void describe(Collection<Peer> peers, StoreCommand.ReportPeers query) {
     List<PeerReport> reports = new ArrayList<>();
+    List<Long> uninitialized = new ArrayList<>();
     for (Peer peer : peers) {
       if (query.resign()) {
         peer.resignForced();
@@ -139,17 +160,23 @@ final class RecoveryPlans {
       if (peer.image().initialized()) {
         peer.awaken();
         reports.add(peer.describe());
+      } else {
+        uninitialized.add(peer.regionId());
       }
     }
-    query.listener().accept(reports);
+    query.listener().accept(reports, uninitialized);
   }
 
-  private void send(RecoveryPlan plan, List<PeerReport> peers) {
+  private void send(RecoveryPlan plan, List<PeerReport> peers, RangeReport.Builder ranges) {
+    addStored(peers, ranges);
+    for (KeyRange range : store.quarantine().ranges()) {
+      ranges
+          .addQuarantinedBuilder()
+          .setStartKey(ByteString.copyFrom(range.start()))
+          .setEndKey(ByteString.copyFrom(range.end()));
+    }
     StoreReport.Builder whole =
-        StoreReport.newBuilder()
-            .setStep(plan.getStep())
-            .addAllPeerReports(peers)
-            .setRanges(ranges(peers));
+        StoreReport.newBuilder().setStep(plan.getStep()).addAllPeerReports(peers).setRanges(ranges);
     synchronized (this) {
       running = false;
     }
@@ -157,16 +184,14 @@ final class RecoveryPlans {
   }
 
   /** Reads one engine snapshot, so that rows which are changing hands are not missed. */
-  private RangeReport ranges(List<PeerReport> peers) {
+  private void addStored(List<PeerReport> peers, RangeReport.Builder ranges) {
     Map<Long, Long> versions = new HashMap<>();
     for (PeerReport peer : peers) {
       Region region = peer.getRegionState().getRegion();
       versions.put(region.getId(), region.getRegionEpoch().getVersion());
     }
     try (EngineSnapshot snapshot = store.engine().snapshot()) {
-      RangeReport.Builder ranges =
-          RangeReport.newBuilder()
-              .addAllRemnants(Remnants.overlapping(snapshot, Bytes.EMPTY, Bytes.EMPTY));
+      ranges.addAllRemnants(Remnants.overlapping(snapshot, Bytes.EMPTY, Bytes.EMPTY));
       for (RegionLocalState state : LocalRecords.regionStates(snapshot)) {
         Region region = state.getRegion();
         if (state.getState() != PeerState.Tombstone
@@ -174,7 +199,6 @@ final class RecoveryPlans {
           ranges.addChanging(region);
         }
       }
-      return ranges.build();
     }
   }
 

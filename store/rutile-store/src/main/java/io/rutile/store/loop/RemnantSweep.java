@@ -1,5 +1,6 @@
 package io.rutile.store.loop;
 
+import com.google.common.primitives.Longs;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -10,6 +11,7 @@ import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.LocalKeys;
+import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.Remnants;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
@@ -82,7 +84,8 @@ final class RemnantSweep {
 
   /**
    * Runs {@code carryOut} once the rows of the peers that a plan stops are safe from an older PD,
-   * which may lead next. They can be all the copies there are.
+   * which may lead next. They can be all the copies there are. The records name the peers, so that
+   * a late message cannot create an uninitialized one again.
    */
   void guard(StoreHeartbeatResponse response, Runnable carryOut) {
     List<Long> stopped = response.getRecoveryPlan().getTombstonesList();
@@ -94,15 +97,23 @@ final class RemnantSweep {
         .workers()
         .install(() -> {
           try (WriteBatch batch = store.engine().newWriteBatch()) {
-            stopped.forEach(id -> batch.put(Cf.RAFT, LocalKeys.stoppedByRecovery(id), Bytes.EMPTY));
+            for (long id : stopped) {
+              RegionHandle peer = store.directory().handle(id);
+              if (peer != null) {
+                batch.put(
+                    Cf.RAFT, LocalKeys.stoppedByRecovery(id), Longs.toByteArray(peer.peerId()));
+              } else if (!wasStopped(id)) {
+                batch.put(Cf.RAFT, LocalKeys.stoppedByRecovery(id), Bytes.EMPTY);
+              }
+            }
             store.engine().write(batch, true);
           }
           carryOut.run();
         });
   }
 
-  private boolean wasStopped(Region region) {
-    return store.engine().get(Cf.RAFT, LocalKeys.stoppedByRecovery(region.getId())) != null;
+  private boolean wasStopped(long regionId) {
+    return store.engine().get(Cf.RAFT, LocalKeys.stoppedByRecovery(regionId)) != null;
   }
 
   /**
@@ -114,7 +125,7 @@ final class RemnantSweep {
             page.remnants().stream(),
             Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream())
         .distinct()
-        .filter(remnant -> remnant.getIndex() > 0 && !wasStopped(remnant.getRegion()))
+        .filter(remnant -> remnant.getIndex() > 0 && !wasStopped(remnant.getRegion().getId()))
         .toList();
   }
 

@@ -269,7 +269,7 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case DESTROY -> {
         if (peer != null) {
-          destroy(peer);
+          destroy(peer, message.getRegionEpoch().getVersion() == peer.image().version());
         }
       }
       case SENDER_STALE -> send(filter.tombstoneFor(peer, message));
@@ -505,8 +505,13 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void destroy(Peer peer) {
+    destroy(peer, !peer.image().isMember(peer.peerId()));
+  }
+
+  private void destroy(Peer peer, boolean sameRange) {
     if (!peer.putOffRemoval()) {
-      forget(peer, PeerBurial.prepare(store, peer.image(), PeerBurial.rowsOf(store, peer)));
+      PeerBurial.Rows rows = PeerBurial.rowsOf(store, peer, sameRange);
+      forget(peer, PeerBurial.prepare(store, peer.image(), rows));
     }
   }
 

@@ -14,6 +14,8 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.raft.core.RaftStatus;
+import io.rutile.store.pd.RegionReporter;
+import java.util.List;
 
 /** What people and recoveries have to know of one replica. Stateless. */
 final class PeerDescription {
@@ -56,9 +58,18 @@ final class PeerDescription {
                 .setRegion(replica.image().region()))
         .setIsForceLeader(forced)
         .setIsServing(!changing && serves(replica))
+        .addAllPendingPeers(pendingPeers(replica, status))
         .setHasCommitMerge(hasCommitMerge(replica, status))
         .setAppliedIndex(replica.appliedIndex())
         .build();
+  }
+
+  private static List<Long> pendingPeers(Replica replica, RaftStatus status) {
+    return RegionReporter.pendingPeers(
+            replica.image().region(), status, replica.storage().firstIndex() - 1)
+        .stream()
+        .map(peer -> peer.getId())
+        .toList();
   }
 
   private static boolean serves(Replica replica) {

@@ -7,6 +7,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.apply.ApplyResult;
 import java.util.List;
+import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
@@ -120,8 +121,10 @@ public sealed interface StoreCommand
    * A recovery wants to know the peers of this loop.
    *
    * @param resign whether forced leaders are to give up first
+   * @param listener takes the initialized peers, and the region IDs of the others
    */
-  record ReportPeers(boolean resign, Consumer<List<PeerReport>> listener) implements StoreCommand {}
+  record ReportPeers(boolean resign, BiConsumer<List<PeerReport>, List<Long>> listener)
+      implements StoreCommand {}
 
   /**
    * A recovery founds a region in place of a lost one.

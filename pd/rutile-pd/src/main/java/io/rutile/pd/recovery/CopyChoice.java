@@ -1,0 +1,119 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.pd.recovery.RangeSource.Copy;
+import io.rutile.proto.pdpb.RangeReport;
+import io.rutile.proto.pdpb.StoreReport;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.TreeMap;
+
+/**
+ * Gives each lost key to its newest copy that is not corrupt, or else to its newest corrupt one. A
+ * region on unreadable rows could never be replicated.
+ *
+ * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So a
+ * quarantined copy loses to an older one only once its store has failed to read it.
+ *
+ * <p>Guarded by the lock of {@link UnsafeRecovery}.
+ */
+final class CopyChoice {
+  /** What one store has reported during this recovery. */
+  private static final class Health {
+    final KeyRanges unchecked = new KeyRanges(List.of(KeyRange.ALL));
+    final KeyRanges usable = new KeyRanges(List.of(KeyRange.ALL));
+    List<KeyRange> quarantined = List.of();
+  }
+
+  private final Map<Long, Health> stores = new TreeMap<>();
+
+  void learn(Map<Long, StoreReport> reports) {
+    reports.forEach((store, report) -> {
+      Health health = health(store);
+      RangeReport ranges = report.getRanges();
+      health.quarantined = ranges.getQuarantinedList().stream().map(KeyRanges::of).toList();
+      ranges.getIntactList().forEach(range -> health.unchecked.take(KeyRanges.of(range)));
+      for (var range : ranges.getCorruptList()) {
+        health.unchecked.take(KeyRanges.of(range));
+        health.usable.take(KeyRanges.of(range));
+      }
+    });
+  }
+
+  /** The result is in key order. */
+  List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
+    List<Copy> ranked =
+        copies.stream()
+            .sorted(
+                Copy.AGE
+                    .reversed()
+                    .thenComparing(copy -> isQuarantined(copy.storeId(), copy.range())))
+            .toList();
+    KeyRanges left = new KeyRanges(gaps);
+    List<RangeSource> sources = new ArrayList<>();
+    for (Copy copy : ranked) {
+      for (KeyRange usable : health(copy.storeId()).usable.within(copy.range())) {
+        left.take(usable).forEach(range -> sources.add(new RangeSource(range, copy)));
+      }
+    }
+    sources.addAll(RangeSource.choose(left.all(), ranked));
+    sources.sort(Comparator.comparing(source -> source.range().start(), Bytes.ORDER));
+    return sources;
+  }
+
+  /** By store, the quarantined ranges to read before they may win over another store's copy. */
+  Map<Long, List<KeyRange>> checks(List<KeyRange> gaps, List<Copy> copies) {
+    Map<Long, List<KeyRange>> checks = new TreeMap<>();
+    for (RangeSource source : choose(gaps, copies)) {
+      Copy copy = source.copy();
+      if (copy != null) {
+        checks
+            .computeIfAbsent(copy.storeId(), _ -> new ArrayList<>())
+            .addAll(inDoubt(copy.storeId(), source.range()));
+      }
+    }
+    checks.values().removeIf(List::isEmpty);
+    checks.replaceAll((store, ranges) -> {
+      KeyRanges doubted = new KeyRanges(ranges);
+      return copies.stream()
+          .filter(other -> other.storeId() != store)
+          .flatMap(other -> doubted.take(other.range()).stream())
+          .toList();
+    });
+    checks.values().removeIf(List::isEmpty);
+    return checks;
+  }
+
+  /** A line of the plan. */
+  String describe(RangeSource source) {
+    StringBuilder line = new StringBuilder(source.describe());
+    KeyRange range = source.range();
+    Copy copy = source.copy();
+    if (copy != null && !inDoubt(copy.storeId(), range).isEmpty()) {
+      line.append("; this only copy may be corrupt");
+    }
+    stores.forEach((store, health) -> {
+      if (!health.usable.within(range).equals(List.of(range))) {
+        line.append("; the copy on store ").append(store).append(" is corrupt");
+      }
+    });
+    return line.toString();
+  }
+
+  boolean isQuarantined(long store, KeyRange range) {
+    return health(store).quarantined.stream().anyMatch(range::overlaps);
+  }
+
+  private List<KeyRange> inDoubt(long store, KeyRange range) {
+    return health(store).unchecked.within(range).stream()
+        .filter(keys -> isQuarantined(store, keys))
+        .toList();
+  }
+
+  private Health health(long store) {
+    return stores.computeIfAbsent(store, _ -> new Health());
+  }
+}
