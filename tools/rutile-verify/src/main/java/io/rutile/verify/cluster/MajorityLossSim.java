@@ -2,7 +2,6 @@ package io.rutile.verify.cluster;
 
 import static io.rutile.verify.cluster.ClusterViolation.require;
 
-import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineIterator;
@@ -12,8 +11,7 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.recovery.RecoveryException;
 import io.rutile.pd.recovery.RecoveryOutput;
 import io.rutile.pd.recovery.UnsafeRecovery;
-import io.rutile.proto.kvrpcpb.RawDeleteRequest;
-import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.pd.schedule.AdminOperators;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
@@ -38,29 +36,37 @@ import java.util.function.Supplier;
 import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A cluster of three to five stores loses some of them for good, at a random instant of a split,
  * merge or move and while others are down or lagging. PD keeps scheduling for a while. Then an
- * operator runs unsafe recovery, again if PD's leader changes, while survivors crash.
+ * operator runs unsafe recovery, again if PD's leader changes, while survivors crash. Snapshots may
+ * arrive a minute late, and one survivor may have a corrupt file.
  *
- * <p>Afterwards the cluster must have every key that a survivor's peer had at the loss, and every
- * write acknowledged since. If only one store was lost, it must have all acknowledged writes. No
- * deleted key may be back beside a write that followed its deletion. With new stores, all regions
- * must become whole and all remnants go.
+ * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the loss,
+ * and every write acknowledged since. If only one store was lost, it must have all acknowledged
+ * writes. No deleted key may be back beside a write that followed its deletion. With new stores,
+ * all regions must become whole and all remnants go.
  */
 public final class MajorityLossSim {
   /** Places that take some dozens of runs to reach. */
   public static final List<String> PROBES =
-      List.of("lost during a merge", "remnant before recovery", "recovery interrupted");
+      List.of(
+          "lost during a merge",
+          "remnant before recovery",
+          "recovery interrupted",
+          "uninitialized peer before recovery",
+          "quarantined copy checked",
+          "corrupt copy passed over",
+          "only copy corrupt",
+          "survivor asked for a rebuild");
 
   private static final long SECOND = SimWorld.SECOND;
   private static final long CALM_NANOS = 900 * SECOND;
   private static final long TIMEOUT_SECONDS = 300;
-  private static final int WRITERS = 3;
-
-  /** Ends a key that is written after the key without it was deleted. */
-  private static final String DELETED = "~";
+  private static final long WRITE_GAP_NANOS_MAX = 300 * SimWorld.MILLI;
+  private static final List<String> LIVENESS_TIMEOUTS = List.of("0s", "0s", "1s", "5s", "5s", "5s");
 
   private final SplittableRandom random;
   private final Probes probes = new Probes().declare(PROBES);
@@ -70,9 +76,10 @@ public final class MajorityLossSim {
   private final ClusterChecker checker;
   private final List<Integer> lost = new ArrayList<>();
   private final Set<String> acknowledged = new TreeSet<>();
-  private final Set<String> maybeDeleted = new TreeSet<>();
   private final Set<String> owed = new TreeSet<>();
-  private boolean writing = true;
+  private final KeyWriter writer;
+  private @Nullable CorruptSurvivor corrupt;
+  private long nextWriteNanos;
 
   private MajorityLossSim(long seed, Path directory) {
     random = new SplittableRandom(seed);
@@ -90,13 +97,15 @@ public final class MajorityLossSim {
     var config =
         ClusterSim.config(random.nextBoolean(), random.nextInt(2), false)
             .with("raftstore.consistency-check-interval", "0s");
-    if (random.nextInt(3) == 0) {
-      config = config.with("raftstore.store-liveness-timeout", "0s");
-    }
+    config =
+        config.with(
+            "raftstore.store-liveness-timeout",
+            LIVENESS_TIMEOUTS.get(random.nextInt(LIVENESS_TIMEOUTS.size())));
     cluster = new SimCluster(random.nextLong(), stores, 0, config, directory, layers, layers);
     world = new SimWorld(cluster, layers.placement(), layers.uppers(), random.split(), 0, probes);
     trouble = new ClusterTrouble(world, random.split(), UnaryOperator.identity());
     checker = new ClusterChecker(cluster, world.placement, garbage);
+    writer = new KeyWriter(world, layers.uppers(), random.split());
     world.onStep(checker::everyStep);
   }
 
@@ -110,13 +119,12 @@ public final class MajorityLossSim {
   private Probes live() {
     try {
       require(trouble.runUntilWhole(world.now() + CALM_NANOS), "the cluster is never founded");
-      for (int i = 0; i < WRITERS; i++) {
-        startWriter(i, random.split());
-      }
       churn();
       lose();
       recover();
-      writing = false;
+      pause(20 * SECOND);
+      nextWriteNanos = Long.MAX_VALUE;
+      cluster.network().heal();
       refill();
       judge();
       return probes;
@@ -126,67 +134,10 @@ public final class MajorityLossSim {
     }
   }
 
-  private void startWriter(int id, SplittableRandom own) {
-    world.start(
-        "writer-" + id,
-        self -> {
-          List<String> written = new ArrayList<>();
-          for (int i = 0; writing; i++) {
-            String key = (char) ('a' + own.nextInt(26)) + "-" + id + "-" + i + ".";
-            if (own.nextInt(4) == 0 && !written.isEmpty()) {
-              String old = written.remove(own.nextInt(written.size()));
-              if (delete(self, old)) {
-                put(self, old + DELETED);
-              }
-            } else if (put(self, key)) {
-              written.add(key);
-            }
-            self.sleep(own.nextLong(600 * SimWorld.MILLI));
-          }
-        });
-  }
-
-  private boolean put(Fiber self, String key) {
-    ByteString bytes = ByteString.copyFromUtf8(key);
-    RawPutRequest.Builder request = RawPutRequest.newBuilder().setKey(bytes).setValue(bytes);
-    boolean afterLoss = !lost.isEmpty();
-    var answer =
-        world
-            .call(
-                self,
-                bytes.toByteArray(),
-                world.now() + SECOND,
-                false,
-                (storage, context) -> storage.raw().put(request.setContext(context).build()),
-                response -> response.hasRegionError() ? response.getRegionError() : null)
-            .answer();
-    boolean done = answer != null && answer.getError().isEmpty();
-    if (done) {
-      (afterLoss ? owed : acknowledged).add(key);
-    }
-    return done;
-  }
-
-  private boolean delete(Fiber self, String key) {
-    maybeDeleted.add(key);
-    ByteString bytes = ByteString.copyFromUtf8(key);
-    RawDeleteRequest.Builder request = RawDeleteRequest.newBuilder().setKey(bytes);
-    var answer =
-        world
-            .call(
-                self,
-                bytes.toByteArray(),
-                world.now() + SECOND,
-                false,
-                (storage, context) -> storage.raw().delete(request.setContext(context).build()),
-                response -> response.hasRegionError() ? response.getRegionError() : null)
-            .answer();
-    return answer != null && answer.getError().isEmpty();
-  }
-
   /** Reshapes regions while one store at a time is away, and ends in the middle of a change. */
   private void churn() {
     int away = random.nextInt(cluster.size());
+    int lateFrom = random.nextInt(16);
     for (int round = 5 + random.nextInt(40); round > 0; round--) {
       if (random.nextInt(8) == 0) {
         if (cluster.isUp(away)) {
@@ -195,6 +146,9 @@ public final class MajorityLossSim {
           cluster.start(away);
           away = random.nextInt(cluster.size());
         }
+      }
+      if (round == lateFrom) {
+        cluster.network().delaySnapshots(60 * SECOND);
       }
       trouble.reshape();
       pause(4 * SECOND);
@@ -206,7 +160,30 @@ public final class MajorityLossSim {
     for (int i = random.nextInt(1, 6); i > 0; i--) {
       trouble.reshape();
     }
+    if (random.nextInt(3) == 0) {
+      beginMerges();
+    }
     pause(1L << random.nextInt(22, 32));
+  }
+
+  /** Runs until a store has applied a PrepareMerge, if one comes about. */
+  private void beginMerges() {
+    List<RegionInfo> regions = world.placement.regions();
+    for (int i = 1; i < regions.size(); i++) {
+      int side = random.nextInt(2);
+      world.placement.order(
+          new AdminOperators.Merge(regions.get(i - side).id(), regions.get(i - 1 + side).id()));
+    }
+    long deadline = world.now() + 5 * SECOND;
+    while (world.now() < deadline
+        && IntStream.range(0, cluster.size()).noneMatch(this::isMerging)) {
+      pause(50 * SimWorld.MILLI);
+    }
+  }
+
+  private boolean isMerging(int store) {
+    return LocalRecords.regionStates(cluster.engine(store)).stream()
+        .anyMatch(state -> state.getState() == PeerState.Merging);
   }
 
   private void lose() {
@@ -215,8 +192,17 @@ public final class MajorityLossSim {
     int count = random.nextInt(8) == 0 ? 1 : random.nextInt(2, cluster.size());
     lost.addAll(order.subList(0, count));
     lost.forEach(trouble::crash);
+    if (random.nextInt(5) < 2) {
+      int store = order.getLast();
+      corrupt =
+          new CorruptSurvivor(
+              world,
+              store,
+              keys(cluster.engine(store), Region.getDefaultInstance()),
+              random.split());
+    }
     for (int store : survivors()) {
-      noteCopies(cluster.engine(store));
+      noteCopies(store);
       cluster.latency(store).heal();
       if (random.nextInt(3) == 0) {
         trouble.crash(store);
@@ -227,11 +213,15 @@ public final class MajorityLossSim {
     }
     pause(5 * SECOND);
     survivors().stream().filter(store -> !cluster.isUp(store)).forEach(cluster::start);
+    if (corrupt != null) {
+      corrupt.strike();
+    }
     pause(60 * SECOND);
   }
 
   /** Rows that a power cut takes from the engine count too, if the Raft log has them. */
-  private void noteCopies(KvEngine engine) {
+  private void noteCopies(int store) {
+    KvEngine engine = cluster.engine(store);
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {
       if (state.getState() == PeerState.Merging) {
         probes.hit("lost during a merge");
@@ -240,7 +230,8 @@ public final class MajorityLossSim {
         Region region = state.getRegion();
         RaftApplyState applied =
             Objects.requireNonNull(LocalRecords.applyState(engine, region.getId()));
-        if (ApplyStates.durableIndex(applied) == applied.getAppliedIndex()) {
+        if (ApplyStates.durableIndex(applied) == applied.getAppliedIndex()
+            && (corrupt == null || !corrupt.spoils(store, region))) {
           owed.addAll(keys(engine, region));
         }
       }
@@ -252,6 +243,9 @@ public final class MajorityLossSim {
     await(() -> begin(ids), () -> "the recovery does not begin");
     if (survivors().stream().anyMatch(this::hasRemnants)) {
       probes.hit("remnant before recovery");
+    }
+    if (survivors().stream().anyMatch(this::hasUninitializedPeer)) {
+      probes.hit("uninitialized peer before recovery");
     }
     if (random.nextInt(3) == 0) {
       pause(40 * SECOND);
@@ -271,6 +265,20 @@ public final class MajorityLossSim {
     await(() -> !recovery().isRunning(), () -> "the recovery does not end");
     List<RecoveryOutput> shown = recovery().show();
     require(shown.getLast().info().equals("Unsafe recovery finished"), shown.toString());
+    if (shown.toString().contains("check copies")) {
+      probes.hit("quarantined copy checked");
+    }
+    if (shown.toString().contains("is corrupt")) {
+      probes.hit("corrupt copy passed over");
+    }
+    if (corrupt != null) {
+      corrupt.afterRecovery(survivors());
+    }
+  }
+
+  private boolean hasUninitializedPeer(int store) {
+    return world.placement.everReported().stream()
+        .anyMatch(id -> cluster.hasPeer(store, id) && cluster.store(store).region(id).isEmpty());
   }
 
   private UnsafeRecovery recovery() {
@@ -292,6 +300,9 @@ public final class MajorityLossSim {
       cluster.start(store);
     }
     await(
+        () -> corrupt == null || corrupt.isRepaired(),
+        () -> "the corrupt file stays: " + trouble.unsettled());
+    await(
         () ->
             world.clients.isEmpty()
                 && trouble.runUntilWhole(world.now())
@@ -311,15 +322,10 @@ public final class MajorityLossSim {
     for (RegionInfo region : world.placement.regions()) {
       present.addAll(keys(cluster.engine(cluster.indexOf(region.leaderStoreId())), region.meta()));
     }
-    if (lost.size() == 1) {
+    if (lost.size() == 1 && (corrupt == null || !corrupt.losesARow())) {
       owed.addAll(acknowledged);
     }
-    owed.removeAll(maybeDeleted);
-    owed.removeAll(present);
-    require(owed.isEmpty(), "keys are lost: " + owed);
-    for (String key : maybeDeleted) {
-      require(!present.contains(key) || !present.contains(key + DELETED), key + " has reappeared");
-    }
+    writer.check(owed, present);
     await(
         () -> IntStream.range(0, cluster.size()).noneMatch(this::hasRemnants),
         () -> "remnants are never deleted");
@@ -346,7 +352,21 @@ public final class MajorityLossSim {
   }
 
   private void pause(long maxNanos) {
-    world.run(world.now() + random.nextLong(maxNanos));
+    runFor(random.nextLong(maxNanos));
+  }
+
+  private void runFor(long nanos) {
+    long end = world.now() + nanos;
+    while (world.now() < end) {
+      if (world.now() >= nextWriteNanos) {
+        writer.send(lost.isEmpty() ? acknowledged : owed);
+        nextWriteNanos = world.now() + random.nextLong(WRITE_GAP_NANOS_MAX);
+      }
+      world.run(Math.min(end, nextWriteNanos));
+      if (corrupt != null) {
+        corrupt.watch();
+      }
+    }
   }
 
   private void await(BooleanSupplier condition, Supplier<String> otherwise) {
@@ -355,7 +375,7 @@ public final class MajorityLossSim {
       if (world.now() >= deadline) {
         throw new ClusterViolation(otherwise.get());
       }
-      world.run(world.now() + SECOND);
+      runFor(SECOND);
     }
   }
 }

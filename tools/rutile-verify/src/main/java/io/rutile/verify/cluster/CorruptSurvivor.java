@@ -1,0 +1,109 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.proto.metapb.Region;
+import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.Remnants;
+import io.rutile.store.testing.SimCluster;
+import java.nio.charset.StandardCharsets;
+import java.util.List;
+import java.util.SplittableRandom;
+
+/**
+ * A corrupt file on a store that survives a {@link MajorityLossSim}: of its own records, or of
+ * rows, of which at most one is unreadable.
+ */
+final class CorruptSurvivor {
+  private final SimCluster cluster;
+  private final Probes probes;
+  private final int store;
+  private final boolean metadata;
+  private final KeyRange file;
+  private final byte[] badKey;
+
+  /** Chooses the file. */
+  CorruptSurvivor(SimWorld world, int store, List<String> keys, SplittableRandom random) {
+    this.cluster = world.cluster;
+    this.probes = world.probes;
+    this.store = store;
+    metadata = random.nextInt(4) == 0;
+    boolean readable = metadata || keys.isEmpty() || random.nextInt(3) == 0;
+    badKey =
+        (readable ? "m" : keys.get(random.nextInt(keys.size()))).getBytes(StandardCharsets.UTF_8);
+    file =
+        new KeyRange(
+            DataKeys.of(new byte[] {(byte) (badKey[0] - random.nextInt(20))}),
+            DataKeys.of(new byte[] {(byte) (badKey[0] + random.nextInt(1, 20))}));
+  }
+
+  boolean losesARow() {
+    return badKey.length > 1;
+  }
+
+  /** Whether that store's copy of the region has the unreadable row. */
+  boolean spoils(int holder, Region region) {
+    return holder == store
+        && losesARow()
+        && Bytes.inRange(
+            badKey, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
+  }
+
+  /** Corrupts the file, and has the running store notice. */
+  void strike() {
+    KeyRange block = new KeyRange(DataKeys.of(badKey), Bytes.next(DataKeys.of(badKey)));
+    var data = cluster.data(store);
+    data.corruptFile(metadata ? Cf.RAFT : Cf.DEFAULT, file, block);
+    data.integrity().files().forEach(each -> data.integrity().verify(each.name()));
+  }
+
+  /** A rebuild would take the store's rows away from the recovery. A restart stands in for it. */
+  void watch() {
+    if (metadata
+        && cluster.isUp(store)
+        && cluster.store(store).quarantine().reopenNeeded().toCompletableFuture().isDone()) {
+      probes.hit("survivor asked for a rebuild");
+      require(
+          Remnants.from(cluster.engine(store), Bytes.EMPTY, 1).isEmpty(),
+          "a store with remnants asks for a rebuild");
+      replaceFile();
+    }
+  }
+
+  /**
+   * A region may be founded on the unreadable row only if no other survivor has a copy. It could
+   * not be replicated, so the file is then made readable. All else is left to the repair.
+   */
+  void afterRecovery(List<Integer> survivors) {
+    boolean alone =
+        cluster.store(store).regions().stream()
+            .map(status -> status.region())
+            .anyMatch(region ->
+                spoils(store, region)
+                    && region.getPeersList().stream().filter(RegionImage::isVoter).count() == 1);
+    KeyRange row = new KeyRange(badKey, Bytes.next(badKey));
+    if (alone && !cluster.store(store).quarantine().isIntact(cluster.engine(store), row)) {
+      probes.hit("only copy corrupt");
+      for (int other : survivors) {
+        require(
+            Remnants.overlapping(cluster.engine(other), row.start(), row.end()).isEmpty(),
+            "a corrupt copy was preferred to that of store " + cluster.storeId(other));
+      }
+      replaceFile();
+    }
+  }
+
+  boolean isRepaired() {
+    return cluster.data(store).integrity().files().isEmpty();
+  }
+
+  private void replaceFile() {
+    cluster.data(store).recoverFiles();
+    cluster.stop(store);
+    cluster.start(store);
+  }
+}

@@ -1,0 +1,134 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.error.Async;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.RawDeleteRequest;
+import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.txn.request.RequestScope;
+import io.rutile.txn.storage.TxnStorage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import java.util.concurrent.CompletionStage;
+import java.util.function.BiFunction;
+import java.util.function.Consumer;
+
+/**
+ * Writes distinct raw keys and deletes some, without waiting for answers. Some requests take a
+ * route that PD gave long ago, to find a replaced region that still serves.
+ */
+final class KeyWriter {
+  /** Ends a key that is written after the key without it was deleted. */
+  private static final String DELETED = "~";
+
+  private final SimWorld world;
+  private final SimUpper[] uppers;
+  private final SplittableRandom random;
+  private final List<RegionInfo> routes = new ArrayList<>();
+  private final List<String> written = new ArrayList<>();
+  private final ArrayDeque<String> deleted = new ArrayDeque<>();
+  private final Set<String> maybeDeleted = new TreeSet<>();
+  private int keys;
+
+  KeyWriter(SimWorld world, SimUpper[] uppers, SplittableRandom random) {
+    this.world = world;
+    this.uppers = uppers;
+    this.random = random;
+  }
+
+  /** Sends one request. A key is added to the set when its put succeeds. */
+  void send(Set<String> acknowledged) {
+    if (!deleted.isEmpty()) {
+      put(deleted.remove() + DELETED, acknowledged::add);
+    } else if (random.nextInt(4) == 0 && !written.isEmpty()) {
+      delete(written.remove(random.nextInt(written.size())));
+    } else {
+      put(
+          (char) ('a' + random.nextInt(26)) + "-" + keys++ + ".",
+          key -> {
+            acknowledged.add(key);
+            written.add(key);
+          });
+    }
+  }
+
+  /** Requires the owed keys, and that no deleted key is back beside a write that followed it. */
+  void check(Set<String> owed, Set<String> present) {
+    List<String> missing =
+        owed.stream().filter(key -> !present.contains(key) && !maybeDeleted.contains(key)).toList();
+    require(missing.isEmpty(), "keys are lost: " + missing);
+    for (String key : maybeDeleted) {
+      require(!present.contains(key) || !present.contains(key + DELETED), key + " has reappeared");
+    }
+  }
+
+  private void put(String key, Consumer<String> done) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    RawPutRequest.Builder request = RawPutRequest.newBuilder().setKey(bytes).setValue(bytes);
+    call(
+        bytes,
+        (storage, context) -> storage.raw().put(request.setContext(context).build()),
+        answer -> {
+          if (!answer.hasRegionError() && answer.getError().isEmpty()) {
+            done.accept(key);
+          }
+        });
+  }
+
+  private void delete(String key) {
+    ByteString bytes = ByteString.copyFromUtf8(key);
+    RawDeleteRequest.Builder request = RawDeleteRequest.newBuilder().setKey(bytes);
+    call(
+        bytes,
+        (storage, context) -> {
+          maybeDeleted.add(key);
+          return storage.raw().delete(request.setContext(context).build());
+        },
+        answer -> {
+          if (!answer.hasRegionError() && answer.getError().isEmpty()) {
+            deleted.add(key);
+          } else if (answer.getRegionError().hasNotLeader()) {
+            maybeDeleted.remove(key);
+          }
+        });
+  }
+
+  private <A> void call(
+      ByteString key,
+      BiFunction<TxnStorage, Context, CompletionStage<A>> request,
+      Consumer<A> done) {
+    RegionInfo region = world.placement.locate(key.toByteArray());
+    if (region == null) {
+      return;
+    }
+    routes.add(region);
+    Peer peer = region.leaderHint();
+    RegionInfo old = routes.get(random.nextInt(routes.size()));
+    if (random.nextInt(3) == 0 && old.contains(key.toByteArray())) {
+      region = old;
+      peer = old.peers().get(random.nextInt(old.peers().size()));
+    }
+    int store = world.cluster.indexOf(peer.getStoreId());
+    if (world.cluster.isUp(store)) {
+      Context context =
+          Context.newBuilder()
+              .setRegionId(region.id())
+              .setRegionEpoch(region.epoch())
+              .setPeer(peer)
+              .build();
+      RequestScope.run(
+          () -> false,
+          () -> false,
+          uppers[store].eventLoop(),
+          () -> Async.thenAccept(request.apply(uppers[store].storage(), context), done));
+    }
+  }
+}
