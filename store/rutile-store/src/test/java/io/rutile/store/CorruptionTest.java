@@ -18,6 +18,7 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.ScrubStatus;
 import io.rutile.store.heal.Scrubber;
+import io.rutile.store.region.RegionImage;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Files;
@@ -233,6 +234,47 @@ class CorruptionTest {
 
     assertThat(report.getPeerReportsList()).isEmpty();
     assertThat(cluster.store(BAD).quarantine().reopenNeeded().toCompletableFuture()).isNotDone();
+  }
+
+  @Test
+  void aSurvivorWithUnreadableRecordsRecoversAsAForcedLeader() {
+    start(3, true);
+    cluster.pd().keepRemnants(true);
+    Region region = region("a");
+    cluster.crash(1);
+    cluster.crash(2);
+    cluster.engine(BAD).sync();
+    KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
+    cluster.data(BAD).corruptFile(Cf.RAFT, local, local);
+
+    assertThat(UnsafeRecoveryTest.step(cluster, BAD, RecoveryPlan.newBuilder()).hasRanges())
+        .isFalse();
+    UnsafeRecoveryTest.step(cluster, BAD, UnsafeRecoveryTest.force(cluster, region.getId(), 1, 2));
+    UnsafeRecoveryTest.step(
+        cluster,
+        BAD,
+        UnsafeRecoveryTest.demote(cluster, region, 1, 2).addTombstones(region("t").getId()));
+
+    client.put("b", "b");
+    assertThat(client.get("a")).isEqualTo("a");
+  }
+
+  @Test
+  void theRowsOfAStoppedPeerStayOutvotedAcrossRestarts() {
+    start(1, false);
+    cluster.pd().keepRemnants(true);
+    cluster.store(BAD).quarantine().onOutvoted(new RegionImage(region("h"), badPeer("h")), 9);
+    UnsafeRecoveryTest.step(
+        cluster, BAD, RecoveryPlan.newBuilder().addTombstones(region("h").getId()));
+
+    for (int restarts = 0; restarts < 2; restarts++) {
+      cluster.runNanos(SECOND);
+      restart();
+    }
+
+    KeyRange rows = new KeyRange(bytes("g"), bytes("p"));
+    assertThat(cluster.store(BAD).quarantine().ranges()).containsExactly(rows);
+    assertThat(cluster.store(BAD).quarantine().isIntact(cluster.engine(BAD), rows)).isFalse();
   }
 
   @Test

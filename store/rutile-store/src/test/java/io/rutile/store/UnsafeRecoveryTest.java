@@ -468,6 +468,8 @@ class UnsafeRecoveryTest {
       cluster.start(1);
 
       assertThat(cluster.runUntil(() -> cluster.hasPeer(1, id), 60 * SECOND)).isFalse();
+      assertThat(step(cluster, 1, RecoveryPlan.newBuilder()).getRanges().getStoppedPeersList())
+          .containsExactly(learner.getId());
     }
   }
 

@@ -7,6 +7,7 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.DemoteFailedVoters;
 import io.rutile.proto.pdpb.RecoveryPlan;
+import io.rutile.proto.pdpb.StoreReport;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -30,7 +31,7 @@ final class PlanDigest {
   }
 
   /** What a recovery with forced leaders is going to do. */
-  static List<String> ofMixed(RecoverySurvey survey) {
+  static List<String> ofMixed(RecoverySurvey survey, Map<Long, StoreReport> reports) {
     List<String> lines = new ArrayList<>();
     KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
     for (ReportedPeer peer : survey.newest()) {
@@ -45,6 +46,14 @@ final class PlanDigest {
     RangeSource.choose(holes.all(), survey.remnants()).forEach(hole -> lines.add(hole.describe()));
     if (survey.hasUncoveredCopy()) {
       lines.add("stale peers hold the last copy of some keys, so the recovery will stop early");
+    }
+    if (!lines.isEmpty()) {
+      lines.add(
+          "TiKV's protocol is used, since these stores cannot recover by key range: "
+              + reports.entrySet().stream()
+                  .filter(report -> !report.getValue().hasRanges())
+                  .map(Map.Entry::getKey)
+                  .toList());
     }
     return lines;
   }

@@ -23,8 +23,8 @@ import java.util.TreeMap;
  * new region on the store with the {@linkplain CopyChoice best} remnant. No step deletes rows, and
  * each follows from the latest reports alone, so an interrupted recovery can simply be run again.
  *
- * <p>A region that has a quorum gets time to elect a leader or finish a merge. Replacing it after
- * that is safe too, since the best log of a quorum has every acknowledged write.
+ * <p>A region that has a quorum gets time to elect a leader, finish a merge or catch a member up.
+ * Replacing it after that is safe too, since the best log of a quorum has every acknowledged write.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */

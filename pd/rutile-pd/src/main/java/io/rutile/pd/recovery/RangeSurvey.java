@@ -7,21 +7,23 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.StoreReport;
 import java.util.ArrayList;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The key ranges that no working region serves, and the peers in them, by the reports of all live
  * stores. A region works if its leader says that it serves and a quorum of its voters has reported
- * and needs no snapshot. Why another does not is of no interest. Immutable once built.
+ * and needs no snapshot, and no member {@linkplain #hasStuckMember is stuck}. Why another does not
+ * is of no interest. Immutable once built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
   private KeyRanges gaps;
+  private final Set<Long> stoppedPeers = new HashSet<>();
   private final Map<Long, List<Long>> stranded = new TreeMap<>();
   private final Set<Long> hopeful = new TreeSet<>();
 
@@ -30,6 +32,7 @@ final class RangeSurvey {
 
   RangeSurvey(Map<Long, StoreReport> reports) {
     reports.forEach((store, report) -> {
+      stoppedPeers.addAll(report.getRanges().getStoppedPeersList());
       for (var each : report.getPeerReportsList()) {
         ReportedPeer peer = new ReportedPeer(store, each);
         peers.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
@@ -49,7 +52,7 @@ final class RangeSurvey {
       for (ReportedPeer leader : working.values()) {
         gaps.take(KeyRanges.of(leader.region()));
       }
-    } while (working.values().removeIf(leader -> blocksGap(leader, reports)));
+    } while (working.values().removeIf(this::hasStuckMember));
     for (List<ReportedPeer> ofRegion : peers.values()) {
       for (ReportedPeer peer : ofRegion) {
         if (isInGap(peer.region())) {
@@ -68,24 +71,19 @@ final class RangeSurvey {
   }
 
   /**
-   * Whether a member holds rows of a gap until it gets a snapshot, which corruption on either side
-   * can prevent. Its region is then replaced too.
+   * A member that missed a split holds rows of a gap, and may never catch up. One that an
+   * interrupted recovery has stopped never returns. Stopping only that member would cost its region
+   * a vote for good, so the whole region is replaced.
    */
-  private boolean blocksGap(ReportedPeer leader, Map<Long, StoreReport> reports) {
+  private boolean hasStuckMember(ReportedPeer leader) {
+    List<ReportedPeer> reported = peers.getOrDefault(leader.regionId(), List.of());
     for (Peer member : leader.region().getPeersList()) {
-      if (leader.report().getPendingPeersList().contains(member.getId())
-          && (hasCorruption(reports.get(leader.storeId()))
-              || hasCorruption(reports.get(member.getStoreId())))
-          && peers.getOrDefault(leader.regionId(), List.of()).stream()
-              .anyMatch(peer -> peer.is(member) && isInGap(peer.region()))) {
+      ReportedPeer peer = reported.stream().filter(one -> one.is(member)).findAny().orElse(null);
+      if (peer == null ? stoppedPeers.contains(member.getId()) : isInGap(peer.region())) {
         return true;
       }
     }
     return false;
-  }
-
-  private static boolean hasCorruption(@Nullable StoreReport report) {
-    return report != null && report.getRanges().getQuarantinedCount() > 0;
   }
 
   private void strand(long regionId, long storeId) {
@@ -96,16 +94,11 @@ final class RangeSurvey {
     return !gaps.overlapping(KeyRanges.of(region)).isEmpty();
   }
 
-  /** A lagging member of a working region must keep its vote; catching up frees the gap's rows. */
   private void classify(ReportedPeer peer, Map<Long, ReportedPeer> working) {
     occupants.add(peer.region());
-    ReportedPeer live = working.get(peer.regionId());
-    if (live != null && live.region().getPeersList().stream().anyMatch(peer::is)) {
-      hopeful.add(peer.regionId());
-      return;
-    }
     strand(peer.regionId(), peer.storeId());
-    if (live == null && (hasQuorum(peer.region(), List.of()) || peer.isApplying())) {
+    if (!working.containsKey(peer.regionId())
+        && (hasQuorum(peer.region(), List.of()) || peer.isApplying())) {
       hopeful.add(peer.regionId());
     }
   }

@@ -26,12 +26,14 @@ final class RemnantRelease {
   private final long storeId;
   private final long nowNanos;
   private final long ageNanos;
+  private final boolean blocksRepair;
 
   private RemnantRelease(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
     this.image = image;
     this.storeId = request.getStats().getStoreId();
     this.nowNanos = nowNanos;
     this.ageNanos = TimeUnit.MILLISECONDS.toNanos(request.getRemnantsAgeMs());
+    this.blocksRepair = request.getRemnantsBlockRepair();
   }
 
   static ReleasedRemnants of(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
@@ -58,9 +60,13 @@ final class RemnantRelease {
                     && hasLiveMajority(region));
   }
 
-  /** Only its first snapshot shows that all rows of a recovered region can be read. */
+  /**
+   * Only its first snapshot shows that all rows of a recovered region can be read. A corrupt store
+   * cannot wait for that, since it may be the one to receive it.
+   */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
-    return region.epoch().getVersion()
+    return !blocksRepair
+        && region.epoch().getVersion()
             >= remnant.getRegionEpoch().getVersion() + RangeRecovery.VERSION_MARGIN
         && region.voters().size() == 1
         && image.config().replication().maxReplicas() > 1;

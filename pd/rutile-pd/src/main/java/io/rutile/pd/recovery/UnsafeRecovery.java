@@ -263,7 +263,7 @@ public final class UnsafeRecovery {
     if (ranges == null) {
       advanceMixed();
     } else if (!RangeRecovery.isSupported(reports)) {
-      fail("a store was downgraded");
+      fail("a store was downgraded, or its records are corrupt; run the recovery again");
     } else if (dryRun) {
       advanceDryRun(ranges);
     } else {
@@ -308,6 +308,7 @@ public final class UnsafeRecovery {
   private boolean enterChecks(RangeRecovery recovery, List<KeyRange> gaps) {
     Map<Long, RecoveryPlan> checks = recovery.checks(gaps, reports);
     if (!checks.isEmpty()) {
+      planShown = false; // the results may change it
       enter(RecoveryStage.CHECK_COPIES, checks);
     }
     return !checks.isEmpty();
@@ -335,7 +336,7 @@ public final class UnsafeRecovery {
               return store != null && store.isTiFlash();
             });
     if (!planShown && failure == null) {
-      showPlan(PlanDigest.ofMixed(survey));
+      showPlan(PlanDigest.ofMixed(survey, reports));
     }
     try {
       int from = Math.max(0, PLANNED.indexOf(stage));

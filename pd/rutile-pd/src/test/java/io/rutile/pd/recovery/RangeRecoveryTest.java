@@ -108,14 +108,14 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aLaggingMemberOfAWorkingRegionIsLeftToCatchUp() {
+  void aMemberThatLagsInALostRangeGetsTimeAndThenStopsWithItsRegion() {
     peer(one, voters(10, "", "", 3, 1, 2, 3));
     peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
 
     RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
 
-    assertThat(survey.gaps()).hasSize(1);
-    assertThat(survey.stranded()).isEmpty();
+    assertThat(survey.hopeful()).containsExactly(10L);
+    assertThat(survey.stranded().get(10L)).containsExactlyInAnyOrder(1L, 2L);
     assertThat(survey.vacantGaps()).isEmpty();
   }
 
@@ -176,6 +176,9 @@ class RangeRecoveryTest {
     assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked)).isEmpty();
     assertThat(released(imageWith(replicated, 10L), asked)).isEmpty();
     assertThat(released(imageWith(replicated), asked)).containsExactly(0);
+    asked.setRemnantsBlockRepair(true);
+    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked))
+        .containsExactly(0);
   }
 
   @Test
@@ -228,19 +231,18 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aWorkingRegionIsReplacedIfCorruptionKeepsAMemberInALostRange() {
-    Region region = voters(10, "m", "", 4, 1, 2, 5);
+  void aRegionThatAnInterruptedRecoveryHasStoppedInPartIsReplaced() {
+    Region region = voters(10, "", "", 4, 1, 2, 5);
     StoreReport.Builder five = StoreReport.newBuilder();
-    peer(one, voters(10, "", "", 3, 1, 2, 5));
-    peer(two, region).setIsServing(true).addPendingPeers(region.getPeers(0).getId());
+    peer(two, region).setIsServing(true);
     peer(five, region);
     Supplier<RangeSurvey> survey =
         () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
     assertThat(survey.get().stranded()).isEmpty();
 
-    one.getRangesBuilder().addQuarantinedBuilder();
+    one.getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
 
-    assertThat(survey.get().stranded().get(10L)).containsExactlyInAnyOrder(1L, 2L, 5L);
+    assertThat(survey.get().stranded().get(10L)).containsExactlyInAnyOrder(2L, 5L);
   }
 
   /** Stores 2, 3 and 4 were last heard as many seconds ago. */

@@ -11,6 +11,7 @@ import io.rutile.engine.api.FileIntegrity;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.region.DataKeys;
@@ -142,6 +143,7 @@ public final class Healer implements Agent {
         probe(image);
       }
     }
+    remnants().forEach(remnant -> saved.verdictsOn(remnant.getRegion()).forEach(this::add));
   }
 
   @Override
@@ -348,24 +350,29 @@ public final class Healer implements Agent {
       }
       case Corruption.OfMetadata _ -> {
         // The stored states may be unreadable; the rebuild asks PD before it sets anything aside.
-        if (corruption.isRepairable()
-            && parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
-            && !hasRemnants()) {
+        if (corruption.isRepairable() && holdsNoRows()) {
           quarantine.needReopen();
         }
       }
     }
   }
 
-  /** They may be last copies. If their records are corrupt, no recovery could use them. */
-  private boolean hasRemnants() {
+  /** Rows pass from peers to remnants and back, so the directory is read before and after. */
+  private boolean holdsNoRows() {
+    return parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY)
+        && remnants().isEmpty()
+        && parts.directory().isFree(Bytes.EMPTY, Bytes.EMPTY);
+  }
+
+  /** None if their records are corrupt, since no recovery could use them. */
+  private List<Remnant> remnants() {
     try {
-      return !Remnants.overlapping(engine, Bytes.EMPTY, Bytes.EMPTY).isEmpty();
+      return Remnants.overlapping(engine, Bytes.EMPTY, Bytes.EMPTY);
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e)) {
         throw e;
       }
-      return false;
+      return List.of();
     }
   }
 

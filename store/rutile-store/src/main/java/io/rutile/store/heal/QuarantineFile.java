@@ -2,15 +2,21 @@ package io.rutile.store.heal;
 
 import static java.nio.charset.StandardCharsets.US_ASCII;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.file.AtomicFile;
 import io.rutile.engine.api.FileIntegrity;
+import io.rutile.proto.metapb.Region;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionImage;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
 import java.util.Set;
 import java.util.TreeSet;
 import org.slf4j.Logger;
@@ -26,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * unreadable REGION_ID PEER_ID
  * </pre>
  *
- * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file or peer
- * that the store has, so one that is stale or garbled does no harm.
+ * <p>It holds no keys, so it needs no encryption. A line counts only if it names a file, a peer or
+ * the region of a remnant that the store has, so one that is stale or garbled does no harm.
  *
  * <p>Owned by: the healer.
  */
@@ -39,8 +45,11 @@ final class QuarantineFile {
   private static final String UNREADABLE = "unreadable ";
 
   private final Path path;
-  private Set<String> stored = Set.of();
+  private NavigableSet<String> stored = new TreeSet<>();
   private boolean failing;
+
+  /** The lines of each verdict. They outlast their peers, whose rows may stay as remnants. */
+  private final Map<Corruption, Set<String>> verdicts = new HashMap<>();
 
   QuarantineFile(Path directory) {
     this.path = directory.resolve(NAME);
@@ -49,7 +58,7 @@ final class QuarantineFile {
   /** Returns whether the file lists anything. A store starts even if it cannot be read. */
   boolean load() {
     try {
-      stored = Set.copyOf(new String(Files.readAllBytes(path), US_ASCII).lines().toList());
+      stored = new TreeSet<>(new String(Files.readAllBytes(path), US_ASCII).lines().toList());
     } catch (NoSuchFileException e) {
       return false;
     } catch (IOException e) {
@@ -73,9 +82,30 @@ final class QuarantineFile {
     return stored.contains(line(UNREADABLE, replica));
   }
 
+  /** What was listed for the peer that left these rows. It stays listed while it is known. */
+  List<Corruption> verdictsOn(Region remnant) {
+    KeyRange range =
+        new KeyRange(remnant.getStartKey().toByteArray(), remnant.getEndKey().toByteArray());
+    List<Corruption> found = new ArrayList<>();
+    for (String kind : List.of(OUTVOTED, UNREADABLE)) {
+      String prefix = kind + remnant.getId() + " ";
+      String line = stored.ceiling(prefix);
+      if (line != null && line.startsWith(prefix)) {
+        String cause = "the removed replica of region " + remnant.getId() + " was " + kind.strip();
+        found.add(
+            kind.equals(OUTVOTED)
+                ? new Corruption.Outvoted(range, cause)
+                : new Corruption.Unreadable(range, cause));
+        verdicts.put(found.getLast(), new TreeSet<>(Set.of(line)));
+      }
+    }
+    return found;
+  }
+
   /** Writes only what has changed. A failure does not hold up the repair; the next call retries. */
   void save(List<Corruption> known, RegionDirectory directory) {
-    Set<String> lines = new TreeSet<>();
+    verdicts.keySet().retainAll(known);
+    NavigableSet<String> lines = new TreeSet<>();
     for (Corruption corruption : known) {
       lines.addAll(
           switch (corruption) {
@@ -107,10 +137,12 @@ final class QuarantineFile {
     }
   }
 
-  private static List<String> lines(String kind, Corruption corruption, RegionDirectory directory) {
-    return directory.overlapping(corruption.range().start(), corruption.range().end()).stream()
-        .map(replica -> line(kind, replica))
-        .toList();
+  private Set<String> lines(String kind, Corruption corruption, RegionDirectory directory) {
+    Set<String> lines = verdicts.computeIfAbsent(corruption, _ -> new TreeSet<>());
+    directory
+        .overlapping(corruption.range().start(), corruption.range().end())
+        .forEach(replica -> lines.add(line(kind, replica)));
+    return lines;
   }
 
   private static String line(String kind, RegionImage replica) {

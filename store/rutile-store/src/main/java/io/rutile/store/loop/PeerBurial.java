@@ -1,11 +1,13 @@
 package io.rutile.store.loop;
 
 import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.apply.LogTail;
 import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.StoreContext;
@@ -15,6 +17,7 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.region.Remnants;
 import java.util.function.Consumer;
+import java.util.function.Supplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -78,16 +81,16 @@ public final class PeerBurial {
     store.directory().beginClearing(image);
     return () -> {
       KvEngine engine = store.engine();
-      Region region = newest(engine, image);
+      Region region = orIfCorrupt(() -> newest(engine, image), image.region());
+      Remnant applied = orIfCorrupt(() -> Remnants.of(engine, region), Remnants.of(region, 0, 0));
       bury(
           engine,
           region,
           batch -> {
             switch (rows) {
-              case KEEP -> Remnants.keep(batch, Remnants.of(engine, region));
+              case KEEP -> Remnants.keep(batch, applied);
               case KEEP_WITH_LOG ->
-                  Remnants.keep(
-                      batch, LogTail.replay(store.raftLog(), Remnants.of(engine, region), batch));
+                  Remnants.keep(batch, LogTail.replay(store.raftLog(), applied, batch));
               case DELETE ->
                   Remnants.deleteRows(
                       batch, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
@@ -95,6 +98,18 @@ public final class PeerBurial {
           });
       store.directory().endClearing(image);
     };
+  }
+
+  /** A store that exits over a corrupt record cannot start again, and may hold last copies. */
+  static <T> T orIfCorrupt(Supplier<T> read, T fallback) {
+    try {
+      return read.get();
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return fallback;
+    }
   }
 
   static void bury(KvEngine engine, Region region) {

@@ -1,9 +1,14 @@
 package io.rutile.store.loop;
 
+import com.google.common.primitives.Longs;
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.DemoteFailedVoters;
 import io.rutile.proto.pdpb.PeerReport;
@@ -17,6 +22,8 @@ import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
+import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.Remnants;
 import java.util.ArrayList;
@@ -168,7 +175,6 @@ final class RecoveryPlans {
   }
 
   private void send(RecoveryPlan plan, List<PeerReport> peers, RangeReport.Builder ranges) {
-    addStored(peers, ranges);
     for (KeyRange range : store.quarantine().ranges()) {
       ranges
           .addQuarantinedBuilder()
@@ -176,7 +182,19 @@ final class RecoveryPlans {
           .setEndKey(ByteString.copyFrom(range.end()));
     }
     StoreReport.Builder whole =
-        StoreReport.newBuilder().setStep(plan.getStep()).addAllPeerReports(peers).setRanges(ranges);
+        StoreReport.newBuilder().setStep(plan.getStep()).addAllPeerReports(peers);
+    try {
+      addStored(peers, ranges);
+      whole.setRanges(ranges);
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      // PD then uses forced leaders, which need only what the peers have in memory.
+      LOG.atWarn()
+          .addKeyValue("error", e.getMessage())
+          .log("unsafe recovery: cannot recover by key range, the store's records are corrupt");
+    }
     synchronized (this) {
       running = false;
     }
@@ -191,12 +209,25 @@ final class RecoveryPlans {
       versions.put(region.getId(), region.getRegionEpoch().getVersion());
     }
     try (EngineSnapshot snapshot = store.engine().snapshot()) {
+      addStopped(snapshot, ranges);
       ranges.addAllRemnants(Remnants.overlapping(snapshot, Bytes.EMPTY, Bytes.EMPTY));
       for (RegionLocalState state : LocalRecords.regionStates(snapshot)) {
         Region region = state.getRegion();
         if (state.getState() != PeerState.Tombstone
             && versions.getOrDefault(region.getId(), 0L) != region.getRegionEpoch().getVersion()) {
           ranges.addChanging(region);
+        }
+      }
+    }
+  }
+
+  /** Reads all of the store's records, so that no later stage meets a corrupt one. */
+  private static void addStopped(EngineSnapshot snapshot, RangeReport.Builder ranges) {
+    try (EngineIterator it =
+        snapshot.iterator(Cf.RAFT, new byte[] {0}, DataKeys.of(Bytes.EMPTY), ReadOptions.DEFAULT)) {
+      for (it.seekToFirst(); it.valid(); it.next()) {
+        if (LocalKeys.isStoppedByRecovery(it.key()) && it.value().length == Long.BYTES) {
+          ranges.addStoppedPeers(Longs.fromByteArray(it.value()));
         }
       }
     }

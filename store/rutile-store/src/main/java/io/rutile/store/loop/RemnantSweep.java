@@ -50,6 +50,7 @@ final class RemnantSweep {
       long ageNanos = store.clock().monotonicNanos() - asked.sinceNanos();
       request
           .addAllRemnants(asked.remnants())
+          .setRemnantsBlockRepair(!store.quarantine().ranges().isEmpty())
           .setRemnantsAgeMs(TimeUnit.NANOSECONDS.toMillis(ageNanos));
     }
   }
@@ -102,8 +103,6 @@ final class RemnantSweep {
               if (peer != null) {
                 batch.put(
                     Cf.RAFT, LocalKeys.stoppedByRecovery(id), Longs.toByteArray(peer.peerId()));
-              } else if (!wasStopped(id)) {
-                batch.put(Cf.RAFT, LocalKeys.stoppedByRecovery(id), Bytes.EMPTY);
               }
             }
             store.engine().write(batch, true);

@@ -48,6 +48,10 @@ public final class LocalKeys {
     return regionKey(STOPPED_PREFIX, regionId, STATE_SUFFIX);
   }
 
+  public static boolean isStoppedByRecovery(byte[] key) {
+    return key.length > 2 && key[0] == LOCAL && key[1] == STOPPED_PREFIX;
+  }
+
   public static byte[] applyState(long regionId) {
     return regionKey(RAFT_PREFIX, regionId, APPLY_SUFFIX);
   }
