@@ -18,6 +18,8 @@ import io.rutile.region.observe.TxnHooks;
 import io.rutile.store.Store;
 import io.rutile.store.StoreAssembly;
 import io.rutile.store.StoreOptions;
+import io.rutile.store.agent.IdleAgents;
+import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.settings.RaftstoreConfig;
@@ -106,6 +108,7 @@ public final class SimCluster implements AutoCloseable {
     boolean paused;
     boolean cutFromPd;
     SimLatency latency;
+    @Nullable IdleAgents idle;
 
     Node(DriftingClock clock, RaftstoreConfig config) {
       this.clock = clock;
@@ -123,7 +126,30 @@ public final class SimCluster implements AutoCloseable {
       if (assembly == null || paused) {
         return false;
       }
-      return assembly.agents().turnAll(latency::admit) | upper.turn();
+      return (!isIdle() && turnAgents(assembly.agents())) | upper.turn();
+    }
+
+    private boolean isIdle() {
+      return idle != null && clock.monotonicNanos() < idle.untilNanos();
+    }
+
+    private boolean turnAgents(StoreAgents agents) {
+      if (idle == null) {
+        return agents.turnAll(latency::admit);
+      }
+      idle.expectIdle();
+      boolean worked = agents.turnAll(latency::admit);
+      idle.wakeAt(
+          !worked && latency.delaysNothing() ? agents.nextTurnNanos(_ -> true) : Long.MIN_VALUE);
+      return worked;
+    }
+
+    void watchMail(StoreAgents agents) {
+      idle = new IdleAgents();
+      agents.turnAll(agent -> {
+        idle.watch(agent);
+        return false;
+      });
     }
 
     /** In true time. */
@@ -133,7 +159,10 @@ public final class SimCluster implements AutoCloseable {
         return Long.MAX_VALUE;
       }
       long agents =
-          Math.min(assembly.agents().nextTurnNanos(latency::isRunning), latency.nextEndNanos());
+          isIdle()
+              ? idle.untilNanos()
+              : Math.min(
+                  assembly.agents().nextTurnNanos(latency::isRunning), latency.nextEndNanos());
       return clock.toTrueNanos(Math.min(agents, upper.nextTurnNanos()));
     }
   }
@@ -345,6 +374,9 @@ public final class SimCluster implements AutoCloseable {
             Optional::empty);
     StoreAssembly assembly = StoreAssembly.of(options);
     node.running = assembly;
+    if (node.idle != null) {
+      node.watchMail(assembly.agents());
+    }
     node.latency =
         new SimLatency(node.clock, assembly.health().disk(), node.config.pools().logWriters() == 0);
     node.storeId = assembly.store().storeId();
@@ -426,6 +458,11 @@ public final class SimCluster implements AutoCloseable {
       next = Math.min(next, node.nextTurnNanos());
     }
     clock.advanceTo(Math.min(next, latestNanos));
+  }
+
+  /** From now on a store runs only for mail or a timer, as its threads would. All must be up. */
+  public void skipIdleStores() {
+    nodes.forEach(node -> node.watchMail(node.running.agents()));
   }
 
   /** The test makes replicas differ on purpose. */

@@ -104,6 +104,10 @@ public final class SimLatency {
     return true;
   }
 
+  boolean delaysNothing() {
+    return latencies.isEmpty() && waiting.isEmpty() && stalled.isEmpty();
+  }
+
   boolean isRunning(Agent agent) {
     return !waiting.containsKey(agent) && !isStalled(agent);
   }

@@ -17,6 +17,7 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalRecords;
@@ -42,7 +43,7 @@ import org.jspecify.annotations.Nullable;
  * A cluster of three to five stores loses some of them for good, at a random instant of a split,
  * merge or move and while others are down or lagging. PD keeps scheduling for a while. Then an
  * operator runs unsafe recovery, again if PD's leader changes, while survivors crash. Snapshots may
- * arrive a minute late, and one survivor may have a corrupt file.
+ * arrive a minute late, and one survivor may have a corrupt file or an almost full disk.
  *
  * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the loss,
  * and every write acknowledged since. If only one store was lost, it must have all acknowledged
@@ -102,6 +103,7 @@ public final class MajorityLossSim {
             "raftstore.store-liveness-timeout",
             LIVENESS_TIMEOUTS.get(random.nextInt(LIVENESS_TIMEOUTS.size())));
     cluster = new SimCluster(random.nextLong(), stores, 0, config, directory, layers, layers);
+    cluster.skipIdleStores();
     world = new SimWorld(cluster, layers.placement(), layers.uppers(), random.split(), 0, probes);
     trouble = new ClusterTrouble(world, random.split(), UnaryOperator.identity());
     checker = new ClusterChecker(cluster, world.placement, garbage);
@@ -125,6 +127,7 @@ public final class MajorityLossSim {
       pause(20 * SECOND);
       nextWriteNanos = Long.MAX_VALUE;
       cluster.network().heal();
+      survivors().forEach(store -> cluster.disk(store).fill(DiskSpace.Usage.NORMAL));
       refill();
       judge();
       return probes;
@@ -215,6 +218,9 @@ public final class MajorityLossSim {
     survivors().stream().filter(store -> !cluster.isUp(store)).forEach(cluster::start);
     if (corrupt != null) {
       corrupt.strike();
+    }
+    if (random.nextInt(6) == 0) {
+      cluster.disk(order.get(count)).fill(DiskSpace.Usage.ALMOST_FULL);
     }
     pause(60 * SECOND);
   }
