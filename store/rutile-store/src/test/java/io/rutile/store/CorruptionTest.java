@@ -237,26 +237,25 @@ class CorruptionTest {
   }
 
   @Test
-  void aSurvivorWithUnreadableRecordsRecoversAsAForcedLeader() {
+  void aSurvivorWithUnreadableRecordsSaysSoAndKeepsRunning() {
     start(3, true);
     cluster.pd().keepRemnants(true);
-    Region region = region("a");
-    cluster.crash(1);
-    cluster.crash(2);
+
     cluster.engine(BAD).sync();
     KeyRange local = new KeyRange(new byte[] {1}, new byte[] {2});
     cluster.data(BAD).corruptFile(Cf.RAFT, local, local);
 
-    assertThat(UnsafeRecoveryTest.step(cluster, BAD, RecoveryPlan.newBuilder()).hasRanges())
-        .isFalse();
-    UnsafeRecoveryTest.step(cluster, BAD, UnsafeRecoveryTest.force(cluster, region.getId(), 1, 2));
-    UnsafeRecoveryTest.step(
-        cluster,
-        BAD,
-        UnsafeRecoveryTest.demote(cluster, region, 1, 2).addTombstones(region("t").getId()));
+    assertThat(
+            UnsafeRecoveryTest.step(cluster, BAD, RecoveryPlan.newBuilder())
+                .getRanges()
+                .getRecordsCorrupt())
+        .isTrue();
 
-    client.put("b", "b");
-    assertThat(client.get("a")).isEqualTo("a");
+    removeBadPeer("a");
+    addLearner("a", BAD);
+    cluster.runNanos(10 * SECOND);
+    assertThat(cluster.hasPeer(BAD, region("a").getId())).isFalse();
+    assertThat(stored(BAD, "h")).isTrue();
   }
 
   @Test

@@ -8,6 +8,7 @@ import io.rutile.meta.MetaKv;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.Stored;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
@@ -143,6 +144,17 @@ public final class Cluster implements AutoCloseable {
     @Override
     public void bury(long storeId) {
       stores.bury(storeId);
+    }
+
+    @Override
+    public void removePeer(long regionId, Peer peer) {
+      onLoop(coordinator -> {
+        RegionInfo region = image().regions().region(regionId);
+        if (region != null && region.peer(peer.getId()) != null) {
+          AdminOperators.start(
+              coordinator, image(), new AdminOperators.RemovePeer(regionId, peer.getStoreId()));
+        }
+      });
     }
 
     @Override

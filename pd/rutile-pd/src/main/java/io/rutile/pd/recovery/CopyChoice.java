@@ -2,6 +2,8 @@ package io.rutile.pd.recovery;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.recovery.RangeSource.Copy;
 import io.rutile.proto.pdpb.RangeReport;
 import io.rutile.proto.pdpb.StoreReport;
@@ -16,25 +18,34 @@ import java.util.TreeMap;
  * region on unreadable rows could never be replicated.
  *
  * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So a
- * quarantined copy loses to an older one only once its store has failed to read it.
+ * quarantined copy loses to an older one only once its store has failed to read it. A winner is
+ * also read if its rival is quarantined, and in any case while there are few.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class CopyChoice {
+  /** Per store. Reading all of a large store in search of unknown corruption would take hours. */
+  private static final int UNSUSPECTED_CHECKS = 32;
+
   /** What one store has reported during this recovery. */
   private static final class Health {
     final KeyRanges unchecked = new KeyRanges(List.of(KeyRange.ALL));
     final KeyRanges usable = new KeyRanges(List.of(KeyRange.ALL));
     List<KeyRange> quarantined = List.of();
+    int checked;
+    boolean full;
   }
 
   private final Map<Long, Health> stores = new TreeMap<>();
 
-  void learn(Map<Long, StoreReport> reports) {
+  void learn(Map<Long, StoreReport> reports, ClusterImage image) {
     reports.forEach((store, report) -> {
       Health health = health(store);
       RangeReport ranges = report.getRanges();
       health.quarantined = ranges.getQuarantinedList().stream().map(KeyRanges::of).toList();
+      StoreInfo info = image.store(store);
+      health.full = info != null && info.refusesWrites();
+      health.checked += ranges.getIntactCount() + ranges.getCorruptCount();
       ranges.getIntactList().forEach(range -> health.unchecked.take(KeyRanges.of(range)));
       for (var range : ranges.getCorruptList()) {
         health.unchecked.take(KeyRanges.of(range));
@@ -48,9 +59,7 @@ final class CopyChoice {
     List<Copy> ranked =
         copies.stream()
             .sorted(
-                Copy.AGE
-                    .reversed()
-                    .thenComparing(copy -> isQuarantined(copy.storeId(), copy.range())))
+                Copy.AGE.reversed().thenComparing(copy -> unfitness(copy.storeId(), copy.range())))
             .toList();
     KeyRanges left = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();
@@ -64,7 +73,7 @@ final class CopyChoice {
     return sources;
   }
 
-  /** By store, the quarantined ranges to read before they may win over another store's copy. */
+  /** By store, the ranges to read before they may win over another store's copy. */
   Map<Long, List<KeyRange>> checks(List<KeyRange> gaps, List<Copy> copies) {
     Map<Long, List<KeyRange>> checks = new TreeMap<>();
     for (RangeSource source : choose(gaps, copies)) {
@@ -72,19 +81,31 @@ final class CopyChoice {
       if (copy != null) {
         checks
             .computeIfAbsent(copy.storeId(), _ -> new ArrayList<>())
-            .addAll(inDoubt(copy.storeId(), source.range()));
+            .addAll(health(copy.storeId()).unchecked.within(source.range()));
       }
     }
     checks.values().removeIf(List::isEmpty);
-    checks.replaceAll((store, ranges) -> {
-      KeyRanges doubted = new KeyRanges(ranges);
-      return copies.stream()
-          .filter(other -> other.storeId() != store)
-          .flatMap(other -> doubted.take(other.range()).stream())
-          .toList();
-    });
+    checks.replaceAll((store, won) -> worthReading(store, won, copies));
     checks.values().removeIf(List::isEmpty);
     return checks;
+  }
+
+  private List<KeyRange> worthReading(long store, List<KeyRange> won, List<Copy> copies) {
+    KeyRanges left = new KeyRanges(won);
+    List<KeyRange> ranges = new ArrayList<>();
+    for (Copy rival : copies) {
+      if (rival.storeId() == store) {
+        continue;
+      }
+      for (KeyRange range : left.within(rival.range())) {
+        if (isQuarantined(store, range)
+            || isQuarantined(rival.storeId(), rival.range())
+            || health(store).checked + ranges.size() < UNSUSPECTED_CHECKS) {
+          ranges.addAll(left.take(range));
+        }
+      }
+    }
+    return ranges;
   }
 
   /** A line of the plan. */
@@ -103,7 +124,12 @@ final class CopyChoice {
     return line.toString();
   }
 
-  boolean isQuarantined(long store, KeyRange range) {
+  /** Breaks ties between stores; lower is better. */
+  int unfitness(long store, KeyRange range) {
+    return (isQuarantined(store, range) ? 2 : 0) + (health(store).full ? 1 : 0);
+  }
+
+  private boolean isQuarantined(long store, KeyRange range) {
     return health(store).quarantined.stream().anyMatch(range::overlaps);
   }
 

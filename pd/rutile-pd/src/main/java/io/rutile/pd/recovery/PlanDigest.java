@@ -74,7 +74,7 @@ final class PlanDigest {
               demote.getRegionId(), peers(demote.getFailedVotersList())));
     }
     if (plan.getChecksCount() > 0) {
-      sentences.add("quarantined ranges to read: " + plan.getChecksCount());
+      sentences.add("ranges to read: " + plan.getChecksCount());
     }
     for (long region : plan.getTombstonesList()) {
       sentences.add("tombstone the peer of region " + region);

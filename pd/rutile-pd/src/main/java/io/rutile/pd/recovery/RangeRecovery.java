@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Decides the steps of one recovery by key range. See {@code specs/RangeRecovery.tla}.
@@ -25,6 +26,7 @@ import java.util.TreeMap;
  *
  * <p>A region that has a quorum gets time to elect a leader, finish a merge or catch a member up.
  * Replacing it after that is safe too, since the best log of a quorum has every acknowledged write.
+ * A region that has a quorum without its lagging member loses only that member.
  *
  * <p>Guarded by the lock of {@link UnsafeRecovery}.
  */
@@ -60,6 +62,19 @@ final class RangeRecovery {
     return reports.values().stream().allMatch(StoreReport::hasRanges);
   }
 
+  /** Why no plan can be made from these reports; null if one can. */
+  static @Nullable String obstacle(Map<Long, StoreReport> reports) {
+    for (var report : reports.entrySet()) {
+      if (report.getValue().getRanges().getRecordsCorrupt()) {
+        return "the metadata of store "
+            + report.getKey()
+            + " is corrupt. Save its rows with `rutile tikv-ctl scan` or `raw-scan` while it"
+            + " runs, then stop it and list it among the failed stores";
+      }
+    }
+    return null;
+  }
+
   /** The regions that were in the way at the last step. */
   Set<Long> awaited() {
     return awaited;
@@ -74,7 +89,7 @@ final class RangeRecovery {
   }
 
   RangeSurvey survey(Map<Long, StoreReport> reports) {
-    choice.learn(reports);
+    choice.learn(reports, cluster.image());
     return new RangeSurvey(reports);
   }
 
@@ -154,8 +169,7 @@ final class RangeRecovery {
   }
 
   private long storeForEmpty(KeyRange range, Set<Long> stores) {
-    return Collections.min(
-        stores, Comparator.comparing(store -> choice.isQuarantined(store, range)));
+    return Collections.min(stores, Comparator.comparing(store -> choice.unfitness(store, range)));
   }
 
   /** A version that displaces every older region in PD's map, on the stores and in clients. */

@@ -28,7 +28,8 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     static final Comparator<Copy> AGE =
         Comparator.<Copy>comparingLong(copy -> copy.rows.getRegion().getRegionEpoch().getVersion())
             .thenComparingLong(copy -> copy.rows.getTerm())
-            .thenComparingLong(copy -> copy.rows.getIndex());
+            .thenComparingLong(copy -> copy.rows.getIndex())
+            .thenComparingLong(copy -> copy.rows.getPartialIndex());
 
     KeyRange range() {
       return KeyRanges.of(rows.getRegion());

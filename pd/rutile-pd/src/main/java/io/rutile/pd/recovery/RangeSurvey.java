@@ -6,23 +6,24 @@ import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.StoreReport;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
  * The key ranges that no working region serves, and the peers in them, by the reports of all live
- * stores. A region works if its leader says that it serves and a quorum of its voters has reported
- * and needs no snapshot, and no member {@linkplain #hasStuckMember is stuck}. Why another does not
- * is of no interest. Immutable once built.
+ * stores. A region works if its leader says that it serves, and a quorum of its voters has reported
+ * and keeps up. Why another does not is of no interest. Immutable once built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();
   private KeyRanges gaps;
+  private final Map<Long, ReportedPeer> working = new TreeMap<>();
   private final Set<Long> stoppedPeers = new HashSet<>();
   private final Map<Long, List<Long>> stranded = new TreeMap<>();
   private final Set<Long> hopeful = new TreeSet<>();
@@ -38,11 +39,9 @@ final class RangeSurvey {
         peers.computeIfAbsent(peer.regionId(), _ -> new ArrayList<>()).add(peer);
       }
     });
-    Map<Long, ReportedPeer> working = new HashMap<>();
     for (List<ReportedPeer> ofRegion : peers.values()) {
       for (ReportedPeer peer : ofRegion) {
-        if (peer.report().getIsServing()
-            && hasQuorum(peer.region(), peer.report().getPendingPeersList())) {
+        if (peer.report().getIsServing()) {
           working.put(peer.regionId(), peer);
         }
       }
@@ -52,11 +51,11 @@ final class RangeSurvey {
       for (ReportedPeer leader : working.values()) {
         gaps.take(KeyRanges.of(leader.region()));
       }
-    } while (working.values().removeIf(this::hasStuckMember));
+    } while (working.values().removeIf(leader -> !hasQuorum(leader.region(), behind(leader))));
     for (List<ReportedPeer> ofRegion : peers.values()) {
       for (ReportedPeer peer : ofRegion) {
         if (isInGap(peer.region())) {
-          classify(peer, working);
+          classify(peer);
         }
       }
     }
@@ -70,20 +69,34 @@ final class RangeSurvey {
     });
   }
 
-  /**
-   * A member that missed a split holds rows of a gap, and may never catch up. One that an
-   * interrupted recovery has stopped never returns. Stopping only that member would cost its region
-   * a vote for good, so the whole region is replaced.
-   */
-  private boolean hasStuckMember(ReportedPeer leader) {
-    List<ReportedPeer> reported = peers.getOrDefault(leader.regionId(), List.of());
+  /** The members that need a snapshot, or have missed a split and so hold rows of a gap. */
+  private List<Long> behind(ReportedPeer leader) {
+    List<Long> ids = new ArrayList<>(leader.report().getPendingPeersList());
     for (Peer member : leader.region().getPeersList()) {
-      ReportedPeer peer = reported.stream().filter(one -> one.is(member)).findAny().orElse(null);
-      if (peer == null ? stoppedPeers.contains(member.getId()) : isInGap(peer.region())) {
-        return true;
+      if (reportOf(leader, member).filter(peer -> isInGap(peer.region())).isPresent()) {
+        ids.add(member.getId());
       }
     }
-    return false;
+    return ids;
+  }
+
+  private Optional<ReportedPeer> reportOf(ReportedPeer leader, Peer member) {
+    return peers.getOrDefault(leader.regionId(), List.of()).stream()
+        .filter(peer -> peer.is(member))
+        .findAny();
+  }
+
+  /** The members of working regions that a recovery has stopped, with their region IDs. */
+  Map<Peer, Long> stoppedMembers() {
+    Map<Peer, Long> stopped = new LinkedHashMap<>();
+    for (ReportedPeer leader : working.values()) {
+      for (Peer member : leader.region().getPeersList()) {
+        if (stoppedPeers.contains(member.getId()) && reportOf(leader, member).isEmpty()) {
+          stopped.put(member, leader.regionId());
+        }
+      }
+    }
+    return stopped;
   }
 
   private void strand(long regionId, long storeId) {
@@ -94,11 +107,13 @@ final class RangeSurvey {
     return !gaps.overlapping(KeyRanges.of(region)).isEmpty();
   }
 
-  private void classify(ReportedPeer peer, Map<Long, ReportedPeer> working) {
+  private void classify(ReportedPeer peer) {
     occupants.add(peer.region());
     strand(peer.regionId(), peer.storeId());
-    if (!working.containsKey(peer.regionId())
-        && (hasQuorum(peer.region(), List.of()) || peer.isApplying())) {
+    ReportedPeer leader = working.get(peer.regionId());
+    if (leader == null
+        ? hasQuorum(peer.region(), List.of()) || peer.isApplying()
+        : leader.region().getPeersList().stream().anyMatch(peer::is)) {
       hopeful.add(peer.regionId());
     }
   }

@@ -1,6 +1,7 @@
 package io.rutile.pd.recovery;
 
 import io.rutile.pd.core.ClusterImage;
+import io.rutile.proto.metapb.Peer;
 
 /** What a recovery needs of the cluster. Called by virtual threads; may block. */
 public interface RecoveryCluster {
@@ -8,6 +9,9 @@ public interface RecoveryCluster {
 
   /** Marks a store as gone for ever, whatever it holds. */
   void bury(long storeId);
+
+  /** Starts an operator that removes the peer, if it is still a member and that is possible now. */
+  void removePeer(long regionId, Peer peer);
 
   /** A new id for a region or peer. */
   long newId();

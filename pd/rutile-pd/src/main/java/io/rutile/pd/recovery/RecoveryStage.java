@@ -12,7 +12,7 @@ public enum RecoveryStage {
   COLLECT_REPORT("collect report"),
   /** Regions that may still recover by themselves, or are changing, get time. */
   WAIT_FOR_REGIONS("wait for regions"),
-  /** Stores read the quarantined copies that lost ranges would come from. */
+  /** Stores read copies that lost ranges would come from. */
   CHECK_COPIES("check copies"),
   /** The peers in lost ranges stop, and leave their rows. */
   STOP_PEERS("stop peers"),

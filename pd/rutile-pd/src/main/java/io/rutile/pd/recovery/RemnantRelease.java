@@ -10,6 +10,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.ReleasedRemnants;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import java.util.List;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -26,28 +27,27 @@ final class RemnantRelease {
   private final long storeId;
   private final long nowNanos;
   private final long ageNanos;
-  private final boolean blocksRepair;
 
   private RemnantRelease(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
     this.image = image;
     this.storeId = request.getStats().getStoreId();
     this.nowNanos = nowNanos;
     this.ageNanos = TimeUnit.MILLISECONDS.toNanos(request.getRemnantsAgeMs());
-    this.blocksRepair = request.getRemnantsBlockRepair();
   }
 
   static ReleasedRemnants of(ClusterImage image, StoreHeartbeatRequest request, long nowNanos) {
     RemnantRelease release = new RemnantRelease(image, request, nowNanos);
     ReleasedRemnants.Builder released = ReleasedRemnants.newBuilder();
+    Set<Integer> quarantined = Set.copyOf(request.getQuarantinedRemnantsList());
     for (int i = 0; i < request.getRemnantsCount(); i++) {
-      if (release.livesElsewhere(request.getRemnants(i).getRegion())) {
+      if (release.livesElsewhere(request.getRemnants(i).getRegion(), quarantined.contains(i))) {
         released.addIndexes(i);
       }
     }
     return released.build();
   }
 
-  private boolean livesElsewhere(Region remnant) {
+  private boolean livesElsewhere(Region remnant, boolean quarantined) {
     KeyRange range = KeyRanges.of(remnant);
     RegionTree tree = image.regions().tree();
     return tree.firstHole(range.start(), range.end()) == null
@@ -56,17 +56,16 @@ final class RemnantRelease {
                 region.isReported()
                     && region.epoch().getVersion() >= remnant.getRegionEpoch().getVersion()
                     && !countsOnThisStore(region)
-                    && !awaitsSecondReplica(region, remnant)
+                    && (quarantined || !awaitsSecondReplica(region, remnant))
                     && hasLiveMajority(region));
   }
 
   /**
-   * Only its first snapshot shows that all rows of a recovered region can be read. A corrupt store
-   * cannot wait for that, since it may be the one to receive it.
+   * Only its first snapshot shows that all rows of a recovered region can be read. A quarantined
+   * remnant may be keeping that snapshot out, so {@link CopyChoice} has had the rows read instead.
    */
   private boolean awaitsSecondReplica(RegionInfo region, Region remnant) {
-    return !blocksRepair
-        && region.epoch().getVersion()
+    return region.epoch().getVersion()
             >= remnant.getRegionEpoch().getVersion() + RangeRecovery.VERSION_MARGIN
         && region.voters().size() == 1
         && image.config().replication().maxReplicas() > 1;

@@ -67,6 +67,7 @@ public final class UnsafeRecovery {
   private final Clock clock;
   private final RecoveryCluster cluster;
   private final long leadingSinceNanos;
+  private final StoppedMembers stopped;
   private final ReentrantLock lock = new ReentrantLock();
   private RecoveryStage stage = RecoveryStage.IDLE;
   private long step;
@@ -98,6 +99,7 @@ public final class UnsafeRecovery {
   public UnsafeRecovery(Clock clock, RecoveryCluster cluster) {
     this.clock = clock;
     this.cluster = cluster;
+    this.stopped = new StoppedMembers(cluster);
     this.leadingSinceNanos = clock.monotonicNanos();
   }
 
@@ -260,10 +262,13 @@ public final class UnsafeRecovery {
     if (stage == RecoveryStage.COLLECT_REPORT && RangeRecovery.isSupported(reports)) {
       ranges = new RangeRecovery(cluster, affected);
     }
-    if (ranges == null) {
+    String obstacle = failure == null ? RangeRecovery.obstacle(reports) : null;
+    if (obstacle != null) {
+      fail(obstacle);
+    } else if (ranges == null) {
       advanceMixed();
     } else if (!RangeRecovery.isSupported(reports)) {
-      fail("a store was downgraded, or its records are corrupt; run the recovery again");
+      fail("a store was downgraded");
     } else if (dryRun) {
       advanceDryRun(ranges);
     } else {
@@ -286,6 +291,7 @@ public final class UnsafeRecovery {
 
   private void advance(RangeRecovery recovery) {
     RangeSurvey survey = recovery.survey(reports);
+    stopped.add(survey);
     if (recovery.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
       return;
@@ -422,6 +428,9 @@ public final class UnsafeRecovery {
     lock.lock();
     try {
       checkTime();
+      if (!stage.isRunning()) {
+        stopped.remove();
+      }
     } finally {
       lock.unlock();
     }

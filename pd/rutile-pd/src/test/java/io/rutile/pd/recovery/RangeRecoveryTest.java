@@ -48,10 +48,11 @@ class RangeRecoveryTest {
     cluster.recovery.preview(Set.of(3L, 4L), 600, false);
 
     assertThat(cluster.recovery.refusesSplits()).isFalse();
+    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
     assertThat(round()).isEmpty();
 
     List<RecoveryOutput> shown = cluster.recovery.show();
-    assertThat(shown.get(1).details())
+    assertThat(shown.get(2).details())
         .startsWith(
             "[, 6D) comes from region 10 on store 1 (version 3, log index 90)",
             "[6D, 74) comes from region 11 on store 2 (version 4, log index 0)",
@@ -91,6 +92,7 @@ class RangeRecoveryTest {
     assertThat(round()).isEmpty();
 
     cluster.clock.advanceNanos(31 * SECOND);
+    one.getRangesBuilder().addAllIntact(round().get(1L).getChecksList());
     assertThat(round().values()).hasSize(2).allMatch(plan -> plan.getTombstones(0) == 10);
 
     remnant(one.clearPeerReports(), region).setIndex(8);
@@ -99,6 +101,7 @@ class RangeRecoveryTest {
     assertThat(round()).as("while store 2 has not stored its remnant").isEmpty();
 
     remnant(two.clearRanges(), region).setIndex(9);
+    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
     Region created = round().get(2L).getCreates(0);
     assertThat(created.getRegionEpoch().getVersion()).isGreaterThan(3);
 
@@ -108,7 +111,7 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aMemberThatLagsInALostRangeGetsTimeAndThenStopsWithItsRegion() {
+  void aRegionWhoseQuorumLagsInALostRangeGetsTimeAndThenStops() {
     peer(one, voters(10, "", "", 3, 1, 2, 3));
     peer(two, voters(10, "m", "", 4, 1, 2, 3)).setIsServing(true);
 
@@ -176,7 +179,7 @@ class RangeRecoveryTest {
     assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked)).isEmpty();
     assertThat(released(imageWith(replicated, 10L), asked)).isEmpty();
     assertThat(released(imageWith(replicated), asked)).containsExactly(0);
-    asked.setRemnantsBlockRepair(true);
+    asked.addQuarantinedRemnants(0);
     assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked))
         .containsExactly(0);
   }
@@ -192,17 +195,29 @@ class RangeRecoveryTest {
     var checks = round().get(1L).getChecksList();
     assertThat(checks).as("an only copy is not read").hasSize(2);
     one.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
+    two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
 
     assertThat(round().get(2L).getCreatesList())
         .extracting(region -> region.getStartKey().toStringUtf8())
         .containsExactly("g");
-    assertThat(cluster.recovery.show().get(2).details())
+    assertThat(cluster.recovery.show().get(3).details())
         .startsWith(
             "[, 67) comes from region 10 on store 1 (version 5, log index 0)",
             "[67, 6D) comes from region 9 on store 2 (version 3, log index 0); the copy on store 1"
                 + " is corrupt",
             "[6D, ) comes from region 10 on store 1 (version 5, log index 0); this only copy may"
                 + " be corrupt");
+  }
+
+  @Test
+  void aSurvivorWithCorruptRecordsEndsTheRecoveryBeforeAnyPeerStops() {
+    peer(one, voters(10, "", "", 3, 1, 3, 4));
+    two.getRangesBuilder().setRecordsCorrupt(true);
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    assertThat(round()).isEmpty();
+    assertThat(cluster.recovery.show().getLast().info())
+        .contains("failed: the metadata of store 2 is corrupt");
   }
 
   @Test
@@ -231,18 +246,21 @@ class RangeRecoveryTest {
   }
 
   @Test
-  void aRegionThatAnInterruptedRecoveryHasStoppedInPartIsReplaced() {
-    Region region = voters(10, "", "", 4, 1, 2, 5);
+  void aRegionWithASoundQuorumLosesOnlyItsMemberInALostRange() {
+    Region region = voters(10, "m", "", 4, 1, 2, 5);
+    peer(one, voters(10, "", "", 3, 1, 2, 5));
     StoreReport.Builder five = StoreReport.newBuilder();
     peer(two, region).setIsServing(true);
     peer(five, region);
     Supplier<RangeSurvey> survey =
         () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
+    assertThat(survey.get().stranded()).isEqualTo(Map.of(10L, List.of(1L)));
+    assertThat(survey.get().hopeful()).containsExactly(10L);
+
+    one.clearPeerReports().getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
+
     assertThat(survey.get().stranded()).isEmpty();
-
-    one.getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
-
-    assertThat(survey.get().stranded().get(10L)).containsExactlyInAnyOrder(2L, 5L);
+    assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(0), 10L));
   }
 
   /** Stores 2, 3 and 4 were last heard as many seconds ago. */

@@ -239,6 +239,11 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   @Override
+  public void removePeer(long regionId, Peer peer) {
+    throw new AssertionError("no region is in the map");
+  }
+
+  @Override
   public long newId() {
     return ++lastId;
   }

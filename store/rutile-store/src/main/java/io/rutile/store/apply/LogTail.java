@@ -16,7 +16,6 @@ import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalRecords;
-import io.rutile.store.region.Remnants;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -52,7 +51,8 @@ public final class LogTail implements EntryReader.Visitor {
   public static Remnant replay(RaftLog log, Remnant applied, WriteBatch batch) {
     long regionId = applied.getRegion().getId();
     LogTail tail = new LogTail(applied.getRegion(), batch);
-    long term = applied.getTerm();
+    Remnant.Builder result = applied.toBuilder();
+    boolean complete = true;
     long index = applied.getIndex();
     for (byte[] stored = log.entry(regionId, index + 1);
         stored != null;
@@ -60,13 +60,18 @@ public final class LogTail implements EntryReader.Visitor {
       index++;
       Entry entry =
           LocalRecords.parse(Entry.parser(), stored, "entry " + index + " of region " + regionId);
-      term = entry.getTerm();
       batch.setSavePoint();
       try {
         tail.apply(entry);
         batch.popSavePoint();
+        if (complete) {
+          result.setTerm(entry.getTerm()).setIndex(index);
+        } else {
+          result.setPartialIndex(index);
+        }
       } catch (UnknownEntryException e) {
         batch.rollbackToSavePoint();
+        complete = false;
         LOG.atWarn()
             .addKeyValue("region_id", regionId)
             .addKeyValue("index", index)
@@ -74,7 +79,7 @@ public final class LogTail implements EntryReader.Visitor {
             .log("unsafe recovery: skipping Raft entry");
       }
     }
-    return Remnants.of(tail.region.build(), term, index);
+    return result.setRegion(tail.region).build();
   }
 
   private void apply(Entry entry) {

@@ -66,7 +66,9 @@ final class MessageFilter {
   Verdict judge(@Nullable Peer peer, RaftMessage message) {
     long toPeer = message.getToPeer().getId();
     if (peer == null) {
-      return message.getIsTombstone() ? Verdict.DROP : judgeUnknown(message);
+      return message.getIsTombstone()
+          ? Verdict.DROP
+          : PeerBurial.orIfCorrupt(() -> judgeUnknown(message), Verdict.DROP);
     }
     if (toPeer < peer.peerId()) {
       return Verdict.DROP;

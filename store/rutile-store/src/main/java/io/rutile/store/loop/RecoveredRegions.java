@@ -43,8 +43,7 @@ public final class RecoveredRegions {
       LOG.atWarn()
           .addKeyValue("region_id", region.getId())
           .addKeyValue("region", region)
-          .log(
-              "unsafe recovery: failed to create region, its ID or key range is in use or corrupt");
+          .log("unsafe recovery: failed to create region, its ID or key range is in use");
       order.done().run();
       return;
     }
@@ -71,21 +70,16 @@ public final class RecoveredRegions {
         if (!store.directory().claimForRecovery(image)) {
           return false;
         }
-        if (PeerBurial.orIfCorrupt(() -> isSafe(store, image), false)) {
+        KeyRange wanted = new KeyRange(image.start(), image.end());
+        if (store.quarantine().ranges().stream()
+            .filter(wanted::overlaps)
+            .allMatch(range -> isInUse(store, range))) {
           return true;
         }
         store.directory().releaseClaim(region.getId());
       }
     }
     return false;
-  }
-
-  private static boolean isSafe(StoreContext store, RegionImage image) {
-    var _ = remnantsIn(store.engine(), image.region()); // throws if their records are corrupt
-    KeyRange wanted = new KeyRange(image.start(), image.end());
-    return store.quarantine().ranges().stream()
-        .filter(wanted::overlaps)
-        .allMatch(range -> isInUse(store, range));
   }
 
   /** The healer may be about to delete a quarantined range that is not. */

@@ -185,20 +185,19 @@ final class RecoveryPlans {
         StoreReport.newBuilder().setStep(plan.getStep()).addAllPeerReports(peers);
     try {
       addStored(peers, ranges);
-      whole.setRanges(ranges);
     } catch (EngineException e) {
       if (!EngineException.isCorruption(e)) {
         throw e;
       }
-      // PD then uses forced leaders, which need only what the peers have in memory.
+      ranges.setRecordsCorrupt(true);
       LOG.atWarn()
           .addKeyValue("error", e.getMessage())
-          .log("unsafe recovery: cannot recover by key range, the store's records are corrupt");
+          .log("unsafe recovery: failed to read the store's records");
     }
     synchronized (this) {
       running = false;
     }
-    report.accept(whole.build());
+    report.accept(whole.setRanges(ranges).build());
   }
 
   /** Reads one engine snapshot, so that rows which are changing hands are not missed. */

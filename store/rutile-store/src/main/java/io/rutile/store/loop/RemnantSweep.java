@@ -50,8 +50,15 @@ final class RemnantSweep {
       long ageNanos = store.clock().monotonicNanos() - asked.sinceNanos();
       request
           .addAllRemnants(asked.remnants())
-          .setRemnantsBlockRepair(!store.quarantine().ranges().isEmpty())
           .setRemnantsAgeMs(TimeUnit.NANOSECONDS.toMillis(ageNanos));
+      for (int i = 0; i < request.getRemnantsCount(); i++) {
+        Region range = request.getRemnants(i).getRegion();
+        if (store
+            .directory()
+            .isQuarantined(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())) {
+          request.addQuarantinedRemnants(i);
+        }
+      }
     }
   }
 

@@ -59,6 +59,19 @@ class LogTailTest {
     assertThat(present("a")).isEmpty();
   }
 
+  @Test
+  void theRowsCountAsCompleteOnlyUpToASkippedIngest() {
+    put("a", 3);
+    RaftCmdRequest.Builder ingest = RaftCmdRequest.newBuilder();
+    ingest.addRequestsBuilder().setCmdType(CmdType.IngestSST).getIngestSstBuilder().getSstBuilder();
+    append(ingest, 3, 2);
+    put("b", 3);
+
+    assertThat(replay())
+        .isEqualTo(Remnants.of(REGION, 6, 1).toBuilder().setPartialIndex(3).build());
+    assertThat(present("a", "b")).hasSize(2);
+  }
+
   private Remnant replay() {
     MemoryRaftLog log = new MemoryRaftLog();
     RaftLogBatch appends = log.newBatch();

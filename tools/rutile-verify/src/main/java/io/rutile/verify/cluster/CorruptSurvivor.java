@@ -57,6 +57,10 @@ final class CorruptSurvivor {
   void strike() {
     KeyRange block = new KeyRange(DataKeys.of(badKey), Bytes.next(DataKeys.of(badKey)));
     var data = cluster.data(store);
+    if (data.get(Cf.DEFAULT, block.start()) == null) {
+      // The row is only in the log or in memory, so no file has it.
+      block = new KeyRange(file.start(), file.start());
+    }
     data.corruptFile(metadata ? Cf.RAFT : Cf.DEFAULT, file, block);
     data.integrity().files().forEach(each -> data.integrity().verify(each.name()));
   }

@@ -20,6 +20,7 @@ import io.rutile.store.disk.DiskActivity.Io;
 import io.rutile.store.disk.DiskSpace;
 import io.rutile.store.region.ApplyStates;
 import io.rutile.store.region.DataKeys;
+import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.Remnants;
 import io.rutile.store.testing.SimCluster;
@@ -58,9 +59,10 @@ public final class MajorityLossSim {
           "remnant before recovery",
           "recovery interrupted",
           "uninitialized peer before recovery",
-          "quarantined copy checked",
+          "copy checked",
           "corrupt copy passed over",
           "only copy corrupt",
+          "member of a working region stopped",
           "survivor asked for a rebuild");
 
   private static final long SECOND = SimWorld.SECOND;
@@ -272,14 +274,26 @@ public final class MajorityLossSim {
     List<RecoveryOutput> shown = recovery().show();
     require(shown.getLast().info().equals("Unsafe recovery finished"), shown.toString());
     if (shown.toString().contains("check copies")) {
-      probes.hit("quarantined copy checked");
+      probes.hit("copy checked");
     }
     if (shown.toString().contains("is corrupt")) {
       probes.hit("corrupt copy passed over");
     }
+    if (world.placement.regions().stream().anyMatch(this::hasStoppedMember)) {
+      probes.hit("member of a working region stopped");
+    }
     if (corrupt != null) {
       corrupt.afterRecovery(survivors());
     }
+  }
+
+  private boolean hasStoppedMember(RegionInfo region) {
+    return cluster.hasPeer(cluster.indexOf(region.leaderStoreId()), region.id())
+        && survivors().stream()
+            .anyMatch(store ->
+                region.peerOnStore(cluster.storeId(store)) != null
+                    && cluster.engine(store).get(Cf.RAFT, LocalKeys.stoppedByRecovery(region.id()))
+                        != null);
   }
 
   private boolean hasUninitializedPeer(int store) {

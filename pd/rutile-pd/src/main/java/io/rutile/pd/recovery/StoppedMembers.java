@@ -1,0 +1,34 @@
+package io.rutile.pd.recovery;
+
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.metapb.Peer;
+import java.util.LinkedHashMap;
+import java.util.Map;
+
+/**
+ * Removes the peers that a recovery has stopped from regions that kept working. No checker would,
+ * since their stores are up. Guarded by the lock of {@link UnsafeRecovery}.
+ */
+final class StoppedMembers {
+  private final RecoveryCluster cluster;
+  private final Map<Peer, Long> regionIds = new LinkedHashMap<>();
+
+  StoppedMembers(RecoveryCluster cluster) {
+    this.cluster = cluster;
+  }
+
+  void add(RangeSurvey survey) {
+    regionIds.putAll(survey.stoppedMembers());
+  }
+
+  /** Asks again for each removal that has not happened. Needs scheduling. */
+  void remove() {
+    regionIds
+        .entrySet()
+        .removeIf(member -> {
+          RegionInfo region = cluster.image().regions().region(member.getValue());
+          return region == null || region.peer(member.getKey().getId()) == null;
+        });
+    regionIds.forEach((peer, region) -> cluster.removePeer(region, peer));
+  }
+}
