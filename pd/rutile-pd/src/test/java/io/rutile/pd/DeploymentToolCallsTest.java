@@ -48,6 +48,7 @@ class DeploymentToolCallsTest {
           "config/replication-mode",
           "config/cluster-version",
           "gc/safepoint",
+          "admin/cluster/markers/pitr-restore-mode",
           "admin/cluster/markers/snapshot-recovering");
 
   private static final List<String> NEED_A_STORE =
@@ -61,7 +62,45 @@ class DeploymentToolCallsTest {
           "config/region-label/rules",
           "regions/check/miss-peer",
           "stats/region",
-          "min-resolved-ts");
+          "min-resolved-ts",
+          "stores/limit",
+          "regions",
+          "regions/key?key=a",
+          "regions/store/1",
+          "regions/replicated?startKey=&endKey=",
+          "regions/check/empty-region",
+          "region/id/2",
+          "region/key/a",
+          "hotspot/regions/read",
+          "hotspot/regions/write",
+          "operators",
+          "config/rule/pd/default",
+          "config/rules/group/pd",
+          "config/rule_groups",
+          "config/placement-rule/pd");
+
+  /** Each is a method, a page and a body. */
+  private static final List<String> WRITES_THAT_NEED_A_LEADER =
+      List.of(
+          "POST config {\"schedule.leader-schedule-limit\":8}",
+          "POST config?ttlSecond=60 {\"schedule.merge-schedule-limit\":0}",
+          "POST config/schedule {\"leader-schedule-limit\":4}",
+          "POST admin/cluster/markers/snapshot-recovering {}",
+          "DELETE admin/cluster/markers/snapshot-recovering {}",
+          "DELETE gc/safepoint/br {}");
+
+  private static final List<String> WRITES_THAT_NEED_A_STORE =
+      List.of(
+          "POST store/1/label {\"host\":\"a\"}",
+          "POST store/1/state?state=Up {}",
+          "POST stores/limit {\"rate\":100}",
+          "DELETE stores/remove-tombstone {}",
+          "POST schedulers/balance-leader-scheduler {\"delay\":0}",
+          "POST config/placement-rule?partial=true []",
+          "POST config/rules/batch []",
+          "POST config/rule_group {\"id\":\"tiflash\",\"index\":120}",
+          "PATCH config/region-label/rules {\"sets\":[],\"deletes\":[]}",
+          "POST regions/accelerate-schedule {\"start_key\":\"61\",\"end_key\":\"62\"}");
 
   @TempDir Path directory;
   @AutoClose private final HttpClient http = HttpClient.newHttpClient();
@@ -86,11 +125,11 @@ class DeploymentToolCallsTest {
     expect(200, "POST", "config/replicate", "{\"max-replicas\":1,\"location-labels\":\"zone\"}");
     assertThat(get("cluster").get("max_peer_count").asInt()).isOne();
     assertThat(get("health").findValuesAsString("health")).containsExactly("true", "true", "true");
-    for (String page : NEED_A_STORE) {
-      assertThat(expect(500, "GET", page, ""))
-          .as(page)
-          .endsWith("TiKV cluster not bootstrapped, please start TiKV first\"\n");
-    }
+    assertThat(WRITES_THAT_NEED_A_LEADER).allSatisfy(call -> expect(200, call));
+    assertThat(Stream.concat(NEED_A_STORE.stream(), WRITES_THAT_NEED_A_STORE.stream()))
+        .allSatisfy(call ->
+            assertThat(expect(500, call))
+                .endsWith("TiKV cluster not bootstrapped, please start TiKV first\"\n"));
   }
 
   private void addStores() {
@@ -106,6 +145,7 @@ class DeploymentToolCallsTest {
     NEED_A_STORE.forEach(this::get);
     expect(200, "POST", "store/1/label", "{\"topology.kubernetes.io/zone\":\"a\"}");
     assertThat(get("store/1").at("/store/labels/0/value").asString()).isEqualTo("a");
+    assertThat(WRITES_THAT_NEED_A_STORE).allSatisfy(call -> expect(200, call));
   }
 
   private static Store store(long id) {
@@ -160,9 +200,21 @@ class DeploymentToolCallsTest {
         .until(() ->
             !send("GET", V1 + "members", "", ALLOW_FOLLOWER).join().body().contains("etcd_leader"));
     // Each waits for an election, so they run at the same time.
-    Stream<String> pages = Stream.concat(NEED_A_LEADER.stream(), NEED_A_STORE.stream());
-    Stream.concat(pages.map(V1::concat), Stream.of("/pd/ping", "/pd/health"))
-        .map(path -> send("GET", path, ""))
+    Stream.of(
+            NEED_A_LEADER,
+            NEED_A_STORE,
+            WRITES_THAT_NEED_A_LEADER,
+            WRITES_THAT_NEED_A_STORE,
+            List.of(
+                "/pd/ping",
+                "/pd/health",
+                "/pd/api/v2/keyspaces/DEFAULT",
+                "DELETE members/name/gone {}",
+                "POST leader/transfer/gone {}",
+                "DELETE store/99 {}",
+                "DELETE schedulers/" + EVICT + "-1 {}"))
+        .flatMap(List::stream)
+        .map(this::send)
         .toList()
         .forEach(call -> {
           HttpResponse<String> answer = call.join();
@@ -182,9 +234,21 @@ class DeploymentToolCallsTest {
   }
 
   private String expect(int status, String method, String page, String body) {
-    HttpResponse<String> answer = send(method, V1 + page, body).join();
-    assertThat(answer.statusCode()).as("%s %s: %s", method, page, answer.body()).isEqualTo(status);
+    return expect(status, method + " " + page + " " + body);
+  }
+
+  private String expect(int status, String call) {
+    HttpResponse<String> answer = send(call).join();
+    assertThat(answer.statusCode()).as("%s: %s", call, answer.body()).isEqualTo(status);
     return answer.body();
+  }
+
+  /** Takes a page or path to get, or else a method, a page and a body. */
+  private CompletableFuture<HttpResponse<String>> send(String call) {
+    String[] words = call.split(" ", 3);
+    return words.length == 1
+        ? send("GET", URI.create(V1).resolve(call).toString(), "")
+        : send(words[0], V1 + words[1], words[2]);
   }
 
   private CompletableFuture<HttpResponse<String>> send(
