@@ -35,6 +35,11 @@ may_stop() {
       [[ $role == pd ]] || return 1
     fi
   done
+  if [[ $role == pd ]] && ((up < 2 && $(wc -l </etc/rutile/pd-hosts) > 2)); then
+    # Between the removal of a member and its return, the other two need each other.
+    ((down > 0)) || obstacle="PD has fewer than three members"
+    return 1
+  fi
   ((down == 0 || up > down + 1))
 }
 
