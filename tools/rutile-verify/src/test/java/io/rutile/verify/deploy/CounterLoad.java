@@ -3,6 +3,7 @@ package io.rutile.verify.deploy;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
 import java.security.Security;
 import java.time.Duration;
 import java.time.Instant;
@@ -11,22 +12,33 @@ import java.util.concurrent.locks.LockSupport;
 
 /**
  * A client for a pod. Each transaction increments counters in several regions, and prints when it
- * ended and how many milliseconds it took. A failed request or a wrong count ends the process.
+ * ended and how many milliseconds it took. A failed request is printed too. A wrong count ends the
+ * process.
  */
 final class CounterLoad {
   private static final List<Bytes> KEYS = List.of(Bytes.of("a"), Bytes.of("s"), Bytes.of("z"));
-  private static final Duration PACE = Duration.ofMillis(200);
+  private static final Duration PACE = Duration.ofMillis(400);
+  private static final Duration LIFETIME = Duration.ofHours(1);
 
   private CounterLoad() {}
 
   public static void main(String[] args) {
     Security.setProperty("networkaddress.cache.ttl", "1"); // pods change their addresses
     try (Rutile db = connect(args[0])) {
-      for (long count = 0; ; count++) {
+      long acknowledged = 0;
+      int unknown = 0;
+      Instant end = Instant.now().plus(LIFETIME);
+      while (Instant.now().isBefore(end)) {
         long began = System.nanoTime();
-        increment(db, count);
-        System.out.println(
-            "committed " + Instant.now() + " " + (System.nanoTime() - began) / 1_000_000);
+        try {
+          acknowledged = increment(db, acknowledged, unknown);
+          unknown = 0;
+          System.out.println(
+              "committed " + Instant.now() + " " + (System.nanoTime() - began) / 1_000_000);
+        } catch (UnavailableException | UndeterminedException e) {
+          unknown += e instanceof UndeterminedException ? 1 : 0;
+          System.out.println("failed " + Instant.now() + " " + e);
+        }
         LockSupport.parkNanos(PACE.toNanos());
       }
     }
@@ -44,15 +56,18 @@ final class CounterLoad {
     }
   }
 
-  private static void increment(Rutile db, long expected) {
-    db.update(tx -> {
-      for (Bytes key : KEYS) {
-        long found = tx.get(key).map(Bytes::toLong).orElse(0L);
-        if (found != expected) {
-          throw new AssertionError(key + " is " + found + " after " + expected + " commits");
-        }
-        tx.put(key, Bytes.ofLong(expected + 1));
+  private static long increment(Rutile db, long acknowledged, int unknown) {
+    return db.run(tx -> {
+      List<Long> counts =
+          KEYS.stream().map(key -> tx.get(key).map(Bytes::toLong).orElse(0L)).toList();
+      long count = counts.getFirst();
+      if (count < acknowledged
+          || count > acknowledged + unknown
+          || counts.stream().anyMatch(other -> other != count)) {
+        throw new AssertionError("read " + counts + " after " + acknowledged + " commits");
       }
+      KEYS.forEach(key -> tx.put(key, Bytes.ofLong(count + 1)));
+      return count + 1;
     });
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.verify.deploy;
 
+import static io.rutile.verify.deploy.Pods.MEMORY_LIMIT;
 import static io.rutile.verify.deploy.Programs.PROJECT;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -26,15 +27,17 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** The image under TiDB Operator's start sequences, the Helm chart's and the Compose file's. */
+/**
+ * The image under TiDB Operator's start sequences, the Compose file's, and the Helm chart on {@link
+ * Kubernetes}.
+ */
 @Tag("night")
 class ImageTest {
-  private static final long MEMORY_LIMIT = 1L << 30;
+  private static final Duration GRACE = Duration.ofSeconds(75);
   private static final String PD_API = "http://127.0.0.1:2379/pd/api/";
 
   @TempDir static Path unpacked;
-  private static Path root;
-  private static JsonNode image;
+  private static Image image;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -43,19 +46,12 @@ class ImageTest {
 
   @BeforeAll
   static void unpackImage() throws Exception {
-    Programs.assumeInstalled("mmdebstrap", "dnsmasq", "ip", "unshare", "nsenter");
-    assumeTrue(
-        Programs.attempt("unshare", "-nmu", "ip", "link", "add", "type", "veth").exitCode() == 0,
-        "namespaces need root");
-    Programs.run("tar", "-xzf", Programs.makePackage("image", unpacked), "-C", unpacked);
-    root = Files.createDirectory(unpacked.resolve("root"));
-    Programs.run("tar", "-xf", unpacked.resolve("layer.tar"), "-C", root);
-    image = JsonMapper.shared().readTree(unpacked.resolve("config.json")).get("config");
+    image = Image.unpack(unpacked);
   }
 
   @BeforeEach
   void createNetwork() throws IOException {
-    pods = new Pods(root, image, directory);
+    pods = new Pods(image, directory);
   }
 
   @AfterEach
@@ -65,7 +61,8 @@ class ImageTest {
 
   @Test
   void theVolumeBelongsToTheUserAndDebiansPackagesKeepTheirLicences() throws IOException {
-    assertThat(image.get("User").asString()).isEqualTo("1000:1000");
+    Path root = image.root();
+    assertThat(image.config().get("User").asString()).isEqualTo("1000:1000");
     assertThat(Files.getAttribute(root.resolve("var/lib/rutile"), "unix:uid")).isEqualTo(1000);
     assertThat(Files.readAllLines(root.resolve("var/lib/dpkg/status")))
         .filteredOn(line -> line.startsWith("Package: "))
@@ -109,14 +106,14 @@ class ImageTest {
         .contains("store id");
 
     discovery.destroy();
-    Programs.stop(second.process());
-    Programs.stop(first.process());
+    assertThat(second.stop(GRACE)).isZero();
+    assertThat(first.stop(GRACE)).isZero();
     first = operatorPod("pd", 0);
     operatorPod("pd", 1);
     pods.name("db-pd", first.address());
     assertThat(first.json(PD_API + "v1/cluster").get("id").asLong()).isEqualTo(cluster);
     awaitHealthyMembers(first, PD_API, 2);
-    Programs.stop(store.process());
+    assertThat(store.stop(GRACE)).isZero();
     operatorPod("tikv", 0).curl("http://127.0.0.1:20180/ready");
   }
 
@@ -188,57 +185,61 @@ class ImageTest {
   }
 
   @Test
-  void theChartSurvivesAnUpgradeScalingAndLostVolumesUnderLoad() throws Exception {
-    Programs.assumeInstalled("helm");
-    String values = ChartLifecycle.SMALL + ",image.tag=previous";
-    var release = new ChartLifecycle(pods, Manifests.render(Manifests.RELEASED_CHART, values));
-    long slowestMillis = release.upgrade();
-    System.out.printf("RESULT chart-upgrade slowestTransactionMillis=%d%n", slowestMillis);
-    release.scaleOutAndIn();
-    release.replaceAStore();
-    release.replaceTheFirstPdMember();
+  @Tag("chart")
+  void theChartSurvivesADrainedNodeInRolloutsLostVolumesAndScalingUnderLoad() throws Exception {
+    try (var kubernetes = new Kubernetes(pods, ChartLifecycle.images(pods))) {
+      var release = new ChartLifecycle(kubernetes);
+      release.upgradeWhileANodeIsDrained();
+      release.restartWhileTheNodeIsAway();
+      release.returnTheNodeWithoutItsVolumes();
+      release.scaleOutAndIn();
+    }
   }
 
   @Test
+  @Tag("chart")
   void theChartCreatesOneClusterOverTlsAndNeverASecond() throws Exception {
-    Programs.assumeInstalled("helm", "openssl");
-    createCertificate(
-        "DNS:db-pd.@,DNS:*.db-pd-peer.@,DNS:*.db-store-peer.@"
-            .replace("@", "test.svc.cluster.local"));
     String api =
         "--cacert /etc/rutile-tls/ca.crt --cert /etc/rutile-tls/tls.crt"
             + " --key /etc/rutile-tls/tls.key https://127.0.0.1:2379/pd/api/";
-    Manifests chart = Manifests.render(Manifests.CHART, ChartLifecycle.SMALL + ",tlsSecret=tls");
-    HelmRelease release = new HelmRelease(new Kubelet(pods, List.of()), chart);
-    Pod pd = release.pod("pd", 2);
-    awaitHealthyMembers(pd, api, 3);
-    JsonNode clusterId = pd.json(api + "v1/cluster").get("id");
-    assertThat(words(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
-        .containsExactly("zone", "host");
-    assertThat(release.pod("store", 0).log()).content().doesNotContain("UnknownHostException");
-    assertThat(release.runHook(chart, "pre-install")).isEqualTo(new Programs.Result(0, ""));
-    assertThat(release.runHook(chart, "pre-rollback")).isEqualTo(new Programs.Result(0, ""));
-    assertThat(release.askToStop("store", 0)).isEqualTo(new Programs.Result(0, ""));
+    try (var kubernetes = new Kubernetes(pods, Map.of())) {
+      kubernetes.kubectl("create secret generic tls --from-file", createCertificate());
+      String values = ChartLifecycle.SMALL + ",tlsSecret=tls,pd.replicas=2,store.replicas=2";
+      kubernetes.helm("install db", Manifests.CHART, "--set", values);
+      kubernetes.awaitRollouts();
+      Pod pd = kubernetes.pod("db-pd-1").container();
+      awaitHealthyMembers(pd, api, 2);
+      JsonNode clusterId = pd.json(api + "v1/cluster").get("id");
+      assertThat(words(pd.json(api + "v1/config/rule/pd/default").get("location_labels")))
+          .containsExactly("zone", "host");
+      assertThat(kubernetes.pod("db-store-0").log()).doesNotContain("UnknownHostException");
+      assertThat(kubernetes.pod("db-store-0").runStopHook(Duration.ofMinutes(1)))
+          .isEqualTo(new Programs.Result(0, ""));
+      kubernetes.helm("rollback db 1");
 
-    release.loseVolumes("pd", 0, 1, 2);
-    release.awaitLog("pd", 0, "already belongs to one");
-    release.pod("pd", 0).awaitSuccess(List.of("touch", "/tmp/rebuild"));
-    release.awaitReady();
-    Pod rebuilt = release.pod("pd", 2);
-    assertThat(rebuilt.json(api + "v1/cluster").get("id")).isEqualTo(clusterId);
-    release.await(
-        "the region reports",
-        () -> rebuilt.json(api + "v1/regions").at("/regions/0/leader").has("store_id"));
+      kubernetes.loseVolumes("db-pd-0", "db-pd-1");
+      kubernetes.awaitLog("db-pd-0", "already belongs to one");
+      kubernetes.pod("db-pd-0").container().awaitSuccess(List.of("touch", "/tmp/rebuild"));
+      kubernetes.awaitRollouts();
+      Pod rebuilt = kubernetes.pod("db-pd-1").container();
+      assertThat(rebuilt.json(api + "v1/cluster").get("id")).isEqualTo(clusterId);
+      kubernetes.await(
+          "the region reports",
+          () -> rebuilt.json(api + "v1/regions").at("/regions/0/leader").has("store_id"));
+    }
   }
 
-  /** A self-signed certificate, which is its own CA. */
-  private void createCertificate(String names) throws Exception {
+  /** Returns the directory of a self-signed certificate, which is its own CA. */
+  private Path createCertificate() throws Exception {
     String script =
         """
         cd "$0" && openssl req -x509 -newkey rsa:2048 -nodes -days 1 -subj /CN=db -keyout tls.key \
-          -out tls.crt -addext "subjectAltName=IP:127.0.0.1,$1" && cp tls.crt ca.crt && chmod a+r *
+          -out tls.crt -addext "subjectAltName=IP:127.0.0.1,$1" && cp tls.crt ca.crt
         """;
+    String names =
+        "DNS:db-pd@,DNS:*.db-pd-peer@,DNS:*.db-store-peer@".replace("@", Kubernetes.DOMAIN);
     Programs.run("sh", "-ec", script, pods.volume("tls"), names);
+    return pods.volume("tls");
   }
 
   @Test

@@ -1,138 +1,162 @@
 package io.rutile.verify.deploy;
 
 import java.io.IOException;
-import java.nio.file.Files;
-import java.nio.file.Path;
-import java.nio.file.StandardCopyOption;
-import java.util.ArrayList;
+import java.time.Duration;
+import java.util.Collections;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Starts and probes pods as their templates say. The pod with ordinal N runs on {@code node-N}, in
- * one of three zones. Owned by: the test's thread.
+ * Stands in for the kubelets of all nodes, a volume provisioner and the cluster's DNS. It decides
+ * nothing: it runs the pods that the scheduler has bound, until they are deleted.
+ *
+ * <p>Owned by: its own thread, which polls the API. Any thread may read the workers and failures.
  */
-final class Kubelet {
-  static final long MEMORY_LIMIT = 1L << 30;
+final class Kubelet implements AutoCloseable {
+  private static final int NODES = 4;
+  private static final Duration POLL = Duration.ofSeconds(1);
 
   private final Pods pods;
-  private final List<String> previousImage;
-  private final Map<String, JsonNode> configMaps = new HashMap<>();
+  private final KubeApi api;
+  private final Map<String, List<String>> images;
+  private final ExecutorService threads = Executors.newCachedThreadPool();
+  private final List<Future<?>> tasks = new CopyOnWriteArrayList<>();
+  private final Map<String, PodWorker> byName = new ConcurrentHashMap<>();
+  private final Map<String, PodWorker> byUid = new HashMap<>();
+  private Map<String, String> records = Map.of();
 
-  /** The ConfigMap source of each projected volume that has one. */
-  private final Map<Path, JsonNode> projections = new HashMap<>();
-
-  /**
-   * @param previousImage mounts that turn the image into the one tagged {@code previous}
-   */
-  Kubelet(Pods pods, List<String> previousImage) {
+  Kubelet(Pods pods, KubeApi api, Map<String, List<String>> images) throws IOException {
     this.pods = pods;
-    this.previousImage = previousImage;
-  }
-
-  Pods pods() {
-    return pods;
-  }
-
-  /** Updates the files of a ConfigMap, in running pods too. */
-  void project(JsonNode configMap) throws IOException {
-    String name = configMap.at("/metadata/name").asString();
-    configMaps.put(name, configMap.get("data"));
-    for (var file : configMap.get("data").properties()) {
-      write(pods.volume(name), file.getKey(), file.getValue());
+    this.api = api;
+    this.images = images;
+    api.call(
+        "POST",
+        "/apis/storage.k8s.io/v1/storageclasses",
+        """
+        {"provisioner": "test", "metadata":
+          {"name": "local", "annotations": {"storageclass.kubernetes.io/is-default-class": "true"}}}
+        """);
+    for (int i = 0; i < NODES; i++) {
+      api.call(
+          "POST",
+          "/api/v1/nodes",
+          """
+          {"metadata": {"name": "node-%1$d",
+            "labels": {"kubernetes.io/hostname": "node-%1$d", "topology.kubernetes.io/zone": "zone-%2$d"}},
+           "status": {"capacity": {"cpu": "16", "memory": "64Gi", "pods": "110"},
+            "addresses": [{"type": "InternalIP", "address": "%3$s"}],
+            "conditions": [{"type": "Ready", "status": "True"}]}}
+          """
+              .formatted(i, i % 3, Pods.GATEWAY));
     }
-    refreshProjections();
+    tasks.add(
+        threads.submit(() -> {
+          while (true) {
+            syncPods();
+            syncDns();
+            Thread.sleep(POLL);
+          }
+        }));
   }
 
-  private void refreshProjections() throws IOException {
-    for (var projection : projections.entrySet()) {
-      JsonNode data = configMaps.get(projection.getValue().get("name").asString());
-      for (JsonNode item : projection.getValue().get("items")) {
-        write(
-            projection.getKey(), item.get("path").asString(), data.get(item.get("key").asString()));
+  /** The last pod of each name, even if it has been deleted. */
+  Map<String, PodWorker> workers() {
+    return Collections.unmodifiableMap(byName);
+  }
+
+  void assertHealthy() {
+    for (Future<?> task : tasks) {
+      if (task.state() == Future.State.FAILED) {
+        throw new AssertionError("the kubelet failed", task.exceptionNow());
       }
     }
   }
 
-  private static void write(Path volume, String name, JsonNode text) throws IOException {
-    Path draft =
-        Files.writeString(Files.createDirectories(volume).resolve("draft"), text.asString());
-    Files.move(draft, volume.resolve(name), StandardCopyOption.ATOMIC_MOVE);
-  }
-
-  /** Volumes other than ConfigMaps and Secrets are in the volume named {@code host}. */
-  Pod start(String host, int ordinal, JsonNode template) throws IOException {
-    JsonNode container = template.at("/spec/containers/0");
-    List<String> mounts = new ArrayList<>();
-    if (container.get("image").asString().endsWith(":previous")) {
-      mounts.addAll(previousImage);
+  private void syncPods() throws IOException {
+    boolean pending = false;
+    for (JsonNode pod : api.list(KubeApi.NAMESPACE + "pods")) {
+      PodWorker worker = byUid.get(KubeApi.uid(pod));
+      if (worker != null) {
+        worker.update(pod);
+      } else if (pod.get("spec").has("nodeName")) {
+        worker = new PodWorker(pods, api, images, pod);
+        byUid.put(KubeApi.uid(pod), worker);
+        byName.put(worker.name(), worker);
+        tasks.add(threads.submit(worker));
+      } else {
+        pending = true;
+      }
     }
-    for (JsonNode mount : container.path("volumeMounts")) {
-      String source = host + "/" + mount.get("name").asString();
-      for (JsonNode volume : template.at("/spec/volumes")) {
-        if (volume.get("name").equals(mount.get("name"))) {
-          for (JsonNode projected : volume.at("/projected/sources")) {
-            fill(pods.volume(source), projected, template);
-          }
-          source =
-              volume
-                  .at("/configMap/name")
-                  .asString(volume.at("/secret/secretName").asString(source));
+    if (pending) {
+      for (JsonNode claim : api.list(KubeApi.NAMESPACE + "persistentvolumeclaims")) {
+        if (!claim.get("spec").has("volumeName")) {
+          provision(claim);
         }
       }
-      String target = mount.get("mountPath").asString();
-      mounts.add(
-          mount.has("readOnly") ? pods.readOnly(source, target) : pods.writable(source, target));
-    }
-    return pods.start(host, MEMORY_LIMIT, mounts, command(container, "/command", ordinal));
-  }
-
-  private void fill(Path volume, JsonNode source, JsonNode template) throws IOException {
-    for (JsonNode item : source.at("/downwardAPI/items")) {
-      String annotation = item.at("/fieldRef/fieldPath").asString().split("'", -1)[1];
-      write(
-          volume,
-          item.get("path").asString(),
-          template.at("/metadata/annotations").get(annotation));
-    }
-    if (source.has("configMap")) {
-      projections.put(volume, source.get("configMap"));
-      refreshProjections();
     }
   }
 
-  /** The container's variables, followed by the words at {@code pointer}. */
-  static List<String> command(JsonNode container, String pointer, int ordinal) {
-    List<String> command = new ArrayList<>();
-    container
-        .get("env")
-        .forEach(env -> command.add(env.get("name").asString() + "=" + value(env, ordinal)));
-    container.requiredAt(pointer).forEach(word -> command.add(word.asString()));
-    return command;
+  /** The volume of a StatefulSet's pod N is local to node-N. Any node can attach the others. */
+  private void provision(JsonNode claim) throws IOException {
+    String name = KubeApi.name(claim);
+    String affinity =
+        !name.matches(".*-\\d")
+            ? "null"
+            : """
+            {"required": {"nodeSelectorTerms": [{"matchExpressions":
+              [{"key": "kubernetes.io/hostname", "operator": "In", "values": ["node-%s"]}]}]}}
+            """
+                .formatted(name.substring(name.length() - 1));
+    api.call(
+        "POST",
+        "/api/v1/persistentvolumes",
+        """
+        {"metadata": {"name": "%1$s"}, "spec": {"claimRef": {"namespace": "test", "name": "%2$s", "uid": "%1$s"},
+          "capacity": %3$s, "accessModes": ["ReadWriteOnce"], "hostPath": {"path": "/unused"}, "nodeAffinity": %4$s}}
+        """
+            .formatted(KubeApi.uid(claim), name, claim.at("/spec/resources/requests"), affinity));
   }
 
-  private static String value(JsonNode env, int ordinal) {
-    return switch (env.at("/valueFrom/fieldRef/fieldPath").asString("")) {
-      case "spec.nodeName" -> "node-" + ordinal;
-      case "metadata.labels['topology.kubernetes.io/zone']" -> "zone-" + ordinal % 3;
-      default -> env.get("value").asString();
-    };
-  }
-
-  static boolean isReady(Pod pod, JsonNode template) throws IOException, InterruptedException {
-    JsonNode probe = template.at("/spec/containers/0/readinessProbe");
-    List<String> command =
-        new ArrayList<>(List.of("timeout", probe.get("timeoutSeconds").asString()));
-    if (probe.has("exec")) {
-      probe.at("/exec/command").forEach(word -> command.add(word.asString()));
-    } else {
-      JsonNode get = probe.get("httpGet");
-      command.addAll(
-          List.of(
-              "curl", "-fs", "http://127.0.0.1:" + get.get("port") + get.get("path").asString()));
+  private void syncDns() throws IOException {
+    Map<String, String> next = new HashMap<>();
+    for (JsonNode service : api.list(KubeApi.NAMESPACE + "services")) {
+      next.put(KubeApi.name(service), service.at("/spec/clusterIP").asString());
     }
-    return pod.exec(command).exitCode() == 0;
+    next.values().removeIf("None"::equals);
+    for (JsonNode slice : api.list("/apis/discovery.k8s.io/v1/namespaces/test/endpointslices")) {
+      String service = slice.at("/metadata/labels/kubernetes.io~1service-name").asString();
+      for (JsonNode endpoint : slice.path("endpoints")) {
+        if (endpoint.has("hostname") && endpoint.at("/conditions/ready").asBoolean()) {
+          next.put(
+              endpoint.get("hostname").asString() + "." + service,
+              endpoint.at("/addresses/0").asString());
+        }
+      }
+    }
+    for (String name : records.keySet()) {
+      if (!next.containsKey(name)) {
+        pods.name(name + Kubernetes.DOMAIN);
+      }
+    }
+    for (var record : next.entrySet()) {
+      if (!record.getValue().equals(records.get(record.getKey()))) {
+        pods.name(record.getKey() + Kubernetes.DOMAIN, record.getValue());
+      }
+    }
+    records = next;
+  }
+
+  @Override
+  public void close() {
+    threads.shutdownNow();
+    byName.values().forEach(PodWorker::breakDown); // which ends their hooks
+    threads.close();
   }
 }

@@ -8,27 +8,52 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.TimeUnit;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A running container of {@link Pods}. */
+/**
+ * A container of {@link Pods}. Its process 1 is the child of {@code process}, which ends with it.
+ */
 record Pod(Process process, String address, Path log) {
+  /** Empty until the process has entered the image, and after it has ended. */
+  private Optional<ProcessHandle> init() {
+    return process
+        .children()
+        .filter(child -> Files.isSymbolicLink(Path.of("/proc/" + child.pid() + "/root/pd-server")))
+        .findAny();
+  }
+
   /** Runs a command of the image inside, as {@code kubectl exec} and probes do. */
   Programs.Result exec(List<String> command) throws IOException, InterruptedException {
-    Path root = Path.of("/proc/" + process.pid() + "/root");
-    if (!Files.isSymbolicLink(root.resolve("pd-server"))) {
-      // Until the process has entered the image, the command would run on the host.
+    Optional<ProcessHandle> init = init();
+    if (init.isEmpty()) {
       return new Programs.Result(1, "the container is not running");
     }
-    String enter = "nsenter -t " + process.pid() + " -n -m -u -r -w -S 1000 -G 1000";
+    String enter =
+        "nsenter -t " + init.get().pid() + " -n -m -u -p -r -w -S 1000 -G 1000 /usr/bin/env -i";
     return Programs.attempt(
         Stream.of(
-                List.of(enter.split(" ")), List.of("/usr/bin/env", "-i", "PATH=/usr/bin"), command)
+                List.of(enter.split(" ")), List.of("PATH=/usr/bin", Programs.QUICK_START), command)
             .flatMap(List::stream)
             .toArray());
+  }
+
+  /** Sends SIGTERM, and SIGKILL after the grace period. Returns the exit status. */
+  int stop(Duration grace) throws InterruptedException {
+    init().ifPresentOrElse(ProcessHandle::destroy, this::kill);
+    if (!process.waitFor(grace.toMillis(), TimeUnit.MILLISECONDS)) {
+      kill();
+    }
+    return process.exitValue();
+  }
+
+  void kill() {
+    Programs.kill(process);
   }
 
   /** Repeats a command until it succeeds, and returns its output. */
@@ -52,7 +77,7 @@ record Pod(Process process, String address, Path log) {
 
   /** The first number of a line in the process's {@code /proc/PID/status}. */
   long status(String field) throws IOException {
-    String status = Files.readString(Path.of("/proc/" + process.pid() + "/status"));
+    String status = Files.readString(Path.of("/proc/" + init().orElseThrow().pid() + "/status"));
     Matcher value = Pattern.compile(field + ":\\s+(\\d+)").matcher(status);
     assertThat(value.find()).as(field).isTrue();
     return Long.parseLong(value.group(1));

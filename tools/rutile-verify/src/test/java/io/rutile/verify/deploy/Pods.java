@@ -8,8 +8,9 @@ import java.io.InputStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.attribute.PosixFilePermissions;
-import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CopyOnWriteArrayList;
+import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 
@@ -17,39 +18,42 @@ import tools.jackson.databind.JsonNode;
  * Runs an unpacked image without a container engine. Each pod has its own namespaces, the image's
  * user and environment, a read-only root and a memory limit. As in Kubernetes, it gets a new IP
  * address at every start, and others find it through DNS. The network is private, so the servers
- * use their standard ports. Needs root.
+ * use their standard ports. Needs root. Thread-safe.
  */
 final class Pods implements AutoCloseable {
-  private static final String GATEWAY = "10.0.0.1";
+  static final String GATEWAY = "10.0.0.1";
+  static final long MEMORY_LIMIT = 1L << 30;
 
-  private final Path root;
-  private final JsonNode image;
+  private final Image image;
   private final Path directory;
   private final Process network;
-  private final List<Process> started = new ArrayList<>();
+  private final List<Process> started = new CopyOnWriteArrayList<>();
+  private final AtomicInteger lastAddress = new AtomicInteger(1);
 
   /**
-   * @param root the image's layer, unpacked
-   * @param image the {@code config} object of its configuration
    * @param directory for volumes and logs
    */
-  Pods(Path root, JsonNode image, Path directory) throws IOException {
-    this.root = root;
+  Pods(Image image, Path directory) throws IOException {
     this.image = image;
     this.directory = directory;
-    for (String script : List.of("network", "container", "operator-pd", "operator-tikv")) {
+    for (String script :
+        List.of("network", "container", "control-plane", "operator-pd", "operator-tikv")) {
       try (InputStream in = requireNonNull(Pods.class.getResourceAsStream(script + ".sh"))) {
         Files.copy(in, volume("scripts").resolve(script + ".sh"));
       }
     }
-    Files.writeString(root.resolve("etc/resolv.conf"), "nameserver " + GATEWAY + "\n");
+    Files.writeString(
+        image.root().resolve("etc/resolv.conf"),
+        "nameserver "
+            + GATEWAY
+            + "\nsearch test.svc.cluster.local svc.cluster.local cluster.local\noptions ndots:5\n");
     Path log = directory.resolve("network.log");
     network = Programs.start(log, "unshare", "--net", "sh", script("network"), volume("hosts"));
     started.add(network);
     await().until(() -> Files.readString(log), text -> text.contains("started"));
   }
 
-  private Path script(String name) throws IOException {
+  Path script(String name) throws IOException {
     return volume("scripts").resolve(name + ".sh");
   }
 
@@ -80,8 +84,17 @@ final class Pods implements AutoCloseable {
     Path server = Path.of(System.getProperty("java.home"), "bin/jwebserver");
     return launch(
         directory.resolve(name + ".log"),
-        List.of("nsenter", "-t", network.pid(), "-n", server, "-b", GATEWAY, "-p", port),
-        List.of("-d", volume(volume)));
+        onNetwork(server, "-b", GATEWAY, "-p", port, "-d", volume(volume)));
+  }
+
+  /** The command line that runs a program of this machine on the pods' network. */
+  List<Object> onNetwork(Object... command) {
+    return Stream.concat(Stream.of("nsenter", "-t", network.pid(), "-n"), Stream.of(command))
+        .toList();
+  }
+
+  String newAddress() {
+    return "10.0.0." + lastAddress.incrementAndGet();
   }
 
   /**
@@ -91,8 +104,15 @@ final class Pods implements AutoCloseable {
    */
   Pod start(String name, long memoryBytes, List<String> mounts, List<String> command)
       throws IOException {
-    String address = "10.0.0." + (started.size() + 1);
+    String address = newAddress();
     name(name, address);
+    return startAt(address, name, memoryBytes, mounts, command);
+  }
+
+  /** As {@link #start}, but without a DNS record. */
+  Pod startAt(
+      String address, String name, long memoryBytes, List<String> mounts, List<String> command)
+      throws IOException {
     Path limit = Files.writeString(directory.resolve(address + ".limit"), memoryBytes + "\n");
     Path log = directory.resolve(name + "-" + address + ".log");
     String host = name.split("\\.", -1)[0];
@@ -100,25 +120,30 @@ final class Pods implements AutoCloseable {
         launch(
             log,
             List.of("unshare", "--net", "--mount", "--uts", "sh", script("container")),
-            List.of(root, network.pid(), address, host, image.get("User").asString(), limit),
+            List.of(
+                image.root(),
+                network.pid(),
+                address,
+                host,
+                image.config().get("User").asString(),
+                limit),
             mounts,
             List.of("--", Programs.QUICK_START, "POD_NAME=" + host),
-            image.get("Env").valueStream().map(JsonNode::asString).toList(),
+            image.config().get("Env").valueStream().map(JsonNode::asString).toList(),
             command);
     return new Pod(process, address, log);
   }
 
-  private Process launch(Path log, List<?>... words) throws IOException {
-    Process process = Programs.start(log, List.of(words).stream().flatMap(List::stream).toArray());
+  /** Starts a process that {@link #close} kills. */
+  Process launch(Path log, List<?>... words) throws IOException {
+    Process process =
+        Programs.startPiped(log, List.of(words).stream().flatMap(List::stream).toArray());
     started.add(process);
     return process;
   }
 
   @Override
   public void close() {
-    for (Process process : started.reversed()) {
-      process.descendants().forEach(ProcessHandle::destroyForcibly);
-      process.destroyForcibly().onExit().join();
-    }
+    started.reversed().forEach(Programs::kill);
   }
 }

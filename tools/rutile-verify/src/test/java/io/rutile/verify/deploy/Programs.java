@@ -43,6 +43,19 @@ final class Programs {
     return builder(command).redirectOutput(log.toFile()).start();
   }
 
+  /** As {@link #start}, but the program writes to a pipe, and the log is appended to. */
+  static Process startPiped(Path log, Object... command) throws IOException {
+    ProcessBuilder copy =
+        builder("cat").redirectOutput(ProcessBuilder.Redirect.appendTo(log.toFile()));
+    return ProcessBuilder.startPipeline(List.of(builder(command), copy)).getFirst();
+  }
+
+  /** Kills a process and its descendants. */
+  static void kill(Process process) {
+    process.descendants().forEach(ProcessHandle::destroyForcibly);
+    process.destroyForcibly().onExit().join();
+  }
+
   private static ProcessBuilder builder(Object... command) {
     List<String> words = Arrays.stream(command).map(String::valueOf).toList();
     return new ProcessBuilder(words).redirectErrorStream(true);

@@ -7,19 +7,25 @@ shift 6
 
 hostname "$name"
 ip link set lo up
-ip link add name eth0 type veth peer name "pod$$" netns "$network"
-nsenter --target "$network" --net ip link set "pod$$" master bridge up
+# A restarted container keeps its IP address, so it must keep its MAC address too.
+ip link add name eth0 address "$(printf 02:00:00:00:00:%02x "${address##*.}")" type veth peer name "pod$$" netns "$network"
+nsenter --target "$network" --net ip -batch - <<END
+link set pod$$ master bridge up
+link set pod$$ type bridge_slave hairpin on
+END
 ip address add "$address/24" dev eth0
 ip link set eth0 up
+ip route add 10.0.1.0/24 via 10.0.0.1
 
 mount --bind "$root" "$root"
-mount -t proc proc "$root/proc"
 mount --rbind /dev "$root/dev"
 mount --rbind /sys "$root/sys"
 while [ "$1" != -- ]; do
   volume=${1#*:}
-  mkdir -p "$root${volume#*:}"
-  mount --bind -o "${1%%:*}" "${volume%:*}" "$root${volume#*:}"
+  source=${volume%:*} target=$root${volume#*:}
+  mkdir -p "${target%/*}"
+  if [ -d "$source" ]; then mkdir -p "$target"; else touch "$target"; fi
+  mount --bind -o "${1%%:*}" "$source" "$target"
   shift
 done
 shift
@@ -35,4 +41,7 @@ else
 fi
 mount --bind "$limit" "$file"
 
-exec chroot --userspec="$user" "$root" /usr/bin/env -i HOSTNAME="$name" "$@"
+# Hooks log by opening the pipe behind /proc/1/fd/1.
+chown "$user" /proc/self/fd/1
+exec unshare --pid --fork --mount-proc --root="$root" --setuid="${user%:*}" --setgid="${user#*:}" \
+  /usr/bin/env -i HOSTNAME="$name" "$@"

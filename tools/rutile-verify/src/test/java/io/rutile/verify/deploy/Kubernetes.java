@@ -1,0 +1,165 @@
+package io.rutile.verify.deploy;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.time.Instant;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.Callable;
+import java.util.stream.Stream;
+import org.awaitility.Awaitility;
+import tools.jackson.databind.JsonNode;
+
+/**
+ * A real Kubernetes control plane and kube-proxy on the private network of {@link Pods}, with a
+ * {@link Kubelet} that runs the pods of the namespace {@code test}. Owned by: the test's thread.
+ */
+final class Kubernetes implements AutoCloseable {
+  static final String DOMAIN = ".test.svc.cluster.local";
+  static final String VOLUME = "kubernetes";
+  private static final Duration PATIENCE = Duration.ofMinutes(10);
+
+  private final Pods pods;
+  private final Path home;
+  private final KubeApi api;
+  private final Kubelet kubelet;
+  private final List<Runnable> invariants = new ArrayList<>();
+
+  /**
+   * @param images by name, the mounts that turn Rutile's image into another
+   */
+  Kubernetes(Pods pods, Map<String, List<String>> images) throws IOException, InterruptedException {
+    Programs.assumeInstalled(
+        "etcd",
+        "kube-apiserver",
+        "kube-controller-manager",
+        "kube-scheduler",
+        "kube-proxy",
+        "kubectl",
+        "helm",
+        "nft",
+        "openssl",
+        "curl");
+    this.pods = pods;
+    home = pods.volume(VOLUME);
+    Process plane =
+        pods.launch(
+            home.resolve("start.log"), pods.onNetwork("sh", pods.script("control-plane"), home));
+    invariants.add(
+        () -> assertThat(plane.isAlive()).as("the control plane in %s runs", home).isTrue());
+    // A socket's path is limited to about 100 bytes.
+    api = new KubeApi(Path.of("/proc/" + plane.pid() + "/cwd/api.sock"));
+    await(
+        "the API is ready",
+        () -> Files.readString(home.resolve("start.log")).contains("Starting to serve"));
+    api.call("POST", "/api/v1/namespaces", "{\"metadata\":{\"name\":\"test\"}}");
+    kubelet = new Kubelet(pods, api, images);
+    invariants.add(kubelet::assertHealthy);
+    await(
+        "the controllers run",
+        () -> api.get(KubeApi.NAMESPACE + "configmaps/kube-root-ca.crt").isObject());
+  }
+
+  static void trace(String event) {
+    System.out.println(Instant.now() + " " + event);
+  }
+
+  Pods pods() {
+    return pods;
+  }
+
+  KubeApi api() {
+    return api;
+  }
+
+  /** Splits {@code words} at spaces, but not {@code more}. The command must succeed. */
+  String kubectl(String words, Object... more) throws IOException, InterruptedException {
+    return Programs.run(command("kubectl " + words, more).toArray());
+  }
+
+  String helm(String words, Object... more) throws IOException, InterruptedException {
+    return Programs.run(command("helm " + words, more).toArray());
+  }
+
+  /** The command line of a Kubernetes client. */
+  List<Object> command(String words, Object... more) {
+    List<Object> command =
+        new ArrayList<>(
+            pods.onNetwork("env", "HOME=" + home, "KUBECONFIG=" + home.resolve("kubeconfig")));
+    command.addAll(List.of(words.split(" ")));
+    command.addAll(List.of(more));
+    return command;
+  }
+
+  /** The last pod of this name that a node has run. */
+  PodWorker pod(String name) {
+    assertThat(kubelet.workers()).containsKey(name);
+    return kubelet.workers().get(name);
+  }
+
+  /** The pods with this prefix that have become ready, and have not had a signal since. */
+  List<PodWorker> serving(String prefix) {
+    return kubelet.workers().values().stream()
+        .filter(pod -> pod.name().startsWith(prefix))
+        .filter(pod ->
+            Set.of(PodWorker.State.SERVING, PodWorker.State.IN_STOP_HOOK).contains(pod.state()))
+        .toList();
+  }
+
+  /** Kills pods of the chart, and deletes them with their claims, as the manual says. */
+  void loseVolumes(String... names) throws IOException, InterruptedException {
+    Stream.of(names).forEach(name -> pod(name).breakDown());
+    kubectl(
+        "delete --wait=false",
+        Stream.of(names).flatMap(name -> Stream.of("pvc/data-" + name, "pod/" + name)).toArray());
+  }
+
+  /** Adds an assertion that every later {@link #await} repeats. */
+  void always(Runnable invariant) {
+    invariants.add(invariant);
+  }
+
+  void await(String what, Callable<Boolean> condition) {
+    trace("waiting until " + what);
+    Awaitility.await(what)
+        .atMost(PATIENCE)
+        .pollInSameThread()
+        .pollDelay(Duration.ZERO)
+        .pollInterval(Duration.ofSeconds(1))
+        .until(() -> {
+          invariants.forEach(Runnable::run);
+          return condition.call();
+        });
+  }
+
+  void awaitLog(String name, String text) {
+    await(name + " logs: " + text, () -> pod(name).log().contains(text));
+  }
+
+  void awaitRollouts() {
+    await(
+        "every StatefulSet is up to date and ready",
+        () ->
+            api.list("/apis/apps/v1/namespaces/test/statefulsets").stream()
+                .allMatch(Kubernetes::isRolledOut));
+  }
+
+  private static boolean isRolledOut(JsonNode set) {
+    JsonNode status = set.path("status");
+    return status.path("observedGeneration").equals(set.at("/metadata/generation"))
+        && Stream.of("replicas", "updatedReplicas", "readyReplicas")
+            .map(status::path)
+            .allMatch(set.at("/spec/replicas")::equals);
+  }
+
+  @Override
+  public void close() {
+    kubelet.close();
+  }
+}
