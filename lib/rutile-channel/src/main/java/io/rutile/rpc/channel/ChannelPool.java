@@ -54,6 +54,9 @@ public final class ChannelPool implements AutoCloseable {
   /** Netty's 30 s would keep a channel on a deleted pod's IP address long after DNS has changed. */
   private static final int CONNECT_MILLIS = 3_000;
 
+  /** A peak of clients leaves many connections behind, and no keepalive checks an idle one. */
+  private static final int FORWARDING_IDLE_SECONDS = 30;
+
   static {
     UnresolvedNames.silence();
   }
@@ -256,6 +259,7 @@ public final class ChannelPool implements AutoCloseable {
     if (forwarding) {
       // Stores answer grpc-java's own user agent in a way that only Rutile's client understands.
       builder.disableRetry().userAgent("rutile-proxy");
+      builder.idleTimeout(FORWARDING_IDLE_SECONDS, TimeUnit.SECONDS);
     }
     if (loops != null) {
       ChannelFactory<Channel> factory = new ReflectiveChannelFactory<>(loops.channelType());

@@ -145,6 +145,9 @@ final class Backend {
 
     private void finish(boolean healthy, String reason) {
       if (healthy != up) {
+        if (healthy) {
+          channels.reconnect(target); // Idle connections do not notice that a host was replaced.
+        }
         up = healthy;
         (healthy ? LOG.atInfo() : LOG.atWarn())
             .addKeyValue("store_id", target.storeId())

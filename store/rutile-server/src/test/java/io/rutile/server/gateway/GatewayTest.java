@@ -237,12 +237,14 @@ class GatewayTest {
 
   @Test
   void aStoreThatIsUnhealthyOrRemovedGetsNoRequests() {
+    assertThat(tikv().rawPut(put(1))).isEqualTo(first.signed);
     first.server.setServing(false);
     listed.remove(2L);
     until(() -> tikv().rawPut(put(1)).getRegionError().hasNotLeader());
     until(() -> tikv().rawPut(put(2)).getRegionError().hasNotLeader());
     first.server.setServing(true);
     until(() -> !tikv().rawPut(put(1)).hasRegionError());
+    assertThat(first.writers).as("a store that is back gets new connections").hasSizeGreaterThan(1);
   }
 
   @Test
