@@ -205,6 +205,12 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
+    /** By default, {@link NetworkBuffers#PROCESS}. */
+    public Builder networkBuffers(NetworkBuffers limit) {
+      this.buffers = limit;
+      return this;
+    }
+
     Builder transportLimits(NetworkBuffers shared, int calls) {
       this.buffers = shared;
       this.maxCalls = calls;

@@ -7,6 +7,7 @@ import io.rutile.base.tls.TlsFiles;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
+import io.rutile.rpc.buffers.NetworkBuffers;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.HostPort;
@@ -92,6 +93,7 @@ public final class Gateway implements AutoCloseable {
             .onEventLoop()
             .tls(tls)
             .memoryQuota(quota)
+            .networkBuffers(networkBuffers())
             .routes(routes())
             .interceptor(new IdentityCheck(pd::clusterId, () -> 0))
             .interceptor(new CallerHeaders());
@@ -128,6 +130,14 @@ public final class Gateway implements AutoCloseable {
         Math.clamp(quota.messageLimitBytes(), 1, Integer.MAX_VALUE),
         usual.ssl(),
         null);
+  }
+
+  /**
+   * Half of the direct memory, which by default equals the heap. Messages arrive in pooled buffers
+   * and leave in unpooled ones, and the pool keeps its memory meanwhile.
+   */
+  private static NetworkBuffers networkBuffers() {
+    return new NetworkBuffers(Runtime.getRuntime().maxMemory() / 2, Clock.system());
   }
 
   private static Router routes() {
