@@ -25,9 +25,9 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The HTTP calls of TiDB Operator 1.6.6 and 2.0.1 and of TiUP, and those that TiDB and BR make at
- * startup, with the parts of PD 8.5's answers that they depend on. A Service may send each call to
- * any member, so all go to a follower.
+ * The HTTP calls that TiDB Operator 1.6.6 and 2.0.1 make in {@code OperatorInteropTest}, and those
+ * in the sources of TiUP, TiDB and BR, with the parts of PD 8.5's answers that they depend on. A
+ * Service may send each call to any member, so all go to a follower.
  */
 class DeploymentToolCallsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -55,6 +55,7 @@ class DeploymentToolCallsTest {
       List.of(
           "stores",
           "stores?state=2",
+          "stores?state=0&state=1&state=2",
           "store/1",
           "schedulers",
           "config/rules",
@@ -115,6 +116,7 @@ class DeploymentToolCallsTest {
     addStores();
     restartAStore();
     removeAStore();
+    transferTheLeadership();
     duringAnElection();
     withoutAMajority();
   }
@@ -169,7 +171,20 @@ class DeploymentToolCallsTest {
     expect(200, "POST", "store/3/state?state=Up", "");
     expect(200, "DELETE", "store/3", "");
     assertThat(get("store/3").at("/store/state_name").asString()).isIn("Offline", "Tombstone");
+    assertThat(get("stores?state=0&state=1&state=2").get("stores")).hasSize(2);
     assertThat(expect(404, "DELETE", "members/name/gone", "")).contains("not found, pd");
+  }
+
+  /** Before it restarts the leader, an Operator repeats this request until it has taken effect. */
+  private void transferTheLeadership() {
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() -> {
+          expect(200, "/pd/api/v2/ready");
+          expect(200, "POST", "leader/transfer/" + follower.name(), "");
+          assertThat(get("members").at("/leader/name").asString()).isEqualTo(follower.name());
+        });
+    follower = group.follower();
   }
 
   /** Operator 2 dereferences both leaders of any list that it gets. */
@@ -190,6 +205,8 @@ class DeploymentToolCallsTest {
         });
     assertThat(get("health").findValuesAsString("health"))
         .containsExactlyInAnyOrder("true", "true", "false");
+    expect(200, "DELETE", "members/name/" + old, "");
+    assertThat(get("members").get("members")).hasSize(2);
   }
 
   private void withoutAMajority() {
