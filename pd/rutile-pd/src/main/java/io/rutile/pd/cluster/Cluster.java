@@ -150,7 +150,7 @@ public final class Cluster implements AutoCloseable {
     public void removePeer(long regionId, Peer peer) {
       onLoop(coordinator -> {
         RegionInfo region = image().regions().region(regionId);
-        if (region != null && region.peer(peer.getId()) != null) {
+        if (region != null && region.peer(peer.getId()) != null && !region.inJointState()) {
           AdminOperators.start(
               coordinator, image(), new AdminOperators.RemovePeer(regionId, peer.getStoreId()));
         }

@@ -108,6 +108,27 @@ final class CopyChoice {
     return ranges;
   }
 
+  /** The copies that lose to older ones because they are corrupt, a line each. */
+  List<String> sacrifices(List<KeyRange> gaps, List<Copy> copies) {
+    List<Copy> corrupt =
+        copies.stream()
+            .filter(copy ->
+                !health(copy.storeId()).usable.within(copy.range()).equals(List.of(copy.range())))
+            .toList();
+    List<String> lines = new ArrayList<>();
+    for (RangeSource source : choose(gaps, copies)) {
+      Copy chosen = source.copy();
+      for (Copy copy : corrupt) {
+        if (chosen != null
+            && copy.range().overlaps(source.range())
+            && Copy.AGE.compare(copy, chosen) > 0) {
+          lines.add("region " + copy.rows().getRegion().getId() + " on store " + copy.storeId());
+        }
+      }
+    }
+    return lines.stream().distinct().toList();
+  }
+
   /** A line of the plan. */
   String describe(RangeSource source) {
     StringBuilder line = new StringBuilder(source.describe());

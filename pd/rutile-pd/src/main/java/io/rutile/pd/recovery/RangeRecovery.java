@@ -14,6 +14,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -51,6 +52,7 @@ final class RangeRecovery {
   private final CopyChoice choice = new CopyChoice();
   private Set<Long> awaited = Set.of();
   private boolean justStopped;
+  private Set<Long> worked = Set.of();
 
   RangeRecovery(RecoveryCluster cluster, AffectedRegions affected) {
     this.cluster = cluster;
@@ -68,8 +70,8 @@ final class RangeRecovery {
       if (report.getValue().getRanges().getRecordsCorrupt()) {
         return "the metadata of store "
             + report.getKey()
-            + " is corrupt. Save its rows with `rutile tikv-ctl scan` or `raw-scan` while it"
-            + " runs, then stop it and list it among the failed stores";
+            + " is corrupt. Once PD has moved what it can off that store, stop it, keep its data"
+            + " directory, and list it among the failed stores";
       }
     }
     return null;
@@ -83,6 +85,12 @@ final class RangeRecovery {
   /** Whether regions are still within their time to recover by themselves. Call once a step. */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     awaited = survey.occupants();
+    // The wait for a lagging member must not use up the time for an election.
+    worked.stream()
+        .filter(region -> !survey.working().contains(region))
+        .forEach(hopefulSinceNanos::remove);
+    worked =
+        survey.hopeful().stream().filter(survey.working()::contains).collect(Collectors.toSet());
     hopefulSinceNanos.keySet().retainAll(survey.hopeful());
     survey.hopeful().forEach(region -> hopefulSinceNanos.putIfAbsent(region, nowNanos));
     return hopefulSinceNanos.values().stream().anyMatch(since -> nowNanos - since < GRACE_NANOS);
@@ -112,6 +120,10 @@ final class RangeRecovery {
   /** Where each lost range would come from, if all its peers stopped now. */
   List<String> preview(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     return choice.choose(gaps, copies(reports)).stream().map(choice::describe).toList();
+  }
+
+  List<String> sacrifices(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
+    return choice.sacrifices(gaps, copies(reports));
   }
 
   private static List<RangeSource.Copy> copies(Map<Long, StoreReport> reports) {

@@ -135,6 +135,10 @@ final class RangeSurvey {
     return balance > 0;
   }
 
+  Set<Long> working() {
+    return working.keySet();
+  }
+
   List<KeyRange> gaps() {
     return gaps.all();
   }

@@ -92,6 +92,9 @@ public final class UnsafeRecovery {
   /** Null before the first reports, and in a mixed cluster. */
   private @Nullable RangeRecovery ranges;
 
+  /** The corrupt copies that an earlier run has warned of. */
+  private final Set<String> warned = new HashSet<>();
+
   private boolean dryRun;
   private @Nullable DryRun rounds;
   private boolean planShown;
@@ -284,6 +287,7 @@ public final class UnsafeRecovery {
     if (rounds.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
     } else if (!enterChecks(recovery, rounds.gaps())) {
+      warned.addAll(recovery.sacrifices(rounds.gaps(), reports));
       showPlan(recovery.preview(rounds.gaps(), reports));
       finish();
     }
@@ -302,7 +306,13 @@ public final class UnsafeRecovery {
     if (!planShown) {
       showPlan(recovery.preview(survey.gaps(), reports));
     }
-    if (survey.gaps().isEmpty()) {
+    List<String> sacrifices = recovery.sacrifices(survey.gaps(), reports);
+    if (warned.addAll(sacrifices)) {
+      fail(
+          "older copies would replace the corrupt ones of "
+              + sacrifices
+              + ". Copy those stores' data directories, then run it again");
+    } else if (survey.gaps().isEmpty()) {
       finish();
     } else {
       RangeRecovery.Step next = recovery.next(survey, reports);

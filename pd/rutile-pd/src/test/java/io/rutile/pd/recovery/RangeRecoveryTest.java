@@ -197,10 +197,16 @@ class RangeRecoveryTest {
     one.getRangesBuilder().addIntact(checks.get(0)).addCorrupt(checks.get(1));
     two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
 
+    assertThat(round()).isEmpty();
+    assertThat(cluster.recovery.show().getLast().info())
+        .contains("failed", "[region 10 on store 1]");
+    step = 0;
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
     assertThat(round().get(2L).getCreatesList())
         .extracting(region -> region.getStartKey().toStringUtf8())
         .containsExactly("g");
-    assertThat(cluster.recovery.show().get(3).details())
+    assertThat(cluster.recovery.show().get(1).details())
         .startsWith(
             "[, 67) comes from region 10 on store 1 (version 5, log index 0)",
             "[67, 6D) comes from region 9 on store 2 (version 3, log index 0); the copy on store 1"
@@ -218,6 +224,22 @@ class RangeRecoveryTest {
     assertThat(round()).isEmpty();
     assertThat(cluster.recovery.show().getLast().info())
         .contains("failed: the metadata of store 2 is corrupt");
+  }
+
+  @Test
+  void aRegionThatLosesItsLeaderWhileAMemberLagsGetsItsFullGrace() {
+    Region region = voters(10, "m", "", 4, 1, 2, 5);
+    StoreReport.Builder five = StoreReport.newBuilder();
+    peer(one, voters(10, "", "", 3, 1, 2, 5));
+    peer(two, region);
+    peer(five, region);
+    RangeRecovery recovery = new RangeRecovery(cluster, new AffectedRegions());
+
+    for (long seconds : List.of(0L, 31L)) {
+      two.getPeerReportsBuilder(0).setIsServing(seconds == 0);
+      var survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
+      assertThat(recovery.isSettling(survey, seconds * SECOND)).isTrue();
+    }
   }
 
   @Test

@@ -22,6 +22,7 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.ConcurrentSkipListSet;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -140,11 +141,14 @@ public final class Quarantine {
     return false;
   }
 
-  /** Whether the rows in a range can all be read, and were not outvoted. Blocks on disk. */
+  /**
+   * Whether the rows in a range can all be read in two tries, and were not outvoted. Blocks on
+   * disk.
+   */
   public boolean isIntact(EngineReader engine, KeyRange range) {
     return known.stream()
             .noneMatch(one -> one instanceof Corruption.Outvoted && one.range().overlaps(range))
-        && ReplicaProbe.run(engine, range) == null;
+        && IntStream.range(0, 2).anyMatch(_ -> ReplicaProbe.run(engine, range) == null);
   }
 
   @Nullable Long takeProbeRequest() {

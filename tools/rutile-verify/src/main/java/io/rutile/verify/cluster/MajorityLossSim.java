@@ -271,6 +271,11 @@ public final class MajorityLossSim {
       }
     }
     await(() -> !recovery().isRunning(), () -> "the recovery does not end");
+    while (recovery().show().getLast().info().contains("older copies would replace")) {
+      require(corrupt != null && corrupt.losesARow(), "a sound copy counts as corrupt");
+      require(begin(ids), "the recovery does not begin after its warning");
+      await(() -> !recovery().isRunning(), () -> "the recovery does not end");
+    }
     List<RecoveryOutput> shown = recovery().show();
     require(shown.getLast().info().equals("Unsafe recovery finished"), shown.toString());
     if (shown.toString().contains("check copies")) {
