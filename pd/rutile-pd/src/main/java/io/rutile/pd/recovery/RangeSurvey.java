@@ -61,8 +61,7 @@ final class RangeSurvey {
     }
     reports.forEach((store, report) -> {
       report.getRanges().getChangingList().stream().filter(this::isInGap).forEach(occupants::add);
-      // Their ranges are unknown, and snapshots in flight could revive a region after its
-      // replacement.
+      // Their ranges are unknown, and late snapshots could revive a replaced region.
       report.getRanges().getUninitializedList().stream()
           .filter(region -> !working.containsKey(region))
           .forEach(region -> strand(region, store));

@@ -52,6 +52,8 @@ public final class UnsafeRecovery {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy-MM-dd HH:mm:ss.SSS");
 
+  private static final String TIMEOUT = "Exceeds timeout";
+
   /** How long a store has to carry out a plan before it gets it again. */
   private static final long PLAN_NANOS = 60_000_000_000L;
 
@@ -92,7 +94,7 @@ public final class UnsafeRecovery {
   /** Null before the first reports, and in a mixed cluster. */
   private @Nullable RangeRecovery ranges;
 
-  /** The corrupt copies that an earlier run has warned of. */
+  /** The corrupt copies that the last dry run, or a failed run since, has warned of. */
   private final Set<String> warned = new HashSet<>();
 
   private boolean dryRun;
@@ -287,6 +289,7 @@ public final class UnsafeRecovery {
     if (rounds.isSettling(survey, clock.monotonicNanos())) {
       enter(RecoveryStage.WAIT_FOR_REGIONS, Map.of());
     } else if (!enterChecks(recovery, rounds.gaps())) {
+      warned.clear();
       warned.addAll(recovery.sacrifices(rounds.gaps(), reports));
       showPlan(recovery.preview(rounds.gaps(), reports));
       finish();
@@ -448,7 +451,7 @@ public final class UnsafeRecovery {
 
   private void checkTime() {
     if (stage.isRunning() && clock.monotonicNanos() - deadlineNanos > 0) {
-      fail("Exceeds timeout");
+      fail(TIMEOUT);
     }
   }
 
@@ -476,12 +479,13 @@ public final class UnsafeRecovery {
     if (step > 1 && ranges == null) {
       cluster.forgetRegions();
     }
+    warned.clear();
     end(RecoveryStage.FINISHED, "Unsafe recovery finished");
   }
 
   private void end(RecoveryStage how, String info) {
     List<String> details = new ArrayList<>(dryRun ? List.of() : affected.describe());
-    if (how == RecoveryStage.FAILED && ranges != null && !ranges.awaited().isEmpty()) {
+    if (TIMEOUT.equals(failure) && ranges != null && !ranges.awaited().isEmpty()) {
       details.add("regions that did not stop or catch up: " + join(ranges.awaited()));
     }
     if (how == RecoveryStage.FAILED && !silent.isEmpty()) {

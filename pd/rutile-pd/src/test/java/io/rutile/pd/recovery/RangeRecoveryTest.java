@@ -243,6 +243,26 @@ class RangeRecoveryTest {
   }
 
   @Test
+  void aCleanDryRunWithdrawsTheWarningOfAnEarlierOne() {
+    remnant(one, voters(10, "", "", 5));
+    remnant(two, voters(9, "", "", 3));
+    two.getRangesBuilder().addIntactBuilder();
+    one.getRangesBuilder().addCorruptBuilder();
+    for (int run = 0; run < 2; run++) {
+      cluster.recovery.preview(Set.of(3L, 4L), 600, false);
+      round();
+      step = 0;
+      one.getRangesBuilder().clearCorrupt().addIntactBuilder();
+    }
+
+    one.getRangesBuilder().clearIntact().addCorruptBuilder();
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    assertThat(round()).isEmpty();
+    assertThat(cluster.recovery.show().getLast().info()).contains("older copies would replace");
+  }
+
+  @Test
   void uninitializedPeersStopFirstUnlessTheirRegionWorks() {
     remnant(one, voters(10, "", "m", 3));
     peer(one, voters(11, "m", "", 3, 1)).setIsServing(true);
