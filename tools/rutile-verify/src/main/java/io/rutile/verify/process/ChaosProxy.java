@@ -17,7 +17,8 @@ import java.util.function.IntFunction;
 /**
  * Stands before one server and passes on what others send to it, as far as {@link Links} let it. It
  * tells by the port of a connection which process opened it. Threads of its own: one that accepts,
- * two for each connection.
+ * two for each connection. They are platform threads, because finding a process blocks in {@code
+ * /proc}, which would stall every link that shares its carrier thread.
  */
 public final class ChaosProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
@@ -64,7 +65,7 @@ public final class ChaosProxy implements AutoCloseable {
     while (!listener.isClosed()) {
       try {
         Socket client = listener.accept();
-        Thread.ofVirtual().start(() -> open(client));
+        Thread.ofPlatform().daemon().start(() -> open(client));
       } catch (IOException e) {
         if (!listener.isClosed()) {
           throw new UncheckedIOException(e);
@@ -95,7 +96,7 @@ public final class ChaosProxy implements AutoCloseable {
       connection.close();
       return;
     }
-    Thread.ofVirtual().start(() -> connection.pump(client, target));
+    Thread.ofPlatform().daemon().start(() -> connection.pump(client, target));
     connection.pump(target, client);
   }
 
