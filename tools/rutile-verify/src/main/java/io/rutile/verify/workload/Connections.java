@@ -33,7 +33,7 @@ public final class Connections implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final long SPLIT_SECONDS_MAX = 10;
 
-  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ChannelPool channels;
   private final GrpcPdClient pd;
   private final Rutile db;
 
@@ -42,10 +42,13 @@ public final class Connections implements AutoCloseable {
   }
 
   public Connections(List<String> pdEndpoints) {
+    this(pdEndpoints, ChannelOptions.DEFAULT, ClientOptions.DEFAULT);
+  }
+
+  public Connections(List<String> pdEndpoints, ChannelOptions transport, ClientOptions options) {
+    this.channels = new ChannelPool(transport);
     this.pd = GrpcPdClient.connect(channels, pdEndpoints, Clock.system(), PATIENCE);
-    this.db =
-        Rutile.connect(
-            String.join(",", pdEndpoints), ClientOptions.DEFAULT.withConnectTimeout(PATIENCE));
+    this.db = Rutile.connect(String.join(",", pdEndpoints), options.withConnectTimeout(PATIENCE));
   }
 
   /**

@@ -24,7 +24,7 @@ import org.bouncycastle.cert.jcajce.JcaX509v3CertificateBuilder;
 import org.bouncycastle.operator.jcajce.JcaContentSignerBuilder;
 
 /** A certificate authority for tests. Certificates are valid for 127.0.0.1 and localhost. */
-final class Certificates {
+public final class Certificates {
   private static final X500Name CA = new X500Name("CN=rutile-test-ca");
   private static final GeneralName[] LOCAL_NAMES = {
     new GeneralName(GeneralName.iPAddress, "127.0.0.1"),
@@ -40,7 +40,7 @@ final class Certificates {
     this.caKeys = newKeys();
   }
 
-  static Certificates create(Path directory) throws Exception {
+  public static Certificates create(Path directory) throws Exception {
     Certificates created = new Certificates(Files.createDirectories(directory));
     created.sign(
         "ca.pem",
@@ -51,7 +51,7 @@ final class Certificates {
   }
 
   /** Files of an identity with that common name. */
-  TlsFiles issue(String commonName, String... allowedNames) throws Exception {
+  public TlsFiles issue(String commonName, String... allowedNames) throws Exception {
     issueInto(commonName, commonName);
     return new TlsFiles(
         directory.resolve("ca.pem"),

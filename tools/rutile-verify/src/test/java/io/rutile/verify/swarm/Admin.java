@@ -1,6 +1,8 @@
 package io.rutile.verify.swarm;
 
+import com.google.protobuf.ByteString;
 import io.grpc.StatusRuntimeException;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.debugpb.CompactRequest;
 import io.rutile.proto.debugpb.DB;
 import io.rutile.proto.debugpb.DebugGrpc;
@@ -18,6 +20,7 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.TimeUnit;
+import java.util.stream.Stream;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
@@ -29,17 +32,17 @@ final class Admin implements AutoCloseable {
   static final int REPLICAS = 3;
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Longer, since there is no other member to try, and the metrics page is large. */
+  /** Longer, since there is no other member to try. */
   private static final Duration STATUS_TIMEOUT = Duration.ofSeconds(30);
 
   private final Cluster cluster;
-  private final HttpClient http =
-      HttpClient.newBuilder().version(HttpClient.Version.HTTP_1_1).build();
+  private final HttpClient http;
   private final Map<Long, Server> storesById = new ConcurrentHashMap<>();
   private volatile int preferredPd;
 
   Admin(Cluster cluster) {
     this.cluster = cluster;
+    this.http = cluster.security.newHttpClient();
   }
 
   /** The body of a successful response. */
@@ -53,7 +56,7 @@ final class Admin implements AutoCloseable {
       int port, String method, String path, String body) {
     Duration timeout = path.startsWith("/pd/") ? TIMEOUT : STATUS_TIMEOUT;
     HttpRequest request =
-        HttpRequest.newBuilder(URI.create("http://127.0.0.1:" + port + path))
+        HttpRequest.newBuilder(URI.create(cluster.security.url(port) + path))
             .method(method, HttpRequest.BodyPublishers.ofString(body))
             .timeout(timeout)
             .build();
@@ -69,21 +72,35 @@ final class Admin implements AutoCloseable {
 
   /** After a failure, the next request goes to another member. */
   Optional<String> pd(String method, String path, Map<String, ?> body) {
-    int member = preferredPd;
+    List<Server> members = cluster.memberPds();
+    int member = preferredPd % members.size();
     Optional<String> response =
         send(
-            cluster.pds.get(member).port,
+            members.get(member).port,
             method,
             "/pd/api/v1/" + path,
             body.isEmpty() ? "" : JsonMapper.shared().writeValueAsString(body));
     if (response.isEmpty()) {
-      preferredPd = (member + 1) % cluster.pds.size();
+      preferredPd = member + 1;
     }
     return response;
   }
 
   JsonNode pd(String path) {
     return json(pd("GET", path, Map.of()));
+  }
+
+  Command pdCtl(String arguments) {
+    return Command.run(cluster.flags("--cacert"), ("pd-ctl " + arguments).split(" "));
+  }
+
+  String stateOf(long storeId) {
+    return pd("store/" + storeId).at("/store/state_name").asString("");
+  }
+
+  /** Stops balancing but not repairs; zero resumes it. Returns whether PD answered. */
+  boolean pauseSchedulers(Duration time) {
+    return pd("POST", "schedulers/all", Map.of("delay", time.toSeconds())).isPresent();
   }
 
   static JsonNode json(Optional<String> page) {
@@ -97,7 +114,15 @@ final class Admin implements AutoCloseable {
 
   /** A store has a new ID after it was replaced. */
   Optional<Long> idOf(Server store) {
+    return idsOf(List.of(store)).stream().findFirst();
+  }
+
+  List<Long> idsOf(List<Server> stores) {
     loadStores();
+    return stores.stream().flatMap(store -> latestIdOf(store).stream()).toList();
+  }
+
+  private Optional<Long> latestIdOf(Server store) {
     return storesById.keySet().stream()
         .filter(id -> store.equals(storesById.get(id)))
         .max(Long::compare);
@@ -123,17 +148,20 @@ final class Admin implements AutoCloseable {
 
   /** Full readiness can take minutes on a store that has returned with removed replicas. */
   private boolean isServing(Server store) {
-    JsonNode checks =
-        json(
-            exchange(store.secondPort, "GET", "/ready?verbose", "")
-                .map(HttpResponse::body)
-                .filter(body -> body.startsWith("{")));
+    JsonNode checks = readiness(store);
     return checks.path("store_serving").asBoolean(false)
         && checks.path("store_healthy").asBoolean(true);
   }
 
   boolean isIntact(Server store) {
-    return status(store, "GET", "/metrics").orElse("").contains("\nrutile_corruptions 0");
+    return readiness(store).path("data_intact").asBoolean(false);
+  }
+
+  private JsonNode readiness(Server store) {
+    return json(
+        exchange(store.secondPort, "GET", "/ready?verbose", "")
+            .map(HttpResponse::body)
+            .filter(body -> body.startsWith("{")));
   }
 
   /** A linearizable read shows that the member has caught up. */
@@ -146,19 +174,19 @@ final class Admin implements AutoCloseable {
               .stream()
               .filter(member -> !member.getIsLearner() && member.getClientURLsCount() > 0)
               .count()
-          == cluster.pds.size();
+          == cluster.memberPds().size();
     } catch (StatusRuntimeException e) {
       return false;
     }
   }
 
   /** Asks PD for an operator, which it refuses while the region has another. */
-  void addOperator(Map<String, ?> operator) {
-    pd("POST", "operators", operator);
+  boolean addOperator(Map<String, ?> operator) {
+    return pd("POST", "operators", operator).isPresent();
   }
 
-  void movePeer(Region region, long fromStore, long toStore) {
-    addOperator(
+  boolean movePeer(Region region, long fromStore, long toStore) {
+    return addOperator(
         Map.of(
             "name",
             "transfer-peer",
@@ -172,9 +200,7 @@ final class Admin implements AutoCloseable {
 
   /** The IDs of the running stores that have no peer of the region. */
   List<Long> sparesFor(Region region) {
-    return cluster.memberStores().stream()
-        .filter(Server::isAlive)
-        .flatMap(store -> idOf(store).stream())
+    return idsOf(cluster.memberStores().stream().filter(Server::isAlive).toList()).stream()
         .filter(id -> !hasPeer(region, id))
         .toList();
   }
@@ -184,16 +210,27 @@ final class Admin implements AutoCloseable {
   }
 
   /** Moves a store's memtables into SST files, as {@code tikv-ctl compact} does. */
-  boolean compact(Server store, String cf) {
-    try {
-      var _ =
-          DebugGrpc.newBlockingStub(cluster.channel(store))
-              .withDeadlineAfter(2, TimeUnit.MINUTES)
-              .compact(CompactRequest.newBuilder().setDb(DB.KV).setCf(cf).build());
-      return true;
-    } catch (StatusRuntimeException e) {
-      return false;
-    }
+  boolean compact(Server store) {
+    return compact(store, CompactRequest.newBuilder());
+  }
+
+  /** The same for the files that overlap a range of region keys. */
+  boolean compact(Server store, byte[] start, byte[] end) {
+    return compact(
+        store,
+        CompactRequest.newBuilder()
+            .setFromKey(ByteString.copyFrom(KeyCodec.dataKey(start)))
+            .setToKey(ByteString.copyFrom(KeyCodec.dataKey(end))));
+  }
+
+  private boolean compact(Server store, CompactRequest.Builder range) {
+    return Stream.of("default", "write")
+        .allMatch(cf ->
+            Testbed.attempt(() -> debug(store).compact(range.setDb(DB.KV).setCf(cf).build())));
+  }
+
+  DebugGrpc.DebugBlockingStub debug(Server store) {
+    return DebugGrpc.newBlockingStub(cluster.channel(store)).withDeadlineAfter(2, TimeUnit.MINUTES);
   }
 
   @Override

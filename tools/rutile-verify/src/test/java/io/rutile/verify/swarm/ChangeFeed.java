@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
+import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.verify.workload.ClusterFollower;
 import java.time.Duration;
 import java.util.HashMap;
@@ -70,8 +71,13 @@ final class ChangeFeed implements Workload {
     Map<Bytes, Bytes> replayed = new HashMap<>();
     follower
         .take(now)
-        .forEach((key, row) ->
-            replayed.put(Bytes.of(key.toByteArray()), Bytes.of(row.getValue().toByteArray())));
+        .forEach((key, row) -> {
+          if (row.getOpType() == Row.OpType.PUT) {
+            replayed.put(
+                Bytes.of(bed.api().keyspace(false).fromResponse(key)),
+                Bytes.of(row.getValue().toByteArray()));
+          }
+        });
     Map<Bytes, Bytes> stored =
         Testbed.toMap(
             patiently(() -> bed.connections().db().snapshot(now).scan(Range.all()).toList()));

@@ -3,11 +3,11 @@ package io.rutile.verify.swarm;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
-import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.verify.process.ChaosProxy;
 import io.rutile.verify.process.Links;
 import io.rutile.verify.process.SocketOwners;
+import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -26,33 +26,47 @@ import java.util.stream.Stream;
  */
 final class Cluster implements AutoCloseable {
   final Links links = new Links();
+  final Security security;
+
+  /** The founders, and then one that joins later. */
   final List<Server> pds = new CopyOnWriteArrayList<>();
 
   /** By their numbers in the plan, including those that join later or have left. */
   final List<Server> stores = new CopyOnWriteArrayList<>();
 
   private final Path directory;
-  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ChannelPool channels;
+  private final Plan plan;
 
   /** Mounts and paused processes must not outlive an interrupted build. */
   private final Thread shutdownHook = new Thread(this::release);
 
-  Cluster(Path directory) {
+  Cluster(Plan plan, Path directory) throws IOException {
+    this.plan = plan;
+    this.security = new Security(plan.settings().contains(Setting.TLS), directory.resolve("tls"));
+    this.channels = new ChannelPool(security.channelOptions());
     this.directory = directory;
     Runtime.getRuntime().addShutdownHook(shutdownHook);
   }
 
-  void create(Plan plan, Environment environment) throws IOException {
+  void create(Environment environment) throws IOException {
     Path masterKey = Files.writeString(directory.resolve("master.key"), "ab".repeat(32) + "\n");
     Files.writeString(
         directory.resolve("tikv.toml"),
-        Setting.storeConfig(plan.settings(), masterKey) + environment.extraConfig() + "\n");
+        Setting.storeConfig(plan.settings(), masterKey)
+            + plan.api().config()
+            + security.config("ca-path")
+            + environment.extraConfig()
+            + "\n");
     Files.writeString(
         directory.resolve("pd.toml"),
-        "schedule.max-merge-region-size = 0\nschedule.patrol-region-interval = \"100ms\"\n");
+        "schedule.max-merge-region-size = 0\nschedule.patrol-region-interval = \"100ms\"\n"
+            + security.config("cacert-path"));
     Map<String, String> variables = Setting.environment(plan.settings());
-    for (int i = 0; i < plan.pds(); i++) {
+    long joining = plan.events().filter(event -> event.kind().addsPd()).count();
+    for (int i = 0; i < plan.pds() + joining; i++) {
       pds.add(new Server(directory.resolve("pd-" + i), true, this::pdArguments, variables));
+      pds.getLast().member = i < plan.pds();
     }
     long added = plan.events().filter(event -> event.kind() == Plan.Kind.SCALE_OUT).count();
     for (int i = 0; i < plan.stores() + added; i++) {
@@ -85,20 +99,23 @@ final class Cluster implements AutoCloseable {
   }
 
   private List<String> pdArguments(Server server) {
-    String url = "http://127.0.0.1:";
+    List<Server> founders = pds.subList(0, plan.pds());
     return List.of(
         "pd-server",
         "--name=" + server.name,
         "--config=" + directory.resolve("pd.toml"),
         "--data-dir=" + server.data(),
-        "--client-urls=" + url + server.port,
-        "--advertise-client-urls=" + url + server.advertisedPort,
-        "--peer-urls=" + url + server.secondPort,
-        "--advertise-peer-urls=" + url + server.advertisedPeerPort,
-        "--initial-cluster="
-            + pds.stream()
-                .map(pd -> pd.name + "=" + url + pd.advertisedPeerPort)
-                .collect(Collectors.joining(",")));
+        "--client-urls=" + security.url(server.port),
+        "--advertise-client-urls=" + security.url(server.advertisedPort),
+        "--peer-urls=" + security.url(server.secondPort),
+        "--advertise-peer-urls=" + security.url(server.advertisedPeerPort),
+        founders.contains(server)
+            ? founders.stream()
+                .map(pd -> pd.name + "=" + security.url(pd.advertisedPeerPort))
+                .collect(Collectors.joining(",", "--initial-cluster=", ""))
+            : founders.stream()
+                .map(pd -> security.url(pd.advertisedPort))
+                .collect(Collectors.joining(",", "--join=", "")));
   }
 
   private List<String> storeArguments(Server server) {
@@ -112,14 +129,34 @@ final class Cluster implements AutoCloseable {
         "--status-addr=127.0.0.1:" + server.secondPort);
   }
 
+  /** Only partitions need this, and it costs tens of milliseconds for each connection. */
   private String ownerOf(int port) {
+    if (!plan.has(Plan.Kind.PARTITION)) {
+      return "";
+    }
     Map<String, Long> pids = new HashMap<>();
     all().forEach(server -> server.pid().ifPresent(pid -> pids.put(server.name, pid)));
     return SocketOwners.ownerOf(port, pids);
   }
 
   List<String> pdEndpoints() {
-    return pds.stream().map(Server::address).toList();
+    return memberPds().stream().map(Server::address).toList();
+  }
+
+  Connections connect() {
+    return new Connections(
+        pdEndpoints(), security.channelOptions(), security.secure(plan.api().clientOptions()));
+  }
+
+  /** The flags with which a command reaches this cluster. */
+  List<String> flags(String caFlag) {
+    return Stream.concat(
+            Stream.of("--pd=" + String.join(",", pdEndpoints())), security.flags(caFlag).stream())
+        .toList();
+  }
+
+  List<Server> memberPds() {
+    return pds.stream().filter(pd -> pd.member).toList();
   }
 
   List<Server> all() {
@@ -162,6 +199,7 @@ final class Cluster implements AutoCloseable {
   public void close() {
     release();
     channels.close();
+    security.close();
     Runtime.getRuntime().removeShutdownHook(shutdownHook);
   }
 }

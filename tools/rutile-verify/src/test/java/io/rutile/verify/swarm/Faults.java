@@ -55,6 +55,7 @@ final class Faults {
       case SCALE_OUT -> Fault.of(this::scaleOut, () -> {});
       case SCALE_IN -> scaleIn();
       case OLD_MEMBER -> Fault.of(this::replaceWhileDown, this::start);
+      case PD_ADD, PD_REMOVE, PD_REPLACE -> new PdMembership(bed, kind, victims, random);
       case MISSING_MOUNT -> new MissingMount(bed, victim, random);
       case BAD_BLOCK, CORRUPT_FILE ->
           new Corruption(bed, victims, kind == Plan.Kind.BAD_BLOCK, random);
@@ -108,7 +109,8 @@ final class Faults {
     Cut cut = Cut.values()[random.nextInt(Cut.values().length)];
     Links.State state = random.nextBoolean() ? Links.State.CUT : Links.State.STALL;
     List<Server> others =
-        new ArrayList<>(victim.isPd || cut == Cut.FROM_PD ? cluster.pds : cluster.memberStores());
+        new ArrayList<>(
+            victim.isPd || cut == Cut.FROM_PD ? cluster.memberPds() : cluster.memberStores());
     others.remove(victim);
     Collections.shuffle(others, random);
     if (cut == Cut.ONE_LINK || cut == Cut.ONE_WAY) {
@@ -147,7 +149,8 @@ final class Faults {
   }
 
   private Fault scaleIn() {
-    String path = "store/" + bed.admin().idOf(victim).orElseThrow();
+    long id = bed.admin().idOf(victim).orElseThrow();
+    String path = "store/" + id;
     return new Fault() {
       @Override
       public void inject() {
@@ -161,7 +164,7 @@ final class Faults {
 
       @Override
       public boolean finish() {
-        if (!bed.admin().pd(path).at("/store/state_name").asString("").equals("Tombstone")) {
+        if (!bed.admin().stateOf(id).equals("Tombstone")) {
           // PD may have been down, or short of stores.
           bed.admin().pd("DELETE", path, Map.of());
           return false;

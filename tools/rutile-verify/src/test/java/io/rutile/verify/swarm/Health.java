@@ -2,7 +2,6 @@ package io.rutile.verify.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.Bytes;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.metapb.Peer;
@@ -12,8 +11,12 @@ import io.rutile.verify.workload.CommitMode;
 import io.rutile.verify.workload.Keys;
 import java.io.IOException;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.Collections;
+import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
@@ -42,13 +45,13 @@ final class Health {
    * majority.
    */
   void awaitService(Set<Server> impaired) throws IOException {
-    List<Server> pds = bed.cluster().pds;
-    if (2 * pds.stream().filter(impaired::contains).count() > pds.size()) {
+    List<Server> pds = bed.cluster().memberPds();
+    if (2 * pds.stream().filter(impaired::contains).count() >= pds.size()) {
       return;
     }
     for (int range = 0; range < Testbed.RANGES; range++) {
       byte[] key = Keys.key("probe", probes++);
-      byte[] stored = bed.plan().isRaw() ? key : KeyCodec.encode(key);
+      byte[] stored = bed.api().regionKey(bed.plan().isRaw(), Bytes.of(key));
       AtomicReference<CompletableFuture<?>> write = new AtomicReference<>(write(key));
       supervisor.await(
           "the region of " + Bytes.of(key) + " serves without " + impaired,
@@ -127,57 +130,88 @@ final class Health {
   }
 
   /**
-   * Waits until all servers serve, no corruption is known, and every region has all its replicas.
+   * Waits until all servers serve, no corruption is known, and every region has been seen with
+   * exactly its replicas. They need not be seen at one instant: under load, PD may always be moving
+   * some region.
    */
   void awaitRecovery(Supervisor.Condition faultsFinished) throws IOException {
-    AtomicReference<Optional<String>> problem = new AtomicReference<>(Optional.empty());
+    Set<Long> seenWhole = new HashSet<>();
+    Map<String, Integer> pollsByProblem = new LinkedHashMap<>();
     boolean recovered =
         supervisor.allow(
             Supervisor.PATIENCE,
             () -> {
               boolean finished = faultsFinished.holds();
-              problem.set(problem());
-              return finished && problem.get().isEmpty();
+              if (!finished) {
+                seenWhole.clear();
+              }
+              Optional<String> problem =
+                  finished ? problem(seenWhole) : Optional.of("a fault is not over");
+              problem.ifPresent(text -> pollsByProblem.merge(text, 1, Integer::sum));
+              return problem.isEmpty();
             });
     if (!recovered) {
-      throw new AssertionError(
-          "the cluster did not recover: " + problem.get().orElse("a fault is not over"));
+      throw new AssertionError("the cluster did not recover; polls by problem: " + pollsByProblem);
     }
   }
 
-  private Optional<String> problem() {
+  /**
+   * @param seenWhole the regions that were whole at an earlier poll, which this one updates
+   */
+  private Optional<String> problem(Set<Long> seenWhole) {
     for (Server server : bed.cluster().all()) {
       if (server.member && !admin.isReady(server)) {
         return Optional.of(server + " is not ready");
       }
+      if (server.member && !server.isPd && !admin.isIntact(server)) {
+        seenWhole.clear();
+        return Optional.of(server + " reports corruption");
+      }
     }
-    List<Long> ids =
-        bed.cluster().memberStores().stream().flatMap(store -> admin.idOf(store).stream()).toList();
+    List<Long> ids = admin.idsOf(bed.cluster().memberStores());
     List<RegionInfo> regions = bed.regions();
     if (regions.isEmpty() || ids.size() < bed.cluster().memberStores().size()) {
       return Optional.of("PD does not list the regions and stores");
     }
+    List<Long> waiting = new ArrayList<>();
     for (RegionInfo info : regions) {
       Region region = info.region();
       if (info.leader() == null
-          || !info.pendingPeers().isEmpty()
-          || count(region, PeerRole.Voter) != Admin.REPLICAS
-          || region.getPeersCount() != Admin.REPLICAS
+          || region.getPeersCount() - count(region, PeerRole.Learner) < Admin.REPLICAS
           || !region.getPeersList().stream().allMatch(peer -> ids.contains(peer.getStoreId()))) {
-        return Optional.of("not fully replicated: " + info.toString().replaceAll("\\s+", " "));
+        // No move explains this.
+        seenWhole.remove(region.getId());
+      } else if (info.pendingPeers().isEmpty()
+          && count(region, PeerRole.Voter) == Admin.REPLICAS
+          && region.getPeersCount() == Admin.REPLICAS) {
+        seenWhole.add(region.getId());
+      }
+      if (!seenWhole.contains(region.getId())) {
+        waiting.add(region.getId());
       }
     }
-    return bed.cluster().memberStores().stream()
-        .filter(store -> !admin.isIntact(store))
-        .findFirst()
-        .map(store -> store + " reports corruption");
+    return waiting.isEmpty()
+        ? Optional.empty()
+        : Optional.of("regions " + waiting + " are not fully replicated");
+  }
+
+  void awaitCleanScrub(Supervisor.Condition faultsFinished) throws IOException {
+    supervisor.await(
+        "a scrub finds nothing",
+        () -> {
+          // A scrub skips a region whose leader moves meanwhile.
+          admin.pauseSchedulers(Supervisor.PATIENCE);
+          awaitRecovery(faultsFinished);
+          return scrub();
+        });
+    supervisor.note("scrubbed");
   }
 
   /**
    * Returns whether all stores verified their files and compared their regions, and the cluster is
    * still whole.
    */
-  boolean scrub() throws IOException {
+  private boolean scrub() throws IOException {
     long startMillis = System.currentTimeMillis();
     List<Server> stores = bed.cluster().memberStores();
     stores.forEach(store -> admin.status(store, "POST", "/scrub"));
@@ -192,7 +226,7 @@ final class Health {
       }
       compared += status.path("regions").asLong(0);
     }
-    return compared >= bed.regions().size() && problem().isEmpty();
+    return compared >= bed.regions().size() && problem(new HashSet<>()).isEmpty();
   }
 
   private JsonNode scrubStatus(Server store) {

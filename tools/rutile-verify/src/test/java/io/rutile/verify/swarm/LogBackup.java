@@ -3,14 +3,12 @@ package io.rutile.verify.swarm;
 import static io.rutile.verify.workload.Connections.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.cli.Main;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
+import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
-import java.io.PrintWriter;
-import java.io.StringWriter;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
@@ -26,23 +24,23 @@ final class LogBackup implements Workload {
   private static final Pattern TIMESTAMP = Pattern.compile("\\((\\d{17,})\\)");
 
   private final Testbed bed;
-  private final String pd;
+
   private final String full;
   private final String log;
 
   LogBackup(Testbed bed) {
     this.bed = bed;
-    pd = "--pd=" + String.join(",", bed.cluster().pdEndpoints());
+
     full = bed.directory().resolve("backup").toString();
     log = bed.directory().resolve("log-backup").toString();
-    rutile("log-backup", "start", log, pd);
-    rutile("backup", full, pd);
+    rutile("log-backup", "start", log);
+    rutile("backup", full);
   }
 
   /** The checkpoint. */
   @Override
   public long progress() {
-    Matcher checkpoint = TIMESTAMP.matcher(rutile("log-backup", "status", pd));
+    Matcher checkpoint = TIMESTAMP.matcher(rutile("log-backup", "status"));
     return checkpoint.find() ? Long.parseLong(checkpoint.group(1)) : 0;
   }
 
@@ -54,10 +52,17 @@ final class LogBackup implements Workload {
         .forever()
         .pollInterval(Duration.ofSeconds(1))
         .until(() -> progress() >= now);
-    try (OneNode target = OneNode.start(bed.directory().resolve("restored"), Map.of());
-        Connections restored = new Connections(target.pd.clientUrl())) {
+    try (OneNode target = OneNode.start(bed.directory().resolve("restored"), bed.api().settings);
+        Connections restored =
+            new Connections(
+                List.of(target.pd.clientUrl()),
+                ChannelOptions.DEFAULT,
+                bed.api().clientOptions())) {
       rutile(
-          "restore", full, "--log=" + log, "--pd=" + target.pd.clientUrl().replace("http://", ""));
+          List.of("--pd=" + target.pd.clientUrl().replace("http://", "")),
+          "restore",
+          full,
+          "--log=" + log);
       Testbed.assertSameRows(
           "the restored cluster", contents(restored, now), contents(bed.connections(), now));
     }
@@ -68,18 +73,21 @@ final class LogBackup implements Workload {
         patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList()));
   }
 
+  private String rutile(String... words) {
+    return rutile(bed.cluster().flags("--ca"), words);
+  }
+
   /** Returns a command's output. Repeating a command resumes it, if PD was too slow for it. */
-  private static String rutile(String... words) {
+  private static String rutile(List<String> flags, String... words) {
     for (int attempt = 1; ; attempt++) {
-      StringWriter output = new StringWriter();
-      PrintWriter writer = new PrintWriter(output);
-      if (Main.commandLine().setOut(writer).setErr(writer).execute(words) == 0) {
-        return output.toString();
+      Command command = Command.run(flags, words);
+      if (command.succeeded()) {
+        return command.output();
       }
-      assertThat(output.toString())
+      assertThat(command.output())
           .as("rutile %s", List.of(words))
           .containsAnyOf("no leader among PD members", "DEADLINE_EXCEEDED");
-      assertThat(attempt).as("attempts that ended with %s", output).isLessThan(10);
+      assertThat(attempt).as("attempts that ended with %s", command.output()).isLessThan(10);
     }
   }
 }

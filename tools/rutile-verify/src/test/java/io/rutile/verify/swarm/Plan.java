@@ -2,6 +2,7 @@ package io.rutile.verify.swarm;
 
 import java.util.EnumSet;
 import java.util.List;
+import java.util.Optional;
 import java.util.Set;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
@@ -10,24 +11,29 @@ import java.util.stream.Stream;
  * Everything that a seed decides. It does not depend on the machine, but the timing of a run does.
  *
  * @param rounds the cluster recovers completely after each
+ * @param loss ends the run, once the workloads have been verified
  */
 record Plan(
     long seed,
     int stores,
     int pds,
+    Api api,
     Set<Setting> settings,
     Set<Load> loads,
-    List<List<Step>> rounds) {
+    List<List<Step>> rounds,
+    Optional<Loss> loss) {
   enum Load {
     REGISTERS,
     RAW_BATCHES,
     RANGE_DELETION,
+    AGED_RAW,
     STALE_ROUTES,
     BANK,
     LIST_APPEND,
     ONE_PHASE,
     LONG_VALUES,
     LARGE_TRANSACTIONS,
+    AGED_ROWS,
     INGEST,
     GC,
     CDC,
@@ -57,6 +63,9 @@ record Plan(
     SCALE_OUT,
     SCALE_IN,
     OLD_MEMBER,
+    PD_ADD,
+    PD_REMOVE,
+    PD_REPLACE,
     MISSING_MOUNT,
     BAD_BLOCK,
     CORRUPT_FILE,
@@ -66,6 +75,10 @@ record Plan(
       return EnumSet.range(POWER_CUT, FULL_DISK).contains(this);
     }
 
+    boolean addsPd() {
+      return this == PD_ADD || this == PD_REPLACE;
+    }
+
     boolean corrupts() {
       return this == BAD_BLOCK || this == CORRUPT_FILE;
     }
@@ -73,7 +86,8 @@ record Plan(
 
   /**
    * @param stores the stores that it hits
-   * @param pds the PD members that it hits, counted from the leader at the start of the round
+   * @param pds the PD members that it hits, counted from the leader at the start of the round; one
+   *     that joins has the next number
    * @param choices seeds its details
    */
   record Event(Kind kind, List<Integer> stores, List<Integer> pds, long choices) {
@@ -98,6 +112,29 @@ record Plan(
     }
   }
 
+  /**
+   * The permanent loss of two or more stores.
+   *
+   * @param lagging a survivor that is down while the regions change
+   * @param during the change that is requested just before the loss
+   */
+  record Loss(
+      List<Integer> stores,
+      Optional<Integer> lagging,
+      RegionChurn.Change during,
+      boolean dryRun,
+      long choices) {
+    @Override
+    public String toString() {
+      return "stores"
+          + stores
+          + " during "
+          + during
+          + lagging.map(store -> ", store " + store + " lags").orElse("")
+          + (dryRun ? ", dry run" : "");
+    }
+  }
+
   Stream<Event> events() {
     return rounds.stream().flatMap(List::stream).filter(Step::injects).map(Step::event);
   }
@@ -113,8 +150,9 @@ record Plan(
 
   @Override
   public String toString() {
-    return "seed %d: %d stores, %d PD\n  settings %s\n  workloads %s"
-            .formatted(seed, stores, pds, settings, loads)
-        + rounds.stream().map(round -> "\n  round " + round).collect(Collectors.joining());
+    return "seed %d: %d stores, %d PD, API %s\n  settings %s\n  workloads %s"
+            .formatted(seed, stores, pds, api, settings, loads)
+        + rounds.stream().map(round -> "\n  round " + round).collect(Collectors.joining())
+        + loss.map(lost -> "\n  loss of " + lost).orElse("");
   }
 }

@@ -13,7 +13,7 @@ import java.util.stream.Stream;
 /**
  * Draws a {@link Plan} that stays within {@code docs/fault-model.md}. Any number of servers may be
  * unavailable at once, but no region loses data on two replicas: only the last round corrupts
- * files, and only with one fault.
+ * files, and only with one fault. After that, some plans lose a majority for good.
  */
 final class Planner {
 
@@ -23,7 +23,12 @@ final class Planner {
   private final SplittableRandom random;
   private final Set<Setting> settings = EnumSet.noneOf(Setting.class);
   private final List<Integer> members = new ArrayList<>();
-  private final int pds;
+  private final Api api;
+  private int pds;
+
+  /** PD's members change at most once, so that every store knows one that stays. */
+  private boolean pdsChanged;
+
   private int nextStore;
 
   /** The stores that no fault of this round has taken, in random order. */
@@ -33,6 +38,7 @@ final class Planner {
 
   private Planner(long seed) {
     random = new SplittableRandom(seed);
+    api = pick(List.of(Api.V1, Api.V1, Api.V1, Api.V1TTL, Api.V2, Api.V2));
     pds = chance(35) ? 3 : 1;
     nextStore = pick(List.of(3, 3, 3, 4, 4, 5));
     IntStream.range(0, nextStore).forEach(members::add);
@@ -40,32 +46,59 @@ final class Planner {
   }
 
   static Plan draw(long seed) {
-    Planner planner = new Planner(seed);
-    Plan plan =
-        new Plan(
-            seed,
-            planner.members.size(),
-            planner.pds,
-            planner.settings,
-            planner.loads(),
-            planner.rounds());
-    if (plan.has(Plan.Kind.UPGRADE)) {
-      plan.settings().removeAll(Setting.UNRELEASED);
+    return new Planner(seed).plan(seed);
+  }
+
+  private Plan plan(long seed) {
+    int firstStores = members.size();
+    int firstPds = pds;
+    Set<Plan.Load> loads = loads();
+    if (loads.contains(Plan.Load.AGED_ROWS) || loads.contains(Plan.Load.AGED_RAW)) {
+      settings.addAll(List.of(Setting.TINY_MEMTABLES, Setting.TINY_LEVELS));
     }
-    return plan;
+    // A loss takes about as long as two rounds.
+    boolean loses = chance(20);
+    List<List<Plan.Step>> rounds = rounds(loses ? 1 : pick(List.of(1, 1, 1, 2, 2, 3)));
+    return new Plan(
+        seed,
+        firstStores,
+        firstPds,
+        api,
+        settings,
+        loads,
+        rounds,
+        loses ? Optional.of(loss()) : Optional.empty());
+  }
+
+  private Plan.Loss loss() {
+    Collections.shuffle(members, random);
+    List<Integer> lost = List.copyOf(members.subList(0, random.nextInt(2, members.size())));
+    Optional<Integer> lagging = Optional.of(members.getLast()).filter(_ -> chance(40));
+    RegionChurn.Change during =
+        pick(List.of(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE));
+    if (members.size() == MIN_STORES && during != RegionChurn.Change.SPLIT) {
+      // A move needs a spare store, and a merge all its peers.
+      during = lagging.isPresent() ? RegionChurn.Change.SPLIT : RegionChurn.Change.MERGE;
+    }
+    return new Plan.Loss(lost, lagging, during, chance(50), random.nextLong());
   }
 
   private Set<Plan.Load> loads() {
     Set<Plan.Load> loads = EnumSet.noneOf(Plan.Load.class);
     int percent = pick(List.of(20, 40, 60));
-    boolean raw = chance(55);
+    boolean raw = api == Api.V1TTL || chance(50);
     while (loads.stream().noneMatch(raw ? Plan.Load::isRaw : Plan.Load::isTransactional)) {
       loads.clear();
       Stream.of(Plan.Load.values())
           .filter(load -> (raw || !load.isRaw()) && chance(percent))
           .forEach(loads::add);
     }
-    if (raw) {
+    if (loads.contains(Plan.Load.AGED_ROWS) && chance(60)) {
+      loads.add(Plan.Load.GC);
+    }
+    if (api == Api.V1TTL) {
+      loads.removeIf(load -> !load.isRaw());
+    } else if (raw && api == Api.V1) {
       // In API V1, these are for clusters without raw data.
       loads.removeAll(List.of(Plan.Load.CDC, Plan.Load.LOG_BACKUP));
     }
@@ -86,9 +119,9 @@ final class Planner {
     }
   }
 
-  private List<List<Plan.Step>> rounds() {
+  private List<List<Plan.Step>> rounds(int count) {
     List<List<Plan.Step>> rounds = new ArrayList<>();
-    int count = pick(List.of(1, 2, 2, 3));
+
     for (int round = 0; round < count; round++) {
       free.clear();
       free.addAll(members);
@@ -117,6 +150,7 @@ final class Planner {
     List<Plan.Kind> kinds = new ArrayList<>(EnumSet.range(Plan.Kind.KILL, Plan.Kind.MISSING_MOUNT));
     kinds.addAll(
         List.of(Plan.Kind.KILL, Plan.Kind.KILL, Plan.Kind.POWER_CUT, Plan.Kind.OLD_MEMBER));
+    kinds.add(Plan.Kind.PD_REPLACE);
     Collections.shuffle(kinds, random);
     int count = random.nextInt(2, 4);
     for (int i = 0; i < kinds.size() && events.size() < count; i++) {
@@ -139,11 +173,28 @@ final class Planner {
       case ADDRESS_SWAP -> pds > 1 && chance(40) ? onPd(kind, 2) : onStores(kind, 2);
       case OLD_MEMBER -> members.size() > MIN_STORES ? onStores(kind, 1) : Optional.empty();
       case BAD_BLOCK -> onStores(kind, chance(40) ? 2 : 1);
-      case CORRUPT_FILE -> pds > 1 && chance(50) ? onPd(kind, 1) : onStores(kind, 1);
+      case CORRUPT_FILE -> pds > 2 && chance(50) ? onPd(kind, 1) : onStores(kind, 1);
+      case PD_ADD, PD_REMOVE, PD_REPLACE -> changePds(kind);
       case SCALE_OUT -> scaleOut();
       case SCALE_IN -> scaleIn();
       case UPGRADE -> throw new IllegalArgumentException("an upgrade has its own round");
     };
+  }
+
+  /** Lists the member that joins, the one that leaves, and one that is down meanwhile. */
+  private Optional<Plan.Event> changePds(Plan.Kind kind) {
+    int leaving = kind == Plan.Kind.PD_ADD ? 0 : 1;
+    if (!pdFree || pdsChanged || pds == leaving) {
+      return Optional.empty();
+    }
+    pdsChanged = true;
+    List<Integer> hit =
+        new ArrayList<>(takePds(leaving + (kind.addsPd() && pds > 2 && chance(60) ? 1 : 0)));
+    if (kind.addsPd()) {
+      hit.addFirst(pds++);
+    }
+    pds -= leaving;
+    return Optional.of(event(kind, List.of(), hit));
   }
 
   private Optional<Plan.Event> scaleOut() {

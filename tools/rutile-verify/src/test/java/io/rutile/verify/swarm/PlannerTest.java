@@ -2,7 +2,10 @@ package io.rutile.verify.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.HashSet;
 import java.util.List;
+import java.util.Set;
+import java.util.stream.IntStream;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
@@ -15,8 +18,11 @@ class PlannerTest {
   }
 
   @Test
-  void fiftySeedsDrawEverything() {
-    List<Plan> plans = PLANS.subList(0, 50);
+  void aHundredSeedsDrawEverything() {
+    List<Plan> plans = PLANS.subList(0, 100);
+    assertThat(plans.stream().map(Plan::api)).contains(Api.values());
+    assertThat(plans.stream().flatMap(plan -> plan.loss().stream()).map(Plan.Loss::during))
+        .contains(RegionChurn.Change.SPLIT, RegionChurn.Change.MERGE, RegionChurn.Change.MOVE);
     assertThat(plans.stream().flatMap(plan -> plan.settings().stream())).contains(Setting.values());
     assertThat(plans.stream().flatMap(plan -> plan.loads().stream())).contains(Plan.Load.values());
     assertThat(plans.stream().flatMap(Plan::events).map(Plan.Event::kind))
@@ -36,12 +42,33 @@ class PlannerTest {
   }
 
   @Test
+  void aLossLeavesASurvivor() {
+    for (Plan plan : PLANS) {
+      Set<Integer> members = new HashSet<>(IntStream.range(0, plan.stores()).boxed().toList());
+      plan.events()
+          .filter(event -> event.kind() == Plan.Kind.SCALE_OUT)
+          .forEach(event -> members.addAll(event.stores()));
+      plan.events()
+          .filter(event -> event.kind() == Plan.Kind.SCALE_IN)
+          .forEach(event -> members.removeAll(event.stores()));
+      plan.loss()
+          .ifPresent(loss ->
+              assertThat(loss.stores())
+                  .as("%s", plan)
+                  .isSubsetOf(members)
+                  .hasSizeBetween(2, members.size() - 1)
+                  .doesNotContain(loss.lagging().orElse(-1)));
+    }
+  }
+
+  @Test
   void atMostOneFaultCorruptsData() {
     for (Plan plan : PLANS) {
       assertThat(plan.events().filter(event -> event.kind().corrupts()))
           .as("%s", plan)
           .hasSizeLessThan(2)
-          .allMatch(event -> event.pds().isEmpty() || plan.pds() == 3);
+          .allMatch(event ->
+              event.pds().isEmpty() || (plan.pds() == 3 && !plan.has(Plan.Kind.PD_REMOVE)));
     }
   }
 }

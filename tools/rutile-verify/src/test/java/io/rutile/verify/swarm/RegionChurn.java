@@ -2,61 +2,96 @@ package io.rutile.verify.swarm;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.client.Bytes;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.kvrpcpb.SplitRegionRequest;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.verify.workload.Keys;
 import java.util.ArrayList;
 import java.util.Collections;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.concurrent.TimeUnit;
 
-/** Asks for splits, merges, leader transfers and replica moves. Owned by: one client thread. */
+/** Asks for splits, merges, leader transfers and replica moves. Owned by: one thread. */
 final class RegionChurn {
-  private static final List<String> SPLIT_NAMES =
-      List.of("bank", "large", "list", "raw", "register", "short");
+  enum Change {
+    SPLIT,
+    MERGE,
+    TRANSFER,
+    MOVE
+  }
+
+  private static final List<Change> MIX =
+      List.of(Change.SPLIT, Change.MERGE, Change.MERGE, Change.TRANSFER, Change.MOVE);
 
   private final Testbed bed;
+  private final List<ByteString> splitKeys;
   private final SplittableRandom random;
 
-  RegionChurn(Testbed bed) {
+  /**
+   * @param splitKeys request keys
+   */
+  RegionChurn(Testbed bed, List<ByteString> splitKeys, SplittableRandom random) {
     this.bed = bed;
-    this.random = new SplittableRandom(bed.plan().seed());
+    this.splitKeys = splitKeys;
+    this.random = random;
+  }
+
+  /** Splits among the keys of the workloads. */
+  static RegionChurn ofWorkloads(Testbed bed) {
+    List<ByteString> keys = new ArrayList<>();
+    for (int i = 0; i < 16; i++) {
+      for (String name : List.of("raw", "register")) {
+        keys.add(bed.api().requestKey(true, Bytes.of(Keys.key(name, i))));
+      }
+      for (String name : List.of("bank", "large", "list", "short")) {
+        keys.add(bed.api().requestKey(false, Bytes.of(Keys.key(name, i))));
+      }
+      keys.add(bed.api().requestKey(false, AgedRows.KEYS.get(2 * i)));
+    }
+    return new RegionChurn(bed, keys, new SplittableRandom(bed.plan().seed()));
+  }
+
+  /**
+   * The request keys between the {@linkplain Testbed#RANGES ranges}. API V2 has raw and
+   * transactional ones.
+   */
+  static List<ByteString> borders(Plan plan) {
+    return plan.loads().stream()
+        .filter(load -> load.isRaw() || load.isTransactional())
+        .flatMap(load ->
+            Keys.SPLITS.stream().map(key -> plan.api().requestKey(load.isRaw(), Bytes.of(key))))
+        .distinct()
+        .toList();
   }
 
   void step() {
+    request(pick(MIX));
+  }
+
+  /**
+   * Returns whether the change has begun, in a region that holds a split key. Does not wait for its
+   * end.
+   */
+  boolean request(Change change) {
+    ByteString key = pick(splitKeys);
     List<RegionInfo> regions = bed.regions();
-    if (regions.isEmpty()) {
-      return;
+    Optional<RegionInfo> found =
+        regions.stream().filter(info -> Testbed.contains(info.region(), bound(key))).findFirst();
+    if (found.isEmpty()) {
+      return false;
     }
-    int index = random.nextInt(regions.size());
-    Region region = regions.get(index).region();
-    long store = region.getPeers(random.nextInt(region.getPeersCount())).getStoreId();
-    switch (random.nextInt(5)) {
-      case 0 -> {
-        byte[] key =
-            Keys.key(SPLIT_NAMES.get(random.nextInt(SPLIT_NAMES.size())), random.nextInt(16));
-        split(bed, KeyCodec.encode(key));
-      }
-      case 1, 2 -> {
-        if (index > 0
-            && Keys.SPLITS.stream()
-                .noneMatch(border -> startsAt(region, KeyCodec.encode(border)))) {
-          List<Long> pair =
-              new ArrayList<>(List.of(region.getId(), regions.get(index - 1).region().getId()));
-          Collections.shuffle(pair, random);
-          bed.admin()
-              .addOperator(
-                  Map.of(
-                      "name",
-                      "merge-region",
-                      "source_region_id",
-                      pair.getFirst(),
-                      "target_region_id",
-                      pair.getLast()));
-        }
-      }
-      case 3 ->
+    Region region = found.get().region();
+    int index = regions.indexOf(found.get());
+    long store = pick(region.getPeersList()).getStoreId();
+    return switch (change) {
+      case SPLIT -> beginSplit(bed, found.get(), key);
+      case MERGE -> index > 0 && merge(regions.get(index - 1).region(), region);
+      case TRANSFER ->
           bed.admin()
               .addOperator(
                   Map.of(
@@ -66,20 +101,73 @@ final class RegionChurn {
                       region.getId(),
                       "to_store_id",
                       store));
-      default ->
+      case MOVE ->
           bed.admin().sparesFor(region).stream()
-              .findFirst()
-              .ifPresent(spare -> bed.admin().movePeer(region, store, spare));
+              .anyMatch(spare -> bed.admin().movePeer(region, store, spare));
+    };
+  }
+
+  private boolean merge(Region left, Region right) {
+    if (borders(bed.plan()).stream().anyMatch(border -> startsAt(right, border))) {
+      return false;
     }
+    List<Long> pair = new ArrayList<>(List.of(left.getId(), right.getId()));
+    Collections.shuffle(pair, random);
+    return bed.admin()
+        .addOperator(
+            Map.of(
+                "name",
+                "merge-region",
+                "source_region_id",
+                pair.getFirst(),
+                "target_region_id",
+                pair.getLast()));
   }
 
-  /** Returns whether the split is done. */
-  static boolean split(Testbed bed, byte[] key) {
-    Testbed.attempt(() -> bed.connections().split(key));
-    return bed.regionOf(key).filter(info -> startsAt(info.region(), key)).isPresent();
+  /**
+   * Returns whether regions start at all these request keys, and asks for the splits that are
+   * missing.
+   */
+  static boolean split(Testbed bed, List<ByteString> keys) {
+    List<RegionInfo> regions = bed.regions();
+    List<ByteString> missing =
+        keys.stream()
+            .filter(key -> regions.stream().noneMatch(info -> startsAt(info.region(), key)))
+            .toList();
+    for (RegionInfo info : regions) {
+      missing.stream()
+          .filter(key -> Testbed.contains(info.region(), bound(key)))
+          .findFirst()
+          .ifPresent(key -> beginSplit(bed, info, key));
+    }
+    return missing.isEmpty();
   }
 
-  private static boolean startsAt(Region region, byte[] key) {
-    return region.getStartKey().equals(ByteString.copyFrom(key));
+  private static boolean beginSplit(Testbed bed, RegionInfo info, ByteString key) {
+    return info.leader() != null
+        && !startsAt(info.region(), key)
+        && Testbed.attempt(() -> {
+          var _ =
+              TikvGrpc.newFutureStub(bed.channel(info.leader()))
+                  .withDeadlineAfter(10, TimeUnit.SECONDS)
+                  .splitRegion(
+                      SplitRegionRequest.newBuilder()
+                          .setContext(bed.api().context(info.region(), info.leader()))
+                          .addSplitKeys(key)
+                          .build());
+        });
+  }
+
+  /** Bounds are always encoded, since raw and transactional keys share regions in API V1. */
+  private static byte[] bound(ByteString key) {
+    return KeyCodec.encode(key.toByteArray());
+  }
+
+  private static boolean startsAt(Region region, ByteString key) {
+    return region.getStartKey().equals(ByteString.copyFrom(bound(key)));
+  }
+
+  private <T> T pick(List<T> options) {
+    return options.get(random.nextInt(options.size()));
   }
 }

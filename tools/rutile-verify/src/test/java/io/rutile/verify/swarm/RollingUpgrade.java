@@ -15,8 +15,6 @@ import java.util.SplittableRandom;
  * WAL.
  */
 final class RollingUpgrade implements Fault {
-  /** An ingest during a flush can end a store of 0.3.1, whatever the other servers run. */
-  private static final String KNOWN_CRASH = "Inconsistent memtable state";
 
   private final Testbed bed;
   private final Deque<Server> stores;
@@ -33,17 +31,9 @@ final class RollingUpgrade implements Fault {
     this.latest = stores.getFirst();
   }
 
-  static void excuseKnownCrash(Server old) {
-    old.exitPolicy =
-        log -> {
-          old.start();
-          return log.contains(KNOWN_CRASH);
-        };
-  }
-
   @Override
   public void inject() throws IOException {
-    for (Server pd : bed.cluster().pds) {
+    for (Server pd : bed.cluster().memberPds()) {
       upgrade(pd);
       bed.supervisor().await(pd + " serves", () -> bed.admin().isReady(pd));
     }
@@ -72,7 +62,7 @@ final class RollingUpgrade implements Fault {
       bed.supervisor().stop(server);
     }
     server.launcher = launcher;
-    server.exitPolicy = Server.ExitPolicy.NEVER;
+
     server.start();
     latest = server;
   }

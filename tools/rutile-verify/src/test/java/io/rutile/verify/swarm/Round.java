@@ -29,7 +29,13 @@ final class Round {
 
   private static final Set<Plan.Kind> HARMLESS =
       EnumSet.of(
-          Plan.Kind.STALLED_CLIENT, Plan.Kind.SCALE_OUT, Plan.Kind.SCALE_IN, Plan.Kind.UPGRADE);
+          Plan.Kind.STALLED_CLIENT,
+          Plan.Kind.SCALE_OUT,
+          Plan.Kind.SCALE_IN,
+          Plan.Kind.PD_ADD,
+          Plan.Kind.PD_REMOVE,
+          Plan.Kind.PD_REPLACE,
+          Plan.Kind.UPGRADE);
 
   private final Testbed bed;
   private final Health health;
@@ -43,8 +49,9 @@ final class Round {
     this.bed = bed;
     this.health = health;
     this.steps = steps;
-    List<Server> pds = new ArrayList<>(bed.cluster().pds);
+    List<Server> pds = new ArrayList<>(bed.cluster().memberPds());
     Collections.rotate(pds, -bed.admin().pdLeader().map(pds::indexOf).orElse(0));
+    bed.cluster().pds.stream().filter(pd -> !pd.member).forEach(pds::add);
     for (Plan.Event event : steps.stream().map(Plan.Step::event).distinct().toList()) {
       List<Server> servers =
           Stream.concat(

@@ -47,7 +47,7 @@ final class Server {
   Optional<Path> launcher = Optional.empty();
   ExitPolicy exitPolicy = ExitPolicy.NEVER;
 
-  /** False before a store is added and after it is removed. */
+  /** False before a server is added and after it is removed. */
   volatile boolean member = true;
 
   private final Function<Server, List<String>> arguments;

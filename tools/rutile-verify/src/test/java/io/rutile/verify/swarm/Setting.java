@@ -16,6 +16,14 @@ enum Setting {
       rocksdb.writecf.target-file-size-base = "256KB"
       rocksdb.lockcf.write-buffer-size = "512KB"
       """),
+  TINY_LEVELS(
+      20,
+      """
+      rocksdb.defaultcf.max-bytes-for-level-base = "1MB"
+      rocksdb.defaultcf.max-bytes-for-level-multiplier = 2
+      rocksdb.writecf.max-bytes-for-level-base = "1MB"
+      rocksdb.writecf.max-bytes-for-level-multiplier = 2
+      """),
   TINY_REGIONS(
       40,
       """
@@ -32,6 +40,7 @@ enum Setting {
       raftstore.raft-log-gc-count-limit = 100
       """),
   THROTTLED_FLUSHES(40, "rocksdb.rate-bytes-per-sec = \"512KB\""),
+  TLS(25, ""),
   SMALL_HEAP(30, ""),
   MANY_CORES(25, ""),
   ENCRYPTION(
@@ -68,15 +77,12 @@ enum Setting {
   NO_HIBERNATION("raftstore.hibernate-regions = false"),
   NO_PACING("storage.background-min-bytes-per-sec = \"0KB\"");
 
-  /** The last release refuses these keys. */
-  static final Set<Setting> UNRELEASED =
-      Set.of(NO_DIRECT_FRAMES, NO_INLINE_EXECUTION, NO_CONTEXT_CACHE);
-
   /** Short timers, so that a minute sees what takes an hour in production. */
   private static final String ALWAYS =
       """
       storage.reserve-space = "0MB"
       storage.block-cache.capacity = "8MB"
+      storage.ttl-check-poll-interval = "10s"
       raftstore.capacity = "100GB"
       raftstore.raft-base-tick-interval = "100ms"
       raftstore.raft-store-max-leader-lease = "900ms"

@@ -5,10 +5,8 @@ import io.grpc.CallOptions;
 import io.grpc.Channel;
 import io.grpc.StatusException;
 import io.grpc.stub.ClientCalls;
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.Bytes;
 import io.rutile.client.UnavailableException;
-import io.rutile.client.internal.route.Route;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
 import io.rutile.proto.importsstpb.IngestResponse;
@@ -38,8 +36,8 @@ final class SstIngest {
    * @throws UnavailableException if the rows may or may not have been ingested
    */
   static void ingest(Testbed bed, NavigableMap<Bytes, Bytes> rows) {
-    byte[] first = KeyCodec.encode(rows.firstKey().toByteArray());
-    byte[] last = KeyCodec.encode(rows.lastKey().toByteArray());
+    byte[] first = bed.api().regionKey(false, rows.firstKey());
+    byte[] last = bed.api().regionKey(false, rows.lastKey());
     RegionInfo info =
         bed.regionOf(first)
             .filter(found -> found.leader() != null && Testbed.contains(found.region(), last))
@@ -49,6 +47,7 @@ final class SstIngest {
     SSTMeta.Builder meta =
         SSTMeta.newBuilder()
             .setUuid(ByteString.copyFrom(ByteBuffer.allocate(16).putLong(commitTs).array()))
+            .setApiVersion(bed.api().version)
             .setRegionId(region.getId())
             .setRegionEpoch(region.getRegionEpoch());
     meta.getRangeBuilder().setStart(ByteString.copyFrom(first)).setEnd(ByteString.copyFrom(last));
@@ -56,29 +55,23 @@ final class SstIngest {
     rows.forEach((key, value) ->
         batch.addPairs(
             Pair.newBuilder()
-                .setKey(ByteString.copyFrom(key.toByteArray()))
+                .setKey(bed.api().requestKey(false, key))
                 .setValue(ByteString.copyFrom(value.toByteArray()))));
     MultiIngestRequest.Builder request =
-        MultiIngestRequest.newBuilder().setContext(Route.contextOf(region, info.leader()));
+        MultiIngestRequest.newBuilder().setContext(bed.api().context(region, info.leader()));
     for (Peer peer : region.getPeersList()) {
-      List<SSTMeta> files = upload(channel(bed, peer), meta.build(), batch.build());
+      List<SSTMeta> files = upload(bed.channel(peer), meta.build(), batch.build());
       if (peer.getId() == info.leader().getId()) {
         request.addAllSsts(files);
       }
     }
     IngestResponse response =
-        ImportSSTGrpc.newBlockingStub(channel(bed, info.leader()))
+        ImportSSTGrpc.newBlockingStub(bed.channel(info.leader()))
             .withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS)
             .multiIngest(request.build());
     if (response.hasError()) {
       throw new UnavailableException(response.getError().getMessage());
     }
-  }
-
-  private static Channel channel(Testbed bed, Peer peer) {
-    return bed.cluster()
-        .channel(
-            bed.admin().storeOf(peer).orElseThrow(() -> new UnavailableException("unknown store")));
   }
 
   private static List<SSTMeta> upload(Channel store, SSTMeta meta, WriteBatch batch) {

@@ -5,7 +5,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.client.Bytes;
-import io.rutile.client.internal.route.Route;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
@@ -51,10 +50,10 @@ final class StaleRoutes implements Workload {
     int range = steps % Testbed.RANGES;
     Bytes key = Bytes.of(Keys.key("stale", steps++));
     Set<Context> known = routesByRange.computeIfAbsent(range, _ -> new LinkedHashSet<>());
-    bed.regionOf(key.toByteArray())
+    bed.regionOf(bed.api().regionKey(true, key))
         .map(RegionInfo::region)
         .ifPresent(region ->
-            region.getPeersList().forEach(peer -> known.add(Route.contextOf(region, peer))));
+            region.getPeersList().forEach(peer -> known.add(bed.api().context(region, peer))));
     if (Testbed.attempt(
         () -> bed.connections().raw().withTimeout(Duration.ofSeconds(2)).put(key, key))) {
       acknowledged.put(key, key);
@@ -76,7 +75,7 @@ final class StaleRoutes implements Workload {
     var stub =
         TikvGrpc.newBlockingStub(bed.cluster().channel(store))
             .withDeadlineAfter(2, TimeUnit.SECONDS);
-    ByteString written = ByteString.copyFrom(latest.toByteArray());
+    ByteString written = bed.api().requestKey(true, latest);
     RawGetResponse read =
         stub.rawGet(RawGetRequest.newBuilder().setContext(route).setKey(written).build());
     if (!read.hasRegionError() && read.getError().isEmpty()) {
@@ -84,9 +83,11 @@ final class StaleRoutes implements Workload {
           .as("a read from %s through %s", store, route)
           .isEqualTo(latest.toUtf8());
     }
-    ByteString key = ByteString.copyFrom(fresh.toByteArray());
+    ByteString key = bed.api().requestKey(true, fresh);
+    ByteString value = ByteString.copyFrom(fresh.toByteArray());
     RawPutResponse write =
-        stub.rawPut(RawPutRequest.newBuilder().setContext(route).setKey(key).setValue(key).build());
+        stub.rawPut(
+            RawPutRequest.newBuilder().setContext(route).setKey(key).setValue(value).build());
     if (!write.hasRegionError() && write.getError().isEmpty()) {
       acknowledged.put(fresh, fresh);
       progress.incrementAndGet();

@@ -4,13 +4,12 @@ import com.google.protobuf.ByteString;
 import io.grpc.CallOptions;
 import io.grpc.ClientCall;
 import io.grpc.Metadata;
-import io.rutile.client.internal.route.Route;
+import io.rutile.client.Range;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.TikvGrpc;
-import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.util.ArrayList;
 import java.util.List;
@@ -26,11 +25,12 @@ final class StalledClient implements Fault {
   private final Testbed bed;
   private final Server store;
   private final List<ClientCall<?, ?>> calls = new ArrayList<>();
-  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ChannelPool channels;
 
   StalledClient(Testbed bed, Server store) {
     this.bed = bed;
     this.store = store;
+    this.channels = new ChannelPool(bed.cluster().security.channelOptions());
   }
 
   @Override
@@ -38,28 +38,35 @@ final class StalledClient implements Fault {
     Batches.Shape rows = Workloads.coldRows(bed.plan());
     for (RegionInfo info : bed.regions()) {
       for (int range = 0; range < Testbed.RANGES; range++) {
-        byte[] start = rows.prefix(range).toByteArray();
+        Range keys = Range.prefix(rows.prefix(range));
         for (Peer peer : info.region().getPeersList()) {
-          if (Testbed.contains(info.region(), start)
+          if (Testbed.contains(info.region(), bed.api().regionKey(rows.isRaw(), keys.start()))
               && bed.admin().storeOf(peer).equals(Optional.of(store))) {
-            flood(scan(rows, Route.contextOf(info.region(), peer), ByteString.copyFrom(start)));
+            flood(scan(rows, bed.api().context(info.region(), peer), keys));
           }
         }
       }
     }
   }
 
-  private static BatchCommandsRequest.Request scan(
-      Batches.Shape rows, Context route, ByteString start) {
+  private BatchCommandsRequest.Request scan(Batches.Shape rows, Context route, Range keys) {
+    ByteString start = bed.api().requestKey(rows.isRaw(), keys.start());
+    ByteString end = bed.api().requestKey(rows.isRaw(), keys.end());
     BatchCommandsRequest.Request.Builder request = BatchCommandsRequest.Request.newBuilder();
     if (rows.isRaw()) {
-      request.getRawScanBuilder().setContext(route).setStartKey(start).setLimit(rows.rows());
+      request
+          .getRawScanBuilder()
+          .setContext(route)
+          .setStartKey(start)
+          .setEndKey(end)
+          .setLimit(rows.rows());
     } else {
       // The largest unsigned timestamp reads the latest versions.
       request
           .getScanBuilder()
           .setContext(route)
           .setStartKey(start)
+          .setEndKey(end)
           .setLimit(rows.rows())
           .setVersion(-1);
     }

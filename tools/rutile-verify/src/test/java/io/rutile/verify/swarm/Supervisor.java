@@ -22,7 +22,7 @@ final class Supervisor {
   /** Recovery takes seconds. The rest is for slow machines. */
   static final Duration PATIENCE = Duration.ofMinutes(5);
 
-  private static final Duration POLL = Duration.ofMillis(200);
+  static final Duration POLL = Duration.ofMillis(200);
 
   interface Condition {
     boolean holds() throws IOException;

@@ -1,8 +1,6 @@
 package io.rutile.verify.swarm;
 
-import io.rutile.base.codec.KeyCodec;
 import io.rutile.verify.workload.Connections;
-import io.rutile.verify.workload.Keys;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -16,22 +14,19 @@ final class SwarmRun {
   private SwarmRun() {}
 
   static void run(Plan plan, Environment environment, Path directory) throws IOException {
-    try (Cluster cluster = new Cluster(directory);
+    try (Cluster cluster = new Cluster(plan, directory);
         Admin admin = new Admin(cluster)) {
       Supervisor supervisor = new Supervisor(cluster, directory.resolve("journal.txt"));
       supervisor.note(plan.toString());
       for (String shortfall : environment.shortfalls(plan)) {
         supervisor.note("NOT PROVIDED: " + shortfall);
       }
-      cluster.create(plan, environment);
-      cluster.stores.stream()
-          .filter(store -> !store.launcher.equals(environment.launcher()))
-          .forEach(RollingUpgrade::excuseKnownCrash);
-      cluster.pds.forEach(Server::start);
+      cluster.create(environment);
+      cluster.memberPds().forEach(Server::start);
       cluster.memberStores().forEach(Server::start);
       supervisor.await(
           "the stores serve", () -> cluster.memberStores().stream().allMatch(admin::isReady));
-      try (Connections connections = new Connections(cluster.pdEndpoints())) {
+      try (Connections connections = cluster.connect()) {
         play(new Testbed(plan, directory, cluster, admin, supervisor, connections), environment);
       } catch (AssertionError | RuntimeException e) {
         saveState(cluster, admin, directory.resolve("state.txt"));
@@ -48,43 +43,38 @@ final class SwarmRun {
         "the store limits are lifted",
         () -> bed.admin().pd("POST", "stores/limit", Map.of("rate", 6000)).isPresent());
     health.awaitRecovery(() -> true);
-    for (byte[] border : Keys.SPLITS) {
-      supervisor.await(
-          "the first regions are split", () -> RegionChurn.split(bed, KeyCodec.encode(border)));
-    }
+    supervisor.await(
+        "the first regions are split",
+        () -> RegionChurn.split(bed, RegionChurn.borders(bed.plan())));
+    List<Round> rounds = new ArrayList<>();
     try (Workloads workloads = new Workloads(bed)) {
       workloads.start();
       flushColdRows(bed);
       supervisor.note("started");
-      List<Round> rounds = new ArrayList<>();
+
       for (List<Plan.Step> steps : bed.plan().rounds()) {
         rounds.add(new Round(bed, health, environment, steps));
         rounds.getLast().play(workloads);
         if (rounds.size() == bed.plan().rounds().size()) {
-          supervisor.await(
-              "a scrub finds nothing",
-              () -> {
-                health.awaitRecovery(rounds.getLast()::finish);
-                return health.scrub();
-              });
-          supervisor.note("scrubbed");
+          health.awaitCleanScrub(rounds.getLast()::finish);
         }
         workloads.awaitProgress();
       }
       workloads.verify();
-      health.checkLogs(rounds.getLast().corrupted());
+
       supervisor.note("verified " + workloads.progress());
     }
+    if (bed.plan().loss().isPresent()) {
+      new MajorityLoss(bed, health, bed.plan().loss().get()).play();
+    }
+    health.checkLogs(rounds.getLast().corrupted());
   }
 
   /** Gives a corruption some SST files to hit, whatever the size of the memtables. */
   private static void flushColdRows(Testbed bed) throws IOException {
     if (bed.plan().events().anyMatch(event -> event.kind().corrupts())) {
       for (Server store : bed.cluster().memberStores()) {
-        bed.supervisor()
-            .await(
-                store + " has compacted",
-                () -> bed.admin().compact(store, "default") && bed.admin().compact(store, "write"));
+        bed.supervisor().await(store + " has compacted", () -> bed.admin().compact(store));
       }
     }
   }

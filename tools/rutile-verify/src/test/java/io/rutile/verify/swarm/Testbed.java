@@ -2,14 +2,19 @@ package io.rutile.verify.swarm;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.grpc.Channel;
 import io.grpc.StatusRuntimeException;
 import io.rutile.client.Bytes;
+import io.rutile.client.KeyReader;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.UnavailableException;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.verify.workload.Clients;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.Keys;
@@ -20,6 +25,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.LockSupport;
 import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
@@ -33,6 +39,10 @@ record Testbed(
     Connections connections) {
   /** The key space has this many ranges, whose regions never merge with each other. */
   static final int RANGES = Keys.SPLITS.size() + 1;
+
+  Api api() {
+    return plan.api();
+  }
 
   /** PD's view of the regions; empty if it does not answer. */
   List<RegionInfo> regions() {
@@ -59,17 +69,43 @@ record Testbed(
 
   /** Returns false if the call fails in a way that faults or GC explain. */
   static boolean attempt(Runnable call) {
+    return failureOf(call).isEmpty();
+  }
+
+  private static Optional<RuntimeException> failureOf(Runnable call) {
     try {
       call.run();
-      return true;
+      return Optional.empty();
     } catch (RuntimeException e) {
       if (Clients.bearable(e)
           || e instanceof SnapshotTooOldException
           || e instanceof StatusRuntimeException) {
-        return false;
+        return Optional.of(e);
       }
       throw e;
     }
+  }
+
+  /**
+   * Repeats a call until it succeeds. Gives up before the supervisor does, so as to show the cause.
+   */
+  static void insist(Runnable call) {
+    long deadline = System.nanoTime() + Supervisor.PATIENCE.minusMinutes(1).toNanos();
+    for (var failure = failureOf(call); failure.isPresent(); failure = failureOf(call)) {
+      if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
+        throw new AssertionError("a call keeps failing", failure.get());
+      }
+      LockSupport.parkNanos(Supervisor.POLL.toNanos());
+    }
+  }
+
+  Channel channel(Peer peer) {
+    return cluster.channel(
+        admin.storeOf(peer).orElseThrow(() -> new UnavailableException("unknown store")));
+  }
+
+  TikvGrpc.TikvBlockingStub stub(Peer peer) {
+    return TikvGrpc.newBlockingStub(channel(peer)).withDeadlineAfter(20, TimeUnit.SECONDS);
   }
 
   /** Keeps GC from passing a timestamp. */
@@ -82,7 +118,11 @@ record Testbed(
   }
 
   Map<Bytes, Bytes> scan(boolean raw, Range range) {
-    return toMap((raw ? connections.raw() : connections.db().snapshot()).scan(range).toList());
+    return toMap(reader(raw).scan(range).toList());
+  }
+
+  KeyReader reader(boolean raw) {
+    return raw ? connections.raw() : connections.db().snapshot();
   }
 
   static Map<Bytes, Bytes> toMap(List<KeyValue> rows) {

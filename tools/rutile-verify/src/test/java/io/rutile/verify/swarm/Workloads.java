@@ -84,6 +84,16 @@ final class Workloads implements AutoCloseable {
       case LARGE_TRANSACTIONS ->
           write(load, new Batches.Shape("large", Batches.Method.TWO_PHASE, 1_500, 40, 15));
       case INGEST -> write(load, new Batches.Shape("ingest", Batches.Method.INGEST, 50, 100, 8));
+      case AGED_ROWS -> {
+        AgedRows rows = new AgedRows(bed).preload();
+        running.put(load, rows);
+        clients.start("aged-rows", rows::step);
+      }
+      case AGED_RAW -> {
+        AgedRawKeys keys = new AgedRawKeys(bed).preload();
+        running.put(load, keys);
+        clients.start("aged-raw", keys::step);
+      }
       case STALE_ROUTES -> {
         StaleRoutes routes = new StaleRoutes(bed);
         running.put(load, routes);
@@ -96,7 +106,7 @@ final class Workloads implements AutoCloseable {
         clients.start("feed-locks", feed::resolveLocksIfStalled);
       }
       case LOG_BACKUP -> running.put(load, new LogBackup(bed));
-      case REGION_CHURN -> occasionally("churn", new RegionChurn(bed)::step);
+      case REGION_CHURN -> occasionally("churn", RegionChurn.ofWorkloads(bed)::step);
       case GC -> {
         // PD runs it, once the other workloads have set their safe points.
       }

@@ -1,0 +1,208 @@
+package io.rutile.verify.swarm;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.client.Bytes;
+import io.rutile.client.RawKv;
+import io.rutile.client.UndeterminedException;
+import io.rutile.proto.kvrpcpb.RawChecksumRequest;
+import io.rutile.verify.workload.Keys;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.stream.IntStream;
+
+/**
+ * Runs of raw keys that were overwritten and deleted hundreds of times, and whose last values may
+ * have expired above older ones without a TTL. Every way to read them must agree with the model.
+ *
+ * <p>A raw write with an unknown outcome can still arrive at any time, so its run is abandoned.
+ * Owned by: one client thread, then the verifier.
+ */
+final class AgedRawKeys implements Workload {
+  private static final int KEYS = 40;
+  private static final int GENERATIONS = 200;
+  private static final int RUNS = 2;
+  private static final int BURST = 10;
+  private static final Duration SHORT_TTL = Duration.ofSeconds(1);
+  private static final Duration LONG_TTL = Duration.ofDays(1);
+
+  /** Neighbors differ. API V1 has no TTLs, so there the last two keep their values. */
+  private enum Fate {
+    UNTOUCHED,
+    OVERWRITTEN,
+    DELETED,
+    EXPIRED,
+    EXPIRING_LATER
+  }
+
+  private record Aged(KeyRun run, Map<Bytes, Bytes> model, long expiredNanos) {}
+
+  private final Testbed bed;
+  private final RawKv raw;
+  private final SplittableRandom random;
+  private final List<Aged> aged = new ArrayList<>();
+  private final AtomicLong checks = new AtomicLong();
+
+  // The run that is aging.
+  private final Map<Bytes, Bytes> model = new HashMap<>();
+  private int runNumber;
+  private int generation;
+
+  AgedRawKeys(Testbed bed) {
+    this.bed = bed;
+    // An atomic write is never resent.
+    raw = bed.connections().raw().atomic();
+    random = new SplittableRandom(bed.plan().seed());
+  }
+
+  /** Ages one run before the faults, with its first values in the last level. */
+  AgedRawKeys preload() {
+    while (aged.isEmpty()) {
+      Testbed.insist(this::age);
+      if (generation == BURST) {
+        Testbed.insist(run()::compact);
+      }
+    }
+    return this;
+  }
+
+  void step() {
+    if (aged.size() < RUNS) {
+      Testbed.attempt(this::age);
+    }
+    List<Runnable> reads = reads(aged.get(random.nextInt(aged.size())));
+    if (!reads.isEmpty()
+        && random.nextInt(3) == 0
+        && Testbed.attempt(reads.get(random.nextInt(reads.size())))) {
+      checks.incrementAndGet();
+    }
+  }
+
+  private KeyRun run() {
+    Bytes prefix = Bytes.of(Keys.key("aged", runNumber));
+    return new KeyRun(
+        bed,
+        true,
+        IntStream.range(100, 100 + KEYS)
+            .mapToObj(key -> prefix.concat(Bytes.of("/" + key)))
+            .toList());
+  }
+
+  private static List<Bytes> keys(KeyRun run, Fate... fates) {
+    return IntStream.range(0, KEYS)
+        .filter(i -> List.of(fates).contains(Fate.values()[i % Fate.values().length]))
+        .mapToObj(run.keys()::get)
+        .toList();
+  }
+
+  private void age() {
+    KeyRun run = run();
+    try {
+      for (int i = 0; i < BURST; i++) {
+        put(
+            raw,
+            generation == 0 ? run.keys() : keys(run, Fate.OVERWRITTEN, Fate.DELETED, Fate.EXPIRED));
+        generation++;
+      }
+      raw.deleteAll(keys(run, Fate.DELETED));
+      keys(run, Fate.DELETED).forEach(model::remove);
+      if (generation >= GENERATIONS) {
+        finish(run);
+      }
+    } catch (UndeterminedException e) {
+      startNextRun();
+    }
+  }
+
+  private void put(RawKv writer, List<Bytes> keys) {
+    Map<Bytes, Bytes> values = new HashMap<>();
+    keys.forEach(key ->
+        values.put(
+            key,
+            key.concat(
+                Bytes.of("=" + generation + ".".repeat(random.nextInt(20) == 0 ? 1_200 : 60)))));
+    writer.putAll(values);
+    model.putAll(values);
+  }
+
+  private void finish(KeyRun run) {
+    long expiredNanos = System.nanoTime();
+    if (bed.api() != Api.V1) {
+      put(raw.withTtl(LONG_TTL), keys(run, Fate.EXPIRING_LATER));
+      put(raw.withTtl(SHORT_TTL), keys(run, Fate.EXPIRED));
+      keys(run, Fate.EXPIRED).forEach(model::remove);
+      expiredNanos = System.nanoTime() + SHORT_TTL.plusSeconds(2).toNanos();
+    }
+    aged.add(new Aged(run, Map.copyOf(model), expiredNanos));
+    startNextRun();
+  }
+
+  private void startNextRun() {
+    runNumber++;
+    generation = 0;
+    model.clear();
+  }
+
+  /** Empty until the short TTLs are over. */
+  private List<Runnable> reads(Aged keys) {
+    if (System.nanoTime() - keys.expiredNanos() < 0) {
+      return List.of();
+    }
+    return List.of(
+        () -> keys.run().checkGets(raw, keys.model()),
+        () -> keys.run().checkBatchAndScans(raw, keys.model()),
+        () -> keys.run().checkBackup(0, keys.model()),
+        () -> checkSums(keys),
+        () -> checkSwapsAndTtls(keys));
+  }
+
+  private static void checkSums(Aged keys) {
+    for (KeyRun.Slice slice : keys.run().slices()) {
+      RawChecksumRequest.Builder request =
+          RawChecksumRequest.newBuilder().setContext(slice.context());
+      request.addRangesBuilder().setStartKey(slice.start()).setEndKey(slice.end());
+      var sum = slice.leader().rawChecksum(request.build());
+      KeyRun.requireServed(!sum.hasRegionError() && sum.getError().isEmpty(), sum);
+      slice.checkSum("a raw checksum", sum.getTotalKvs(), sum.getChecksum(), keys.model());
+    }
+  }
+
+  /** No key has itself as its value, so the swaps change nothing. */
+  private void checkSwapsAndTtls(Aged keys) {
+    for (Fate fate : Fate.values()) {
+      Bytes key = keys(keys.run(), fate).get(random.nextInt(KEYS / Fate.values().length));
+      Optional<Bytes> value = Optional.ofNullable(keys.model().get(key));
+      assertThat(raw.compareAndSwap(key, Optional.of(key), key).previous())
+          .as("what a swap finds in %s", key)
+          .isEqualTo(value);
+      if (bed.api() != Api.V1) {
+        assertThat(raw.ttl(key).isPresent())
+            .as("whether %s has a TTL", key)
+            .isEqualTo(fate == Fate.EXPIRING_LATER);
+      }
+    }
+  }
+
+  @Override
+  public long progress() {
+    return checks.get();
+  }
+
+  @Override
+  public void verify() {
+    for (Aged keys : aged) {
+      Testbed.insist(() -> {
+        KeyRun.requireServed(!reads(keys).isEmpty(), "the TTLs are not over");
+        reads(keys).forEach(Runnable::run);
+      });
+    }
+    Testbed.insist(aged.getFirst().run()::compact);
+    reads(aged.getFirst()).forEach(Testbed::insist);
+  }
+}

@@ -1,0 +1,99 @@
+package io.rutile.verify.swarm;
+
+import java.io.IOException;
+import java.util.ArrayDeque;
+import java.util.Deque;
+import java.util.List;
+import java.util.Optional;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/**
+ * Adds, removes or replaces a PD member, as the manual says. The member that leaves may be dead
+ * already. Or another one is down throughout, and returns just as a founder dies, so that the
+ * majority needs both it and the newcomer that it has never heard of.
+ *
+ * <p>No other fault of the round hits PD, so it keeps a majority and every step must succeed.
+ */
+final class PdMembership implements Fault {
+  private final Testbed bed;
+  private final Optional<Server> joining;
+  private final Optional<Server> leaving;
+  private final Optional<Server> absent;
+  private final boolean leavesDead;
+
+  /**
+   * @param victims the member that joins, the one that leaves and the one that is down, where they
+   *     apply
+   */
+  PdMembership(Testbed bed, Plan.Kind kind, List<Server> victims, SplittableRandom random) {
+    this.bed = bed;
+    Deque<Server> roles = new ArrayDeque<>(victims);
+    joining = kind.addsPd() ? Optional.of(roles.remove()) : Optional.empty();
+    leaving = kind == Plan.Kind.PD_ADD ? Optional.empty() : Optional.of(roles.remove());
+    absent = Optional.ofNullable(roles.poll());
+    leavesDead = leaving.isPresent() && absent.isEmpty() && random.nextBoolean();
+  }
+
+  @Override
+  public void inject() throws IOException {
+    absent.ifPresent(Server::kill);
+    if (leavesDead) {
+      leaving.orElseThrow().kill();
+      remove(leaving.orElseThrow());
+    }
+    if (joining.isPresent()) {
+      joining.get().member = true;
+      joining.get().start();
+      awaitAgreement(joining.get() + " has joined");
+    }
+    if (leaving.isPresent() && !leavesDead) {
+      remove(leaving.get());
+    }
+  }
+
+  private void remove(Server member) throws IOException {
+    member.exitPolicy =
+        log -> Server.exitReason(log).isPresent() && log.contains("removed from the cluster");
+    member.member = false;
+    bed.supervisor()
+        .await(
+            "PD agrees to remove " + member,
+            () -> {
+              Command delete = bed.admin().pdCtl("member delete name " + member.name);
+              // The response to an earlier attempt may have been lost with its leader.
+              return delete.succeeded()
+                  || delete.output().contains("not found, pd: " + member.name);
+            });
+    awaitAgreement(member + " is removed" + (leavesDead ? " while dead" : ""));
+  }
+
+  private void awaitAgreement(String what) throws IOException {
+    bed.supervisor().await(what, () -> runningMembers().allMatch(bed.admin()::isReady));
+    bed.supervisor().note(what);
+  }
+
+  private Stream<Server> runningMembers() {
+    return bed.cluster().memberPds().stream().filter(Server::isStarted);
+  }
+
+  @Override
+  public void heal() throws IOException {
+    if (leavesDead) {
+      leaving.orElseThrow().start();
+    }
+    if (absent.isPresent()) {
+      Server founder = runningMembers().findFirst().orElseThrow();
+      founder.kill();
+      absent.get().start();
+      awaitAgreement(absent.get() + " serves without " + founder);
+      founder.start();
+    }
+  }
+
+  /** A removed member must exit by itself. */
+  @Override
+  public boolean finish() {
+    return leaving.filter(Server::isStarted).isEmpty();
+  }
+}
