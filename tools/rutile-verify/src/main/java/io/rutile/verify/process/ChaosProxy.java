@@ -49,7 +49,7 @@ public final class ChaosProxy implements AutoCloseable {
       throw new UncheckedIOException(e);
     }
     Thread.ofPlatform().daemon().name("proxy-" + server).start(this::accept);
-    Thread.ofPlatform().daemon().name("proxy-cut-" + server).start(this::cutConnections);
+    links.onSet(this::cutConnections);
   }
 
   /** Sends new connections to another port, as a changed DNS record does. Open ones stay. */
@@ -111,13 +111,10 @@ public final class ChaosProxy implements AutoCloseable {
 
   /** Ends connections whose link was cut, idle ones too. */
   private void cutConnections() {
-    while (!listener.isClosed()) {
-      for (Connection connection : connections) {
-        if (links.state(connection.from, server) == Links.State.CUT) {
-          connection.close();
-        }
+    for (Connection connection : connections) {
+      if (links.state(connection.from, server) == Links.State.CUT) {
+        connection.close();
       }
-      LockSupport.parkNanos(LOOK_NANOS);
     }
   }
 

@@ -1,7 +1,9 @@
 package io.rutile.verify.process;
 
+import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
  * What the links between processes let through, by who opened a connection and to whom. A link has
@@ -22,9 +24,15 @@ public final class Links {
 
   private final Map<Link, State> states = new ConcurrentHashMap<>();
   private final Map<Link, Long> delays = new ConcurrentHashMap<>();
+  private final List<Runnable> listeners = new CopyOnWriteArrayList<>();
 
   public void set(String from, String to, State state) {
     states.put(new Link(from, to), state);
+    listeners.forEach(Runnable::run);
+  }
+
+  void onSet(Runnable listener) {
+    listeners.add(listener);
   }
 
   /** Everything on the link arrives later by this much. */

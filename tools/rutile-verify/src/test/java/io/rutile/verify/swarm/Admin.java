@@ -180,7 +180,9 @@ final class Admin implements AutoCloseable {
     }
   }
 
-  /** Asks PD for an operator, which it refuses while the region has another. */
+  /**
+   * Asks PD for an operator, which replaces the region's current one. Returns whether it started.
+   */
   boolean addOperator(Map<String, ?> operator) {
     return pd("POST", "operators", operator).isPresent();
   }

@@ -46,7 +46,7 @@ final class MajorityLoss {
   private final List<Long> lostIds;
   private final List<Server> survivors;
   private final Clients writers = new Clients(() -> Thread.sleep(PAUSE));
-  private final Clients churn = new Clients(() -> Thread.sleep(PAUSE));
+  private final Clients churn = new Clients(() -> Thread.sleep(PAUSE.multipliedBy(3)));
 
   MajorityLoss(Testbed bed, Health health, Plan.Loss loss) {
     this.bed = bed;
@@ -115,6 +115,8 @@ final class MajorityLoss {
   }
 
   private void lose() throws IOException {
+    // Its changes stay in flight, but it must not cancel the last one.
+    supervisor.complete("the churn ends", churn::end);
     RegionChurn last = new RegionChurn(bed, ledger.splitKeys(), random.split());
     // With a store down, PD may refuse every merge or move.
     boolean begun = supervisor.allow(Duration.ofSeconds(15), () -> last.request(loss.during()));
@@ -133,7 +135,7 @@ final class MajorityLoss {
                 lost,
                 begun ? " " + delayMillis + " ms into a " + loss.during() : "",
                 admin.pd("operators")));
-    supervisor.complete("the churn ends", churn::end);
+
     for (Server survivor : survivors) {
       if (random.nextInt(3) == 0) {
         survivor.kill();
