@@ -24,6 +24,8 @@ final class SwarmRun {
       cluster.create(environment);
       cluster.memberPds().forEach(Server::start);
       cluster.memberStores().forEach(Server::start);
+      // This also loads gRPC, which on a busy machine would use up the clients' connect timeout.
+      supervisor.await("PD serves", () -> cluster.memberPds().stream().allMatch(admin::isReady));
       supervisor.await(
           "the stores serve", () -> cluster.memberStores().stream().allMatch(admin::isReady));
       try (Connections connections = cluster.connect()) {
