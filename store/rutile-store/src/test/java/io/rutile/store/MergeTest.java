@@ -28,7 +28,6 @@ import java.util.Map;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CompletionStage;
 import jdk.jfr.Recording;
 import jdk.jfr.consumer.RecordingFile;
 import org.junit.jupiter.api.Test;
@@ -52,7 +51,7 @@ class MergeTest {
   }
 
   /** Three replicas of two regions that meet at "m", each with a key. */
-  private SimClient splitInTwo(SimCluster cluster) {
+  static SimClient splitInTwo(SimCluster cluster) {
     SimClient client = new SimClient(cluster);
     client.put("a", "1");
     client.put("z", "2");
@@ -116,30 +115,6 @@ class MergeTest {
       }
     }
     throw new AssertionError("region " + gone + " was not merged into " + into);
-  }
-
-  @Test
-  void noRegionMergesIntoOneThatIsInFlashback() {
-    try (SimCluster cluster = cluster(7, RaftstoreConfig.defaults())) {
-      SimClient client = splitInTwo(cluster);
-      setFlashback(cluster, "z", 100);
-      orderMerge(cluster, "a", "z");
-      cluster.runNanos(10 * SECOND);
-      assertThat(id(cluster, "a")).isNotEqualTo(id(cluster, "z"));
-      client.put("a", "3");
-      setFlashback(cluster, "z", 0);
-      merge(cluster, "a", "z");
-    }
-  }
-
-  private static void setFlashback(SimCluster cluster, String key, long startTs) {
-    RegionHeartbeatRequest region = where(cluster, key);
-    CompletionStage<Void> done =
-        cluster
-            .store(cluster.indexOf(region.getLeader().getStoreId()))
-            .setFlashback(SimClient.context(region), startTs);
-    cluster.runNanos(5 * SECOND);
-    assertThat(done).isCompleted();
   }
 
   /** What somebody sees who records the process. */

@@ -1,0 +1,39 @@
+package io.rutile.store;
+
+import static io.rutile.store.ReplicationTest.where;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.concurrent.CompletionStage;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+class FlashbackMergeTest {
+  @Test
+  void noRegionMergesIntoOneThatIsInFlashback(@TempDir Path directory) {
+    try (SimCluster cluster = new SimCluster(7, 3, RaftstoreConfig.defaults(), directory)) {
+      SimClient client = MergeTest.splitInTwo(cluster);
+      setFlashback(cluster, "z", 100);
+      MergeTest.orderMerge(cluster, "a", "z");
+      cluster.runNanos(10 * SimClient.SECOND);
+      assertThat(where(cluster, "a").getRegion().getId())
+          .isNotEqualTo(where(cluster, "z").getRegion().getId());
+      client.put("a", "3");
+      setFlashback(cluster, "z", 0);
+      MergeTest.merge(cluster, "a", "z");
+    }
+  }
+
+  private static void setFlashback(SimCluster cluster, String key, long startTs) {
+    RegionHeartbeatRequest region = where(cluster, key);
+    CompletionStage<Void> done =
+        cluster
+            .store(cluster.indexOf(region.getLeader().getStoreId()))
+            .setFlashback(SimClient.context(region), startTs);
+    cluster.runNanos(5 * SimClient.SECOND);
+    assertThat(done).isCompleted();
+  }
+}
