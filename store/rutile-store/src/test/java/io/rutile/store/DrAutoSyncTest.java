@@ -143,7 +143,8 @@ class DrAutoSyncTest {
       client.put("a", "4");
       cluster.network().heal();
       client.put("a", "5");
-      cluster.runNanos(30 * SECOND);
+      cluster.runNanos(65 * SECOND); // includes a region heartbeat
+
       assertThat(ReplicationTest.dump(cluster, WEST)).as("it hears nothing").containsValue("1");
       assertThat(ReplicationTest.where(cluster, "a").getReplicationStatus().getState())
           .isEqualTo(RegionReplicationState.SIMPLE_MAJORITY);

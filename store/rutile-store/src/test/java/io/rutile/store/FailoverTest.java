@@ -8,6 +8,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.ReadGuard;
@@ -132,6 +134,58 @@ class FailoverTest {
     cluster.start(2);
     await(() -> ReplicationTest.dump(cluster, 2).size() == 2, 3 * SECOND);
     awaitEqualReplicas(cluster);
+  }
+
+  @Test
+  void aLoneWriteCostsOneHeartbeatRoundAndALeaseRenewalNoMore() {
+    start(3, DEFAULTS);
+    cluster.runNanos(20 * SECOND);
+    long sent = cluster.network().sentCount();
+    client.put("b", "2");
+    cluster.runNanos(20 * SECOND);
+    assertThat(cluster.network().sentCount() - sent).isEqualTo(8);
+    assertThat(ReplicationTest.dump(cluster, 2)).hasSize(2);
+    assertThat(client.get("b")).isEqualTo("2");
+    cluster.runNanos(20 * SECOND);
+    assertThat(cluster.network().sentCount() - sent).isEqualTo(12);
+    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+  }
+
+  @Test
+  void aRegionThatIsReadOftenKeepsItsLease() {
+    start(3, DEFAULTS);
+    for (int i = 0; i < 400; i++) {
+      assertThat(i < 100 || cluster.leased(0, region())).isTrue();
+      IntStream.range(0, 60).forEach(_ -> client.get("a"));
+      cluster.runNanos(100 * MILLI);
+    }
+  }
+
+  @Test
+  void anIdleRegionHibernatesAgainAfterAFollowersRestartAndCanPassToIt() {
+    start(3, DEFAULTS);
+    for (int follower = 1; follower <= 2; follower++) {
+      cluster.store(0).onStoreUnreachable(cluster.storeId(follower));
+      restart(follower, DEFAULTS);
+      cluster.runNanos(20 * SECOND);
+    }
+    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+    CompletableFuture<Void> left = cluster.store(0).leaveLeadership().toCompletableFuture();
+    await(left::isDone, 5 * SECOND);
+    assertThat(leaders(0)).isZero();
+  }
+
+  @Test
+  void aStoreWithoutAReplicaDoesNotAffectTheLease() {
+    start(4, DEFAULTS);
+    Peer leaving = where(cluster, "a").getRegion().getPeersList().getLast();
+    ReplicationTest.change(cluster, region(), ConfChangeType.RemoveNode, leaving);
+    cluster.runNanos(20 * SECOND);
+    client.put("b", "2");
+    cluster.crash(cluster.indexOf(leaving.getStoreId()));
+    assertThat(cluster.runUntil(() -> !cluster.leased(0, region()), 5 * SECOND)).isFalse();
+    assertThat(cluster.store(0).liveness().view().downStores())
+        .containsExactly(leaving.getStoreId());
   }
 
   @Test

@@ -26,7 +26,8 @@ class GatheredWritesTest {
   @ParameterizedTest
   @CsvSource({"2, 3", "20, 2"})
   void laterOnesShareAnEntryWhereManyRegionsAreBusy(int regions, int entriesOfEach) {
-    try (SimCluster cluster = new SimCluster(59, 3, RaftstoreConfig.defaults(), directory)) {
+    RaftstoreConfig oneLoop = RaftstoreConfig.defaults().with("raftstore.store-pool-size", 1);
+    try (SimCluster cluster = new SimCluster(59, 3, oneLoop, directory)) {
       SimClient client = new SimClient(cluster);
       client.put(key(0), "first");
       replicate(cluster, key(0));

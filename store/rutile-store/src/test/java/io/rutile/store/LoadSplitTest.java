@@ -189,7 +189,7 @@ class LoadSplitTest {
         client.put("key-%03d".formatted(i), "value");
       }
       cluster.runNanos(61 * SECOND);
-      readFor(cluster, 65, 100);
+      readFor(cluster, 125, 100);
       StoreStats stats = cluster.pd().storeStats(cluster.storeId(0));
       assertThat(stats).isNotNull();
       assertThat(stats.getKeysRead()).isGreaterThan(READS_PER_SECOND * 5);

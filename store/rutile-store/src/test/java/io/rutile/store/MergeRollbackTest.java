@@ -12,6 +12,7 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -90,7 +91,8 @@ class MergeRollbackTest {
       MergeTest.split(cluster, "a", "f");
       cluster.runNanos(10 * SECOND);
       long source = where(cluster, "a").getRegion().getId();
-      String worker = "apply-" + where(cluster, "z").getRegion().getId() % APPLY_WORKERS;
+      String worker =
+          "apply-" + RegionSpread.indexOf(where(cluster, "z").getRegion().getId(), APPLY_WORKERS);
       cluster.latency(0).stall(worker);
       cluster.latency(1).stall(worker);
       cluster.latency(2).stall(worker);
@@ -134,7 +136,7 @@ class MergeRollbackTest {
     cluster.runNanos(10 * SECOND);
     long source = where(cluster, "a").getRegion().getId();
     Region target = where(cluster, "z").getRegion();
-    String worker = "apply-" + source % APPLY_WORKERS;
+    String worker = "apply-" + RegionSpread.indexOf(source, APPLY_WORKERS);
     cluster.latency(1).stall(worker);
     cluster.latency(2).stall(worker);
     MergeTest.orderMerge(cluster, "a", "z");

@@ -10,6 +10,7 @@ import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.store.disk.DiskActivity.Io;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.store.testing.SimLatency;
@@ -126,7 +127,7 @@ class SlowSplitTest {
     split(cluster, "a", "f");
     cluster.runNanos(5 * SECOND);
     long source = id("a");
-    String parentsWorker = "apply-" + id("h") % 7;
+    String parentsWorker = "apply-" + RegionSpread.indexOf(id("h"), 7);
     cluster.latency(SLOW).stall(parentsWorker);
     split(cluster, "h", "m");
     client.put("h", "old");
@@ -169,8 +170,10 @@ class SlowSplitTest {
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
     assertThat(readFromSlowStore("z")).isEqualTo("first");
-    assertThat(id("a") % 11).as("apply worker").isNotEqualTo(id("z") % 11);
-    cluster.latency(SLOW).stall("apply-" + id("a") % 11);
+    assertThat(RegionSpread.indexOf(id("a"), 11))
+        .as("apply worker")
+        .isNotEqualTo(RegionSpread.indexOf(id("z"), 11));
+    cluster.latency(SLOW).stall("apply-" + RegionSpread.indexOf(id("a"), 11));
 
     merge(cluster, "a", "z");
 
@@ -185,8 +188,8 @@ class SlowSplitTest {
     split(cluster, "p", "t");
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
-    String sourceLoop = "store-loop-" + id("a") % 9;
-    String targetLoop = "store-loop-" + id("h") % 9;
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("a"), 9);
+    String targetLoop = "store-loop-" + RegionSpread.indexOf(id("h"), 9);
     long target = id("h");
     slow.stall(targetLoop);
     merge(cluster, "a", "h");
@@ -246,8 +249,8 @@ class SlowSplitTest {
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
     long target = id("a");
-    String targetLoop = "store-loop-" + target % 9;
-    String sourceLoop = "store-loop-" + id("h") % 9;
+    String targetLoop = "store-loop-" + RegionSpread.indexOf(target, 9);
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("h"), 9);
     slow.stall("apply");
     merge(cluster, "h", "a");
     cluster.runNanos(SECOND);
@@ -267,7 +270,7 @@ class SlowSplitTest {
     slow.stall(sourceLoop);
     slow.resume(targetLoop);
     cluster.runNanos(5 * SECOND);
-    String parentsWorker = "apply-" + id("p") % 11;
+    String parentsWorker = "apply-" + RegionSpread.indexOf(id("p"), 11);
     slow.stall(parentsWorker);
     client.put("p", "old");
     split(cluster, "a", "n");
@@ -311,8 +314,8 @@ class SlowSplitTest {
     split(cluster, "a", "m");
     cluster.runNanos(5 * SECOND);
     SimLatency slow = cluster.latency(SLOW);
-    String sourceWorker = "apply-" + id("a") % 11;
-    String sourceLoop = "store-loop-" + id("a") % 9;
+    String sourceWorker = "apply-" + RegionSpread.indexOf(id("a"), 11);
+    String sourceLoop = "store-loop-" + RegionSpread.indexOf(id("a"), 9);
     long version = where(cluster, "a").getRegion().getRegionEpoch().getVersion();
     slow.stall(sourceWorker);
     // The target splits during the first merge, which is rolled back.
@@ -326,7 +329,7 @@ class SlowSplitTest {
         .isEqualTo(version + 2);
     ReplicationTest.isolate(cluster, SLOW);
     merge(cluster, "a", "p");
-    String targetWorker = "apply-" + id("p") % 11;
+    String targetWorker = "apply-" + RegionSpread.indexOf(id("p"), 11);
     slow.stall(targetWorker);
     cluster.runNanos(SECOND);
     cluster.network().heal();

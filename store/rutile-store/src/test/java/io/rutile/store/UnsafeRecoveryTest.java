@@ -17,6 +17,7 @@ import io.rutile.proto.pdpb.StoreReport;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.PeerChanges;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
 import java.nio.file.Path;
@@ -326,7 +327,7 @@ class UnsafeRecoveryTest {
       Region target = ReplicationTest.where(cluster, "z").getRegion();
       ReplicationTest.transferLeader(cluster, target.getId(), target.getPeers(4));
       cluster.runNanos(5 * SECOND);
-      cluster.latency(4).stall("apply-" + source % 11);
+      cluster.latency(4).stall("apply-" + RegionSpread.indexOf(source, 11));
       MergeTest.orderMerge(cluster, "a", "z");
       cluster.runNanos(2 * SECOND);
       cluster.crash(2);

@@ -2,7 +2,6 @@ package io.rutile.raft.core;
 
 import java.util.ArrayDeque;
 import java.util.List;
-import org.jspecify.annotations.Nullable;
 
 /**
  * The time until which the leader of a term may read and act without asking its group (thesis
@@ -17,8 +16,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Two kinds of evidence extend it: a heartbeat round that a quorum answered, and an own proposal
  * that was committed. An only voter needs none.
  *
- * <p>Where voters may end their embargo early, the lease {@linkplain #restOn rests on} a bound that
- * ends before they do.
+ * <p>Where voters may end their embargo early, the lease {@linkplain #restOn rests on} bounds that
+ * end before they do.
  *
  * <p>Threads: {@link #validAt} is for any thread, all else for the one that owns the node.
  */
@@ -32,9 +31,9 @@ public final class LeaderLease {
 
   private final long term;
   private long lengthNanos;
-  private final ArrayDeque<Round> rounds = new ArrayDeque<>();
+  private final ArrayDeque<Round> rounds = new ArrayDeque<>(1);
   private volatile long expiryNanos = NONE;
-  private volatile @Nullable LeaseBound bound;
+  private volatile LeaseBound[] bounds = {};
   private List<Long> uncounted = List.of();
   private long validFromNanos = NONE;
   private boolean revoked;
@@ -64,26 +63,27 @@ public final class LeaderLease {
     return term;
   }
 
-  /** The bound is read twice, so that an expiry is never paired with a bound of another time. */
+  /** The bounds are read twice, so that an expiry is never paired with bounds of another time. */
   public boolean validAt(long nowNanos) {
-    LeaseBound limit = bound;
+    LeaseBound[] limits = bounds;
     long held = expiryNanos;
-    return held != NONE
-        && nowNanos - held < 0
-        && (limit == null || limit.validAt(nowNanos))
-        && limit == bound;
+    boolean valid = held != NONE && nowNanos - held < 0;
+    for (LeaseBound limit : limits) {
+      valid &= limit.validAt(nowNanos);
+    }
+    return valid && limits == bounds;
   }
 
   /**
    * Ends the lease, and sets the terms on which it is renewed.
    *
-   * @param limit the lease is never valid past it; null for none
+   * @param limits the lease is never valid past any of them
    * @param ignored peers whose answers do not extend the lease
    * @param fromNanos messages sent before this time do not extend it
    */
-  public void restOn(@Nullable LeaseBound limit, List<Long> ignored, long fromNanos) {
+  public void restOn(List<LeaseBound> limits, List<Long> ignored, long fromNanos) {
     expiryNanos = NONE;
-    bound = limit;
+    bounds = limits.toArray(LeaseBound[]::new);
     uncounted = ignored;
     ignoreBefore(fromNanos);
   }

@@ -1,5 +1,6 @@
 package io.rutile.raft.core;
 
+import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.ProgressState;
 
 /**
@@ -26,4 +27,19 @@ public record PeerProgress(
     long silentTicks,
     int inflightMessages,
     long inflightBytes,
-    boolean learner) {}
+    boolean learner) {
+  static PeerProgress of(PeerState peer, Progress progress) {
+    return new PeerProgress(
+        progress.id(),
+        progress.match(),
+        progress.next(),
+        progress.state(),
+        progress.committed(),
+        progress.pendingSnapshot(),
+        peer.isActive(progress),
+        progress.silentTicks(peer.now),
+        progress.inflights().count(),
+        progress.inflights().bytes(),
+        !peer.configuration.isVoter(progress.id()));
+  }
+}

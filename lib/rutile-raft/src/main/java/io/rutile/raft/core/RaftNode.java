@@ -6,6 +6,7 @@ import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.raft.core.ProposalDroppedException.Reason;
 import io.rutile.raft.log.RaftStorage;
 import io.rutile.raft.quorum.CommitGroups;
@@ -138,7 +139,11 @@ public final class RaftNode {
    * if the network had lost it, and so is one of a type that no peer sends. Wakes a quiesced node.
    */
   public void step(Message message) {
-    wake();
+    if (message.getMsgType() == MessageType.MsgHeartbeatResponse) {
+      resume(); // a late response must not start another round
+    } else {
+      wake();
+    }
     inbox.step(message);
   }
 
@@ -150,7 +155,8 @@ public final class RaftNode {
    * @throws ProposalDroppedException when it was not appended
    */
   public long propose(ByteString context, ByteString data) {
-    wake();
+    resume(); // the append wakes the others
+
     return replication.propose(proposalLeader(), EntryType.EntryNormal, context, data);
   }
 
@@ -267,6 +273,13 @@ public final class RaftNode {
     }
   }
 
+  /** Restarts the heartbeat interval, for a driver whose appends have done a heartbeat's work. */
+  public void postponeHeartbeat() {
+    if (peer.role instanceof Leader leader) {
+      leader.ticksSinceHeartbeat = 0;
+    }
+  }
+
   /**
    * The link to that peer broke: the last message to it may be lost, and if it leads this follower,
    * it may be dead, so that an election should not wait longer than it must.
@@ -342,7 +355,7 @@ public final class RaftNode {
     List<PeerProgress> progress = new ArrayList<>();
     if (peer.role instanceof Leader leader) {
       for (int i = 0; i < leader.progress.size(); i++) {
-        progress.add(describe(leader.progress.at(i)));
+        progress.add(PeerProgress.of(peer, leader.progress.at(i)));
       }
     }
     return new RaftStatus(
@@ -414,6 +427,12 @@ public final class RaftNode {
     return lowest;
   }
 
+  /** Whether this peer leads, and has neither entries nor a snapshot left to send to that one. */
+  public boolean isCaughtUp(long peerId) {
+    Progress progress = progressOf(peerId);
+    return progress != null && progress.isCaughtUp(lastIndex());
+  }
+
   public ConfState confState() {
     return peer.configuration.toConfState();
   }
@@ -431,12 +450,18 @@ public final class RaftNode {
    * the others an election timeout to answer them.
    */
   public void wake() {
+    if (peer.quiesced && peer.role instanceof Leader leader) {
+      leader.heartbeatOwed = true;
+    }
+    resume();
+  }
+
+  private void resume() {
     if (peer.quiesced) {
       peer.quiesced = false;
       peer.electionElapsed = 0;
       if (peer.role instanceof Leader leader) {
         leader.ticksSinceQuorumCheck = 0;
-        leader.heartbeatOwed = true;
       }
     }
   }
@@ -561,20 +586,5 @@ public final class RaftNode {
 
   private @Nullable Progress progressOf(long peerId) {
     return peer.role instanceof Leader leader ? leader.progress.get(peerId) : null;
-  }
-
-  private PeerProgress describe(Progress progress) {
-    return new PeerProgress(
-        progress.id(),
-        progress.match(),
-        progress.next(),
-        progress.state(),
-        progress.committed(),
-        progress.pendingSnapshot(),
-        peer.isActive(progress),
-        progress.silentTicks(peer.now),
-        progress.inflights().count(),
-        progress.inflights().bytes(),
-        !peer.configuration.isVoter(progress.id()));
   }
 }

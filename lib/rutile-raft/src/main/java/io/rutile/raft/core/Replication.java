@@ -192,6 +192,8 @@ final class Replication {
     from.resumeProbe();
     if (from.match() < peer.log.lastIndex() || from.requestedSnapshot() != 0) {
       leader.owe(from, Owed.APPEND);
+    } else if (from.state() == ProgressState.PROBE) {
+      from.becomeReplicate(); // there is nothing to probe for
     }
   }
 

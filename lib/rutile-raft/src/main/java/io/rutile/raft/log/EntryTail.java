@@ -11,7 +11,7 @@ import java.util.List;
  */
 final class EntryTail {
   private static final Entry[] NONE = new Entry[0];
-  private static final int INITIAL_SLOTS = 16;
+  private static final int INITIAL_SLOTS = 4;
 
   /** An emptied run keeps a backing array up to this size, for the next burst. */
   private static final int RETAINED_SLOTS = 256;

@@ -23,8 +23,8 @@ public final class ReadIndexQueue {
   /** A request and the index that it may read at. */
   public record Confirmed(ReadRequest request, long index) {}
 
-  private final ArrayDeque<ReadRequest> deferred = new ArrayDeque<>();
-  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>();
+  private final ArrayDeque<ReadRequest> deferred = new ArrayDeque<>(1);
+  private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
 
   /** Keeps a request until the term's first commit. */
   public void defer(ReadRequest request) {

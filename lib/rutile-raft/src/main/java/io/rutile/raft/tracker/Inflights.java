@@ -5,7 +5,7 @@ package io.rutile.raft.tracker;
  * count and by bytes. Grows as needed, so that an idle peer costs nothing.
  */
 public final class Inflights {
-  private static final int INITIAL_SLOTS = 8;
+  private static final int INITIAL_SLOTS = 2;
   private static final long[] NONE = new long[0];
 
   private int maxMessages;

@@ -127,6 +127,10 @@ public final class Progress {
     return what;
   }
 
+  public boolean isCaughtUp(long lastIndex) {
+    return match == lastIndex && state != ProgressState.SNAPSHOT && requestedSnapshot == 0;
+  }
+
   /** Whether appends have to wait for an answer from the peer. */
   public boolean isPaused() {
     return switch (state) {

@@ -58,7 +58,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   private final RegionHandle handle;
   private final ApplyContext context;
   private final AdminExecutor admin;
-  private final ArrayDeque<PendingWrite> pending = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> pending = new ArrayDeque<>(1);
   private RegionImage image;
   private RegionLocalState localState;
   private boolean merging;

@@ -1,6 +1,7 @@
 package io.rutile.store.liveness;
 
 import io.rutile.proto.livenesspb.SupportGrant;
+import io.rutile.raft.core.LeaseBound;
 
 /**
  * One neighbor's support for this store. A promise counts from the time the request was sent, and
@@ -13,7 +14,7 @@ final class HeldSupport {
   private boolean held;
   private long epoch;
   private long releasedEpoch;
-  private long untilNanos;
+  private LeaseBound bound = new LeaseBound();
 
   /** Grants that answer requests up to this time are outdated. */
   private long answeredNanos;
@@ -37,8 +38,9 @@ final class HeldSupport {
     return releasedEpoch;
   }
 
-  long untilNanos() {
-    return untilNanos;
+  /** The end of the promise. It ends for good with the epoch, which has a bound of its own. */
+  LeaseBound bound() {
+    return bound;
   }
 
   /** Returns whether the grant renewed the support. */
@@ -47,10 +49,14 @@ final class HeldSupport {
     if (grant.getRequest().getIncarnation() != incarnation || sentNanos - answeredNanos <= 0) {
       return false;
     }
+    if (!held || epoch != grant.getEpoch()) {
+      bound.end();
+      bound = new LeaseBound();
+    }
     held = true;
     epoch = grant.getEpoch();
     answeredNanos = sentNanos;
-    untilNanos = sentNanos + timeoutNanos / 10 * 9;
+    bound.extendTo(sentNanos + timeoutNanos / 10 * 9);
     return true;
   }
 
@@ -58,6 +64,7 @@ final class HeldSupport {
   void release(long nowNanos) {
     if (held) {
       held = false;
+      bound.end();
       releasedEpoch = epoch;
       answeredNanos = nowNanos;
     }

@@ -8,8 +8,9 @@ import java.util.TreeSet;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * What a store knows about its neighbors. Immutable, except that the deadline of {@link #bound}
- * moves. A new view is published only when something else changes, so readers compare by identity.
+ * What a store knows about its neighbors. Immutable, except that the deadline of each {@link
+ * #bound} moves. A new view is published only when something else changes, so readers compare by
+ * identity.
  */
 public final class LivenessView {
   /** How a neighbor stands toward this store. */
@@ -33,26 +34,22 @@ public final class LivenessView {
   record Standing(
       State state,
       long heldEpoch,
+      LeaseBound bound,
       long grantedEpoch,
       boolean unfit,
       List<Long> suspects,
       long downSinceNanos) {}
 
-  private static final Standing STRANGER = new Standing(State.PENDING, 0, 0, false, List.of(), 0);
+  private static final Standing STRANGER =
+      new Standing(State.PENDING, 0, new LeaseBound(), 0, false, List.of(), 0);
 
   private final long incarnation;
   private final Long2ObjectHashMap<Standing> neighbors;
-  private final LeaseBound bound;
   private final boolean standingDown;
 
-  LivenessView(
-      long incarnation,
-      Long2ObjectHashMap<Standing> neighbors,
-      LeaseBound bound,
-      boolean standingDown) {
+  LivenessView(long incarnation, Long2ObjectHashMap<Standing> neighbors, boolean standingDown) {
     this.incarnation = incarnation;
     this.neighbors = neighbors;
-    this.bound = bound;
     this.standingDown = standingDown;
   }
 
@@ -68,12 +65,9 @@ public final class LivenessView {
     return neighbors.containsKey(storeId);
   }
 
-  /**
-   * The earliest end of a promise among the stores that are {@link State#SUPPORTING}. It ends for
-   * good when one of them leaves, joins or begins another epoch.
-   */
-  public LeaseBound bound() {
-    return bound;
+  /** The end of a store's promise. It ends for good when that support is lost or changes epoch. */
+  public LeaseBound bound(long storeId) {
+    return of(storeId).bound();
   }
 
   /** Whether this store is unfit and leaves its regions to the others. */

@@ -85,10 +85,6 @@ final class Neighbor {
     held.release(clock.monotonicNanos());
   }
 
-  HeldSupport held() {
-    return held;
-  }
-
   State state() {
     if (held.isHeld()) {
       return State.SUPPORTING;
@@ -121,6 +117,7 @@ final class Neighbor {
     return new LivenessView.Standing(
         state,
         held.epoch(),
+        held.bound(),
         granted.epoch(),
         unfit,
         suspects,

@@ -3,7 +3,6 @@ package io.rutile.store.liveness;
 import io.rutile.base.clock.Clock;
 import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.livenesspb.SupportRequest;
-import io.rutile.raft.core.LeaseBound;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.liveness.LivenessView.Standing;
@@ -23,9 +22,9 @@ import org.slf4j.LoggerFactory;
  * as a {@link LivenessView}. It has its own thread and touches no disk, so neither a busy store
  * loop nor a hung write delays a heartbeat.
  *
- * <p>The order within a turn keeps leases safe: end the lease bound, publish the view, and only
- * then send heartbeats. A neighbor therefore hears of a release only after every lease that relied
- * on it has ended, and of a grant only after peers here can see it.
+ * <p>The order within a turn keeps leases safe: end lease bounds, publish the view, and only then
+ * send heartbeats. A neighbor therefore hears of a release only after every lease that relied on it
+ * has ended, and of a grant only after peers here can see it.
  *
  * <p>Owned by: the liveness thread. Public methods other than {@link Agent}'s are for any thread.
  */
@@ -83,7 +82,7 @@ public final class StoreLiveness implements Agent {
     this.clock = clock;
     this.time = new RunningTime(clock, self.timeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
     this.epochs = new SupportEpochs(self.incarnation());
-    this.view = new LivenessView(self.incarnation(), newStandings(), new LeaseBound(), false);
+    this.view = new LivenessView(self.incarnation(), newStandings(), false);
   }
 
   /** Connects it to the rest of the store, which needs it to be built. Before the first turn. */
@@ -177,9 +176,6 @@ public final class StoreLiveness implements Agent {
       forgetStrangers();
     }
     boolean news = (changed || ticked) && publish();
-    if (received) {
-      extend(view.bound());
-    }
     if (ticked || news) {
       sendHeartbeats();
     }
@@ -241,13 +237,7 @@ public final class StoreLiveness implements Agent {
       news |= before.grantedEpoch() != after.grantedEpoch() || !old.knows(storeId);
       report(storeId, before.state(), after.state());
     }
-    LeaseBound bound = old.bound();
-    if (supportChanged) {
-      bound.end();
-      bound = new LeaseBound();
-      extend(bound);
-    }
-    view = new LivenessView(self.incarnation(), standings, bound, standingDown);
+    view = new LivenessView(self.incarnation(), standings, standingDown);
     if (standingDown != old.isStandingDown()) {
       LOG.warn(standingDown ? "store is unfit, giving up its leaders" : "store may lead again");
     }
@@ -265,19 +255,6 @@ public final class StoreLiveness implements Agent {
 
   private boolean isMajorityFit() {
     return 2 * neighbors.values().stream().filter(Neighbor::isFit).count() > neighbors.size() + 1;
-  }
-
-  private void extend(LeaseBound bound) {
-    HeldSupport earliest = null;
-    for (Neighbor neighbor : neighbors.values()) {
-      HeldSupport held = neighbor.held();
-      if (held.isHeld() && (earliest == null || held.untilNanos() - earliest.untilNanos() < 0)) {
-        earliest = held;
-      }
-    }
-    if (earliest != null) {
-      bound.extendTo(earliest.untilNanos());
-    }
   }
 
   private void sendHeartbeats() {

@@ -3,12 +3,12 @@ package io.rutile.store.loop;
 import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.StoreCommand.Backlog;
 import io.rutile.store.peer.StoreContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.List;
+import java.util.function.Supplier;
 
 /**
  * What one loop does, a few times a second, while its store is not fit to lead. Owned by: the store
@@ -30,10 +30,13 @@ final class Evacuation {
     this.store = store;
   }
 
-  Backlog sweep(Collection<Peer> peers) {
+  /**
+   * @param active the peers that get ticks
+   */
+  void sweep(Collection<Peer> peers, Supplier<List<Peer>> active) {
     Condition condition = store.health().condition();
     if (condition.isDiskStalled()) {
-      peers.stream().filter(peer -> !peer.isHibernating()).forEach(Evacuation::evacuate);
+      active.get().stream().filter(peer -> !peer.isDestroyed()).forEach(Evacuation::evacuate);
     }
     if (condition == Condition.HUNG || condition == Condition.WITHOUT_PD) {
       nextBatch(peers);
@@ -41,7 +44,6 @@ final class Evacuation {
       waiting.clear();
       batch.clear();
     }
-    return condition == Condition.RETURNING ? backlog(peers) : Backlog.NONE;
   }
 
   private void nextBatch(Collection<Peer> peers) {
@@ -62,20 +64,5 @@ final class Evacuation {
 
   private static void evacuate(Peer peer) {
     peer.on(new PeerCommand.Evacuate(peer.regionId()));
-  }
-
-  private Backlog backlog(Collection<Peer> peers) {
-    long maxLag = store.config().peers().leaderTransferMaxLogLag();
-    int followers = 0;
-    int lagging = 0;
-    long appliedSum = 0;
-    for (Peer peer : peers) {
-      if (!peer.isLeader()) {
-        followers++;
-        lagging += peer.applyLag() > maxLag ? 1 : 0;
-        appliedSum += peer.handle().appliedIndex();
-      }
-    }
-    return new Backlog(followers, lagging, appliedSum);
   }
 }

@@ -3,7 +3,6 @@ package io.rutile.store.loop;
 import io.rutile.store.peer.Failover;
 import io.rutile.store.peer.Peer;
 import java.util.ArrayList;
-import java.util.Collection;
 import java.util.Comparator;
 import java.util.List;
 import java.util.PriorityQueue;
@@ -26,12 +25,10 @@ final class FailoverQueue {
   /** Elections in flight, each with the time at which it is given up. */
   private final List<Attempt> electing = new ArrayList<>();
 
-  void onLivenessChanged(Collection<Peer> peers) {
-    for (Peer peer : peers) {
-      long due = peer.failover().schedule();
-      if (due != Failover.NEVER) {
-        waiting.add(new Attempt(due, peer.failover()));
-      }
+  void onLivenessChanged(Peer peer) {
+    long due = peer.failover().schedule();
+    if (due != Failover.NEVER) {
+      waiting.add(new Attempt(due, peer.failover()));
     }
   }
 

@@ -3,6 +3,7 @@ package io.rutile.store.loop;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.transport.RaftTransport;
 import java.util.List;
 import java.util.function.Consumer;
@@ -25,10 +26,10 @@ public record LoopLinks(
     IntConsumer onTick) {
 
   public Mailbox<StoreCommand> loopOf(long regionId) {
-    return loops.get((int) Long.remainderUnsigned(regionId, loops.size()));
+    return loops.get(RegionSpread.indexOf(regionId, loops.size()));
   }
 
   public Mailbox<ApplyCommand> applyOf(long regionId) {
-    return applies.get((int) Long.remainderUnsigned(regionId, applies.size()));
+    return applies.get(RegionSpread.indexOf(regionId, applies.size()));
   }
 }

@@ -9,6 +9,7 @@ import io.rutile.proto.replicationmodepb.ReplicationStatus;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Crew;
 import io.rutile.store.agent.Mailbox;
+import io.rutile.store.agent.Worker;
 import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.apply.ApplyServices;
 import io.rutile.store.apply.ApplyWorker;
@@ -19,6 +20,7 @@ import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.transport.RaftTransport;
 import io.rutile.store.transport.ReplicationView;
 import io.rutile.store.transport.SiteTransport;
@@ -63,6 +65,7 @@ public final class StoreAgents implements AutoCloseable {
   private final List<Crew> crews = new ArrayList<>();
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
+  private final Worker reporting = new Worker("store-heartbeat");
   private final RecoveryPlans recovery;
   private final Healer healer;
   private final Scrubber scrubber;
@@ -118,6 +121,7 @@ public final class StoreAgents implements AutoCloseable {
     context.liveness().attach(new LivenessHost(this.transport, loopMailboxes, context));
     agents.addAll(writePath);
     standalone.add(context.liveness());
+    standalone.add(reporting);
     standalone.addAll(context.workers().all());
     standalone.add(new HealthWatch(context, loopMailboxes, context.liveness()::setUnfit));
     this.healer = healer(metrics, rebuildObstacle);
@@ -253,8 +257,7 @@ public final class StoreAgents implements AutoCloseable {
   private void onTick(int loopIndex, LogCuts cuts, ConsistencyRounds checks) {
     if (loopIndex == 0) {
       cuts.tick();
-
-      reporter.tick();
+      reporting.mailbox().offer(reporter::tick);
       checks.tick();
     }
   }
@@ -274,7 +277,7 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   private int loopIndex(long regionId) {
-    return (int) Long.remainderUnsigned(regionId, storeLoops.size());
+    return RegionSpread.indexOf(regionId, storeLoops.size());
   }
 
   public Mailbox<StoreCommand> loop(RegionHandle handle) {

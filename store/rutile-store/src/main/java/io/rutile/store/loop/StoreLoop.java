@@ -61,8 +61,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private final Outbound outbound;
   private final LoopLog log;
   private final HandOver handOver = new HandOver();
-  private final Evacuation evacuation;
-  private final FailoverQueue failovers = new FailoverQueue();
+  private final PeerVisits visits;
   private @Nullable Peer current;
   private boolean crowded;
   private long turnNanos;
@@ -75,7 +74,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.awaited = new AwaitedSources(store, this, peers);
     this.outbound = new Outbound(links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
-    this.evacuation = new Evacuation(store);
+    this.visits = new PeerVisits(store, peers.values(), this::visit);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());
     this.turnNanos = store.clock().monotonicNanos();
   }
@@ -93,7 +92,7 @@ public final class StoreLoop implements Agent, PeerHost {
   @Override
   public long nextTurnNanos() {
     return dirty.isEmpty() && !log.hasWritten()
-        ? Math.min(ticker.nextNanos(), failovers.nextNanos())
+        ? Math.min(ticker.nextNanos(), visits.nextNanos())
         : turnNanos;
   }
 
@@ -134,12 +133,10 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     boolean ticked = ticker.take();
     if (ticked) {
-      long began = store.clock().monotonicNanos();
       tick();
-      store.metrics().ticked(store.clock().monotonicNanos() - began);
     }
-    failovers.run(turnNanos);
-    boolean worked = taken > 0 || ticked || !dirty.isEmpty();
+    boolean visited = visits.run(turnNanos);
+    boolean worked = taken > 0 || ticked || visited || !dirty.isEmpty();
     crowded = dirty.size() >= store.config().pools().crowd();
     if (!dirty.isEmpty()) {
       store.metrics().loops().driven(dirty.size());
@@ -154,12 +151,16 @@ public final class StoreLoop implements Agent, PeerHost {
     return worked;
   }
 
-  private void tick() {
-    for (Peer peer : peers.values().toArray(Peer[]::new)) { // a tick may tell a peer to go
+  private void visit(Peer peer, Consumer<Peer> action) {
+    if (!peer.isDestroyed()) {
       current = peer;
-      peer.tick();
+      action.accept(peer);
     }
+  }
+
+  private void tick() {
     current = null;
+    visits.tick();
     awaited.retry();
     handOver.tick(peers.values());
     links.onTick().accept(index);
@@ -200,12 +201,7 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case StoreCommand.Applied applied -> onApplied(applied.results());
       case StoreCommand.Found found -> found(found.region(), found.campaign());
-      case StoreCommand.Awaken ignored -> peers.values().forEach(Peer::awaken);
-      case StoreCommand.ReportAgain ignored -> peers.values().forEach(Peer::reportAgain);
-      case StoreCommand.ReplicationChanged change -> {
-        peers.values().forEach(Peer::onReplicationChanged);
-        change.taken().run();
-      }
+      case StoreCommand.ForAllPeers news -> visits.on(news);
       case StoreCommand.CatchUp catchUp -> awaited.add(catchUp);
       case StoreCommand.GaveWay gaveWay -> {
         SnapshotClearing.Wait wait = clearing.onAnswer(gaveWay);
@@ -221,11 +217,7 @@ public final class StoreLoop implements Agent, PeerHost {
         RecoveredRegions.found(store, order, free, mailbox);
       }
       case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
-      case StoreCommand.Sweep sweep -> sweep.done().accept(evacuation.sweep(peers.values()));
       case StoreCommand.Removed removed -> onRemoved(removed.regionId());
-      case StoreCommand.LivenessChanged _ -> failovers.onLivenessChanged(peers.values());
-      case StoreCommand.Unreachable unreachable ->
-          peers.values().forEach(peer -> peer.onUnreachable(unreachable.storeId()));
     }
   }
 
@@ -484,6 +476,11 @@ public final class StoreLoop implements Agent, PeerHost {
     if (peer.markDirty()) {
       dirty.add(peer);
     }
+  }
+
+  @Override
+  public void requestTick(Peer peer) {
+    visits.requestTick(peer);
   }
 
   @Override

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the store as a whole at its own interval. Owned by: the first store loop, on whose ticks
- * it runs.
+ * Reports the store as a whole at its own interval. Owned by: the store heartbeat worker. It runs
+ * on the ticks of the first store loop, so PD notices if that hangs.
  */
 public final class StoreReporter {
   private static final long MILLIS_PER_SECOND = 1_000L;

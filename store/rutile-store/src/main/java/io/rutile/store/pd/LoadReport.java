@@ -13,7 +13,8 @@ import java.util.Map;
 
 /**
  * What the store as a whole was asked since its last report, and which of its peers are hot to
- * read: leaders report what is written, but any peer may be read. Owned by: the first store loop.
+ * read: leaders report what is written, but any peer may be read. Owned by: the store heartbeat
+ * worker.
  */
 public final class LoadReport {
   private static final int HOT_MAX = 1_000;

@@ -57,17 +57,20 @@ final class BucketKeeper {
     report();
   }
 
-  /** A tick of a peer that does not sleep. */
+  /** A tick of a peer that is awake. */
   void tick() {
-    if (!config().enabled()) {
-      return;
+    dropOutdated();
+    if (config().enabled()
+        && replica.host().turnNanos() - reportedNanos >= config().reportInterval().toNanos()) {
+      report();
     }
+  }
+
+  void dropOutdated() {
     RegionBuckets known = replica.handle().buckets();
     if (known != null
         && (!leadership.leading() || known.epochVersion() != replica.image().version())) {
       replica.handle().publishBuckets(null);
-    } else if (replica.host().turnNanos() - reportedNanos >= config().reportInterval().toNanos()) {
-      report();
     }
   }
 

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
  * caches of a store add up in one shared counter; over the limit, whatever is applied goes.
  */
 final class EntryCache {
-  private static final int MIN_CAPACITY = 16;
+  private static final int MIN_CAPACITY = 4;
 
   private final AtomicLong totalBytes;
   private @Nullable Entry[] ring = new Entry[MIN_CAPACITY];

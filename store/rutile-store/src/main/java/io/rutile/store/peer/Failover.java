@@ -61,7 +61,7 @@ public final class Failover {
     this.waitUntilNanos = restartEmbargoNanos;
   }
 
-  /** A tick of a peer that is awake. */
+  /** Has store liveness watch the region's current members. */
   void tick() {
     if (watched != replica.image()) {
       watched = replica.image();
@@ -121,6 +121,11 @@ public final class Failover {
     return leadership.leading() ? leadership.support().isCovered() : stamp.isWatched(view());
   }
 
+  /** Whether this follower's store still supports its leader, and will notice if that ends. */
+  boolean supportsLeader() {
+    return stamp.isWatched(view()) && !stamp.isWithdrawn(view());
+  }
+
   /**
    * The store's liveness view has changed.
    *
@@ -130,7 +135,9 @@ public final class Failover {
     node.holdCampaigns(view().isStandingDown());
     if (leadership.leading()) {
       leadership.refreshSupport();
-      replica.markDirty();
+      if (!node.isQuiesced()) {
+        replica.markDirty();
+      }
     }
     campaigns = 0;
     int rank = rank();

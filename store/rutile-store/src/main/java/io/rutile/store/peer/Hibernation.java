@@ -1,161 +1,161 @@
 package io.rutile.store.peer;
 
+import com.google.protobuf.ByteString;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.PeerState;
-import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.core.RaftNode;
-import io.rutile.raft.tracker.ProgressState;
-import io.rutile.store.settings.RaftstoreConfig;
-import java.util.HashSet;
-import java.util.Set;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 
 /**
- * Lets an idle region sleep: its peers keep no time and send no heartbeats. Owned by: store loop.
+ * Lets an idle region hibernate: its peers stop Raft's ticks and heartbeats. Owned by: store loop.
  *
- * <p>A leader that has seen nothing happen for an election timeout, and whose followers all hold
- * and know the whole log as committed, asks every one of them to sleep. A follower that agrees
- * sleeps at once; the leader does when all have agreed and nothing has happened since it asked.
- * Whatever reaches a sleeping Raft node (a message, a proposal, a read) wakes it, and a leader that
- * wakes sends heartbeats, which wake the others; so a misunderstanding costs a few messages, never
- * more.
+ * <p>An idle leader asks its followers once they have the whole log. A follower that agrees
+ * hibernates at once; the leader does when all have agreed and nothing has happened since. Any
+ * message, proposal or read index wakes a Raft node, and a leader's next message wakes its
+ * followers, so a misunderstanding costs only a few messages. There are two ways to ask:
  *
- * <p>Sleeping gives nothing away: a sleeping leader's lease runs out on the clock, and a sleeping
- * follower votes for nobody until it has been awake for an election timeout. What sleep could hide
- * is a dead replica. Store liveness sees to that where it covers the region, see {@link Failover}.
- * Elsewhere a leader wakes when the store of a follower cannot be reached, and a follower when the
- * store of its leader cannot. To be sure, a follower also asks its leader for a sign of life now
- * and then.
+ * <ul>
+ *   <li>A leader that store liveness covers sets a flag on its heartbeats, which followers echo. A
+ *       lone write then costs one heartbeat round, which also delivers its commit index, and a
+ *       lease renewal costs nothing but its own round.
+ *   <li>After an idle election timeout, any leader sends TiKV's {@code MsgHibernateRequest}.
+ * </ul>
+ *
+ * <p>Hibernation is safe: the leader's lease expires by the clock, and a follower withholds its
+ * vote until it has been awake for an election timeout. It could hide a dead leader, which {@link
+ * Failover} and {@link LifeCheck} detect.
  */
 final class Hibernation {
+  /** A region that is read this often stays awake, so that its lease never lapses. */
+  private static final long BUSY_READ_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
   private final Replica replica;
+  private final RaftNode node;
   private final LeaderSupport support;
   private final PeerLinks links;
-  private final ReadyHandler readies;
   private final ReadQueue reads;
   private final BooleanSupplier quiet;
-  private final boolean enabled;
-  private final int electionTicks;
-  private final Set<Long> agreed = new HashSet<>();
-  private boolean asleep;
-  private long asleepTicks;
-  private long unansweredTicks;
+
   private long idleTicks;
   private long seenIndex;
-  private long seenRound;
-  private boolean askNow;
+  private long seenReads;
+  private long seenReadsNanos;
+  private boolean requestDue;
+
+  /** The context of the leader's last heartbeats. */
+  private ByteString round = ByteString.EMPTY;
+
+  /** The last index when the leader asked; 0 unless it waits for answers. */
   private long askedIndex;
-  private long askedRound;
+
+  /** A bit for each member, by its position in the region, that has yet to agree. */
+  private long undecided;
+
+  // The request that a follower answers at the end of the loop iteration.
   private long askedBy;
   private long askedByIndex;
 
   /**
-   * @param quiet whether nothing is under way in the peer that its sleep would hold up
+   * @param quiet whether the peer has nothing in flight, other than reads
    */
   Hibernation(
       Replica replica,
       LeaderSupport support,
       PeerLinks links,
-      ReadyHandler readies,
       ReadQueue reads,
       BooleanSupplier quiet) {
+    this.replica = replica;
+    this.node = replica.node();
     this.support = support;
     this.links = links;
-    this.readies = readies;
     this.reads = reads;
     this.quiet = quiet;
-    this.replica = replica;
-    RaftstoreConfig config = replica.store().config();
-    this.enabled = config.election().hibernateRegions();
-    this.electionTicks = config.election().electionTicks();
-    this.asleepTicks = replica.regionId() & 0xFFFF; // spreads the questions of many regions
+    this.seenReadsNanos = replica.host().turnNanos();
   }
 
-  private long lifeCheckTicks() {
-    return replica.ticksOf(replica.store().config().peers().staleCheck());
-  }
-
-  /** A tick has passed. Returns whether the peer sleeps through it. */
-  boolean tick() {
-    boolean sleeps = replica.node().isQuiesced();
-    if (sleeps != asleep) {
-      asleep = sleeps;
-      idleTicks = 0;
-      unansweredTicks = 0;
-      replica.handle().publishHibernating(sleeps);
+  /** Comes before the tick of a Raft node that is awake. */
+  void tick() {
+    boolean appended = node.lastIndex() != seenIndex;
+    if (appended && support.isUnanimous() && node.replicatedIndex() == node.lastIndex()) {
+      node.postponeHeartbeat();
     }
-    if (sleeps) {
-      checkLife();
-    } else if (enabled) {
-      observe();
+    seenIndex = node.lastIndex();
+    idleTicks = !appended && isIdle() && reads.isEmpty() ? idleTicks + 1 : 0;
+    if (idleTicks >= replica.store().config().election().electionTicks()) {
+      requestDue = true;
+      replica.await();
     }
-    return sleeps;
-  }
-
-  private void observe() {
-    seenRound = readies.heartbeatRound();
-    if (isIdle()) {
-      idleTicks++;
-      if (idleTicks >= electionTicks) {
-        askNow = true;
-        replica.await();
-      }
-    } else {
-      idleTicks = 0;
-    }
-    seenIndex = replica.node().lastIndex();
   }
 
   private boolean isIdle() {
-    RaftNode node = replica.node();
-    long last = node.lastIndex();
     return node.isLeader()
-        && last == seenIndex
-        && last == node.commitIndex()
-        && last == replica.appliedIndex()
+        && node.lastIndex() == replica.appliedIndex()
         && replica.appliedTerm() == node.term()
+        && node.leaderTransferee() == 0
         && replica.state() == PeerState.Normal
+        && replica.store().config().election().hibernateRegions()
         && quiet.getAsBoolean();
   }
 
-  /** At the end of the peer's turn, after all else was sent. */
-  void afterDrive() {
-    if (askNow) {
-      askNow = false;
-      ask();
+  /** Whether an outgoing message carries the flag. */
+  boolean flags(Message message) {
+    if (message.getMsgType() != MessageType.MsgHeartbeat) {
+      return message.getMsgType() == MessageType.MsgHeartbeatResponse && node.isQuiesced();
     }
-    if (askedBy != 0) {
-      answer();
-      askedBy = 0;
+    if (!message.getContext().equals(round)) {
+      beginRound(message.getContext());
+    }
+    return askedIndex == node.lastIndex();
+  }
+
+  private void beginRound(ByteString context) {
+    round = context;
+    askedIndex = 0;
+    requestDue = false; // heartbeat responses would arrive after the followers' consent
+    if (!support.isCovered()) {
+      return;
+    }
+    if (isReadOften()) {
+      idleTicks = 0;
+    } else {
+      tryAsk();
     }
   }
 
-  /** Not in a turn with heartbeats: their answers would come after the followers' consent. */
-  private void ask() {
-    RaftNode node = replica.node();
-    if (!isIdle() || readies.heartbeatRound() != seenRound) {
-      return;
+  private boolean isReadOften() {
+    long now = replica.host().turnNanos();
+    long total = replica.handle().load().reads();
+    boolean often = total - seenReads > (now - seenReadsNanos) / BUSY_READ_INTERVAL_NANOS;
+    seenReads = total;
+    seenReadsNanos = now;
+    return often;
+  }
+
+  /** Starts to wait for the followers' consent, if the region could hibernate now. */
+  private boolean tryAsk() {
+    if (!isIdle()) {
+      return false;
     }
-    for (PeerProgress progress : node.status().progress()) {
-      if (isAsked(progress.id())
-          && (progress.state() != ProgressState.REPLICATE
-              || progress.match() != seenIndex
-              || progress.committed() != seenIndex)) {
-        return;
+    List<Peer> members = replica.image().region().getPeersList();
+    long asked = 0;
+    for (int i = 0; i < members.size(); i++) {
+      long id = members.get(i).getId();
+      if (isAsked(id)) {
+        if (i >= Long.SIZE || !node.isCaughtUp(id)) {
+          return false;
+        }
+        asked |= 1L << i;
       }
     }
-    askedIndex = seenIndex;
-    askedRound = seenRound;
-    agreed.clear();
-    for (var member : replica.image().region().getPeersList()) {
-      if (isAsked(member.getId())) {
-        links.sendExtra(member, message(ExtraMessageType.MsgHibernateRequest, askedIndex));
-      } else {
-        agreed.add(member.getId());
-      }
-    }
-    sleepIfAllAgree();
+    undecided = asked;
+    askedIndex = node.lastIndex();
+    return true;
   }
 
   /** A peer on a store that is down has no say: the leader wakes when the store is back. */
@@ -163,97 +163,79 @@ final class Hibernation {
     return peerId != replica.peerId() && !support.isDown(peerId);
   }
 
-  private static ExtraMessage message(ExtraMessageType type, long index) {
-    return ExtraMessage.newBuilder().setType(type).setIndex(index).build();
+  /** The Raft node has stepped a message with the flag. */
+  void onFlagged(Message message) {
+    if (message.getTerm() != node.term()) {
+      return;
+    }
+    if (message.getMsgType() == MessageType.MsgHeartbeat) {
+      tryAgree(message.getFrom(), message.getCommit());
+    } else if (message.getContext().equals(round)) {
+      onResponse(message.getFrom(), askedIndex);
+    }
   }
 
-  /** The leader, whose log ends at {@code index}, asks this follower to sleep. */
+  private boolean tryAgree(long leader, long index) {
+    boolean agrees =
+        !node.isLeader()
+            && node.leaderId() == leader
+            && node.lastIndex() == index
+            && node.commitIndex() == index
+            && replica.state() == PeerState.Normal
+            && !replica.isDataMissing()
+            && !replica.isRestoring()
+            && !replica.isRecovering()
+            && reads.isEmpty();
+    if (agrees) {
+      node.quiesce();
+    }
+    return agrees;
+  }
+
+  /** The leader, whose log ends at {@code index}, has sent a {@code MsgHibernateRequest}. */
   void onRequest(long leader, long index) {
     askedBy = leader;
     askedByIndex = index;
     replica.await();
   }
 
-  private void answer() {
-    RaftNode node = replica.node();
-    var leader = replica.image().peer(askedBy);
-    if (leader == null
-        || node.isLeader()
-        || node.leaderId() != askedBy
-        || node.lastIndex() != askedByIndex
-        || node.commitIndex() != askedByIndex
-        || replica.appliedIndex() != askedByIndex
-        || replica.state() != PeerState.Normal
-        || !reads.isEmpty()) {
-      return;
-    }
-    node.quiesce();
-    links.sendExtra(leader, message(ExtraMessageType.MsgHibernateResponse, askedByIndex));
-  }
-
-  /** A follower sleeps. */
+  /** A follower hibernates with a log that ends at {@code index}. */
   void onResponse(long follower, long index) {
-    if (index == askedIndex) {
-      agreed.add(follower);
-      sleepIfAllAgree();
-    }
-  }
-
-  private void sleepIfAllAgree() {
-    if (!isIdle()
-        || seenIndex != askedIndex
-        || readies.heartbeatRound() != askedRound
-        || !agreed.containsAll(replica.image().peerIds())) {
+    if (askedIndex == 0 || index != askedIndex) {
       return;
     }
-    replica.node().quiesce();
-  }
-
-  /** Sent by the leader in answer to a question for life. */
-  void onSignOfLife(long from) {
-    if (from == replica.node().leaderId()) {
-      unansweredTicks = 0;
-    }
-  }
-
-  private void checkLife() {
-    if (replica.node().isLeader()) {
-      return;
-    }
-    if (unansweredTicks > 0 && ++unansweredTicks > electionTicks) {
-      replica.wake();
-    } else if (++asleepTicks % lifeCheckTicks() == 0) {
-      var leader = replica.image().peer(replica.node().leaderId());
-      if (leader == null) {
-        replica.wake();
-        return;
+    List<Peer> members = replica.image().region().getPeersList();
+    for (int i = 0; i < members.size(); i++) {
+      if (members.get(i).getId() == follower) {
+        undecided &= ~(1L << i);
       }
-      unansweredTicks = 1;
-      links.sendExtra(leader, message(ExtraMessageType.MsgCheckStalePeer, 0));
+    }
+    if (undecided == 0) {
+      replica.await();
     }
   }
 
-  /**
-   * A store cannot be reached: if the leader or a follower is there, sleep could hide its death.
-   */
-  void onUnreachable(long leaderOrFollower) {
-    if (replica.node().isQuiesced()
-        && (replica.node().isLeader() || replica.node().leaderId() == leaderOrFollower)) {
-      replica.wake();
+  /** Called after the peer has sent everything else. */
+  void afterDrive() {
+    if (requestDue && tryAsk()) {
+      links.others().stream()
+          .filter(member -> isAsked(member.getId()))
+          .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, askedIndex));
+    }
+    requestDue = false;
+    Peer asker = askedBy == 0 ? null : replica.image().peer(askedBy);
+    if (asker != null && tryAgree(askedBy, askedByIndex)) {
+      send(asker, ExtraMessageType.MsgHibernateResponse, askedByIndex);
+    }
+    askedBy = 0;
+    if (undecided == 0 && askedIndex == node.lastIndex() && isIdle() && reads.isEmpty()) {
+      askedIndex = 0;
+      idleTicks = 0;
+      node.quiesce();
     }
   }
 
-  /**
-   * A client takes this peer for the leader, maybe because it cannot reach the leader: everybody
-   * wakes, and if the leader does not, there will be another.
-   */
-  void onTakenForLeader() {
-    if (replica.node().isQuiesced()) {
-      var leader = replica.image().peer(replica.node().leaderId());
-      if (leader != null) {
-        links.sendExtra(leader, message(ExtraMessageType.MsgRegionWakeUp, 0));
-      }
-      replica.wake();
-    }
+  private void send(Peer to, ExtraMessageType type, long index) {
+    links.sendExtra(to, ExtraMessage.newBuilder().setType(type).setIndex(index).build());
   }
 }

@@ -3,6 +3,7 @@ package io.rutile.store.peer;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.raft.core.LeaderLease;
+import io.rutile.raft.core.LeaseBound;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.liveness.LivenessView.State;
@@ -19,8 +20,9 @@ import org.jspecify.annotations.Nullable;
  * supporters, its messages are stamped with the epoch of the recipient's support, and it steps down
  * when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
  *
- * <p>Any change voids the lease and raises the revision on the stamps. So a lease rests only on
- * messages with the current stamps, and a follower can tell those from older ones.
+ * <p>Any change among the region's own stores voids the lease and raises the revision on the
+ * stamps. So a lease rests only on messages with the current stamps, and a follower can tell those
+ * from older ones.
  */
 final class LeaderSupport {
   private final Replica replica;
@@ -32,6 +34,9 @@ final class LeaderSupport {
   /** Members whose stores are down; empty unless covered. */
   private List<Long> down = List.of();
 
+  /** The promises of the other members' stores; empty unless covered. */
+  private List<LeaseBound> bounds = List.of();
+
   LeaderSupport(Replica replica) {
     this.replica = replica;
     this.view = replica.store().liveness().view();
@@ -40,6 +45,11 @@ final class LeaderSupport {
 
   boolean isCovered() {
     return covered;
+  }
+
+  /** Whether every member's store supports this leader, so that any commit extends its lease. */
+  boolean isUnanimous() {
+    return covered && down.isEmpty();
   }
 
   boolean isDown(long peerId) {
@@ -53,6 +63,7 @@ final class LeaderSupport {
     revision = 0;
     covered = takesPart() && hasQuorum();
     down = downMembers();
+    bounds = promises();
     if (covered) {
       bind(lease, replica.host().turnNanos());
     }
@@ -71,6 +82,7 @@ final class LeaderSupport {
     LivenessView before = view;
     boolean wasCovered = covered;
     List<Long> wasDown = down;
+    List<LeaseBound> oldBounds = bounds;
     view = current;
     image = replica.image();
     if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
@@ -79,8 +91,8 @@ final class LeaderSupport {
     }
     covered = takesPart() && hasQuorum();
     down = downMembers();
-    if (covered != wasCovered
-        || (covered && (view.bound() != before.bound() || !down.equals(wasDown)))) {
+    bounds = promises();
+    if (covered != wasCovered || !bounds.equals(oldBounds) || !down.equals(wasDown)) {
       // Messages of this turn may have left with the old stamps.
       bind(lease, replica.host().turnNanos() + 1);
     }
@@ -94,7 +106,7 @@ final class LeaderSupport {
 
   private void bind(LeaderLease lease, long fromNanos) {
     revision++;
-    lease.restOn(covered ? view.bound() : null, down, fromNanos);
+    lease.restOn(bounds, down, fromNanos);
   }
 
   /** Marks a message that imposes a vote embargo on its recipient. */
@@ -119,7 +131,17 @@ final class LeaderSupport {
   }
 
   private List<Long> downMembers() {
-    return covered ? members(State.DOWN) : List.of();
+    return covered ? List.copyOf(members(State.DOWN)) : List.of();
+  }
+
+  private List<LeaseBound> promises() {
+    List<LeaseBound> found = new ArrayList<>();
+    for (Peer member : image.region().getPeersList()) {
+      if (covered && supports(member)) {
+        found.add(view.bound(member.getStoreId()));
+      }
+    }
+    return List.copyOf(found);
   }
 
   private List<Long> members(State state) {
@@ -133,8 +155,11 @@ final class LeaderSupport {
   }
 
   private boolean hasNewEpoch(LivenessView before) {
-    return image.region().getPeersList().stream()
-        .mapToLong(Peer::getStoreId)
-        .anyMatch(storeId -> view.heldEpoch(storeId) != before.heldEpoch(storeId));
+    for (Peer member : image.region().getPeersList()) {
+      if (view.heldEpoch(member.getStoreId()) != before.heldEpoch(member.getStoreId())) {
+        return true;
+      }
+    }
+    return false;
   }
 }

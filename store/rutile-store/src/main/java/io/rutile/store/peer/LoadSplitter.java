@@ -19,7 +19,6 @@ import java.util.List;
  */
 final class LoadSplitter {
   private static final long LOOK_NANOS = 1_000_000_000L;
-  private static final long HIBERNATED_LOOK_NANOS = 5 * LOOK_NANOS;
   private static final long SAMPLES_PER_SECOND = 20;
 
   private final Replica replica;
@@ -43,20 +42,23 @@ final class LoadSplitter {
     return replica.store().config().split().load();
   }
 
-  /**
-   * Lease reads need not wake a region. Most that hibernate are idle, so they are checked less
-   * often.
-   */
-  void tickAsleep() {
-    if (rounds > 0 || replica.host().turnNanos() - seenNanos >= HIBERNATED_LOOK_NANOS) {
-      tick();
-    }
+  /** Lease reads need not wake a region, but sampling them needs ticks. */
+  boolean isSampling() {
+    return rounds > 0;
   }
 
   void tick() {
     long now = replica.host().turnNanos();
     long elapsed = now - seenNanos;
-    if (elapsed < LOOK_NANOS || config().qpsThreshold() == 0) {
+    if (config().qpsThreshold() == 0) {
+      rest();
+      return;
+    }
+    if (elapsed < LOOK_NANOS) {
+      return;
+    }
+    if (rounds == 0 && load.reads() == seen.reads()) {
+      seenNanos = now;
       return;
     }
     RegionLoad.Totals totals = load.totals();

@@ -152,7 +152,9 @@ public final class LogAppend {
   /** It is on disk, with all before it; the promises may leave. */
   public List<RaftMessage> onDurable() {
     durable = true;
-    return promises;
+    List<RaftMessage> kept = promises;
+    promises = List.of();
+    return kept;
   }
 
   boolean isDurable() {

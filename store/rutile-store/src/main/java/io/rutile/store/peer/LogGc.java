@@ -19,6 +19,9 @@ import java.util.stream.Collectors;
  * follower cannot truncate its log by itself.
  */
 final class LogGc {
+  /** A hibernated region is not woken to truncate less than this. */
+  private static final long HIBERNATED_BYTES_MAX = 16 << 10;
+
   private final Replica replica;
   private final AdminQueue admin;
   private final AdminProposer proposer;
@@ -44,6 +47,17 @@ final class LogGc {
   void force() {
     if (replica.node().isLeader()) {
       cut(true);
+    }
+  }
+
+  /** For a hibernated leader, which the truncation wakes. */
+  void cutIfLong() {
+    long entries = replica.appliedIndex() - replica.storage().firstIndex();
+    RaftstoreConfig.Log config = replica.store().config().log();
+    // A truncation leaves one entry, and adds its own.
+    if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
+        || readies.appendedBytes() - bytesAtCut > HIBERNATED_BYTES_MAX) {
+      cut(false);
     }
   }
 

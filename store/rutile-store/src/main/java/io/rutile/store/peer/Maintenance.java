@@ -30,8 +30,12 @@ final class Maintenance {
     resupply.tick();
   }
 
-  void tickAsleep() {
-    loadSplitter.tickAsleep();
+  void tickHibernated() {
+    loadSplitter.tick();
+  }
+
+  boolean needsTicks() {
+    return loadSplitter.isSampling();
   }
 
   /** The peer goes: nobody who waits is left waiting. */

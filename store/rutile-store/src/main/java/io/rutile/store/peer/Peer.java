@@ -18,7 +18,6 @@ import io.rutile.store.apply.ApplyResult;
 import io.rutile.store.pd.RegionReporter;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
-import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotInstaller;
 import java.util.List;
 
@@ -37,7 +36,6 @@ import java.util.List;
  * circle would arise, the earlier part is given one method of the later one.
  */
 public final class Peer {
-  private final StoreContext store;
   private final PeerHost host;
   private final Replica replica;
   private final RaftNode node;
@@ -78,7 +76,8 @@ public final class Peer {
 
   // What keeps it sound.
   private final LogGc logGc;
-  private final PeriodicWork periodic;
+  private final PeerTimers timers;
+  private final LifeCheck lifeCheck;
   private final LeaderWatch leaderWatch;
   private final Failover failover;
   private final Hibernation hibernation;
@@ -86,16 +85,11 @@ public final class Peer {
   private final ForcedLeadership forced;
   private final Maintenance maintenance;
 
-  /** The settings that this peer has followed. */
-  private RaftstoreConfig followed;
-
   private boolean dirty;
   private boolean destroyed;
 
   public Peer(StoreContext store, PeerHost host, PeerStart start) {
-    this.store = store;
     this.host = host;
-    this.followed = store.config();
     PeerStorage storage = start.openStorage(store, new BackgroundReads());
     this.replica = new Replica(store, host, this, start, storage);
     this.node = replica.node();
@@ -119,7 +113,7 @@ public final class Peer {
             store.config().election().readIndexRetryTicks(),
             store.clock().wallMillis() << 20,
             store.hooks()::blocked);
-    this.links = new PeerLinks(replica, leadership.support());
+    this.links = new PeerLinks(replica, leadership.support(), this::flagsHibernation);
     this.groupCommit = new GroupCommit(replica, reporter, reports);
     this.snapshots = new PeerSnapshots(replica, links, this::restart);
     this.fetcher = new EntryFetcher(replica);
@@ -140,13 +134,14 @@ public final class Peer {
     this.flashbacks = new Flashbacks(replica, proposer);
     this.orders = new PeerOrders(replica, membership, handover, merge, splits);
     this.logGc = new LogGc(replica, admin, proposer, readies, disks);
-    this.periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
+    PeriodicWork periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
     this.leaderWatch = new LeaderWatch(replica, links, merge);
     this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));
-    this.hibernation =
-        new Hibernation(replica, leadership.support(), links, readies, reads, this::isQuiet);
+    this.hibernation = new Hibernation(replica, leadership.support(), links, reads, this::isQuiet);
+    this.lifeCheck = new LifeCheck(replica, links);
     HashVotes votes = new HashVotes(replica, links);
-    this.messages = new PeerMessages(replica, merge, leaderWatch, hibernation, snapshots, votes);
+    this.messages =
+        new PeerMessages(replica, merge, leaderWatch, hibernation, lifeCheck, snapshots, votes);
     this.requests =
         new PeerRequests(replica, leadership, admin, writes, reads, disks, this::onTakenForLeader);
     this.consistency = new Consistency(replica, proposer, votes);
@@ -162,6 +157,23 @@ public final class Peer {
             forced,
             new LoadSplitter(replica, leadership, splits),
             new Resupply(replica, handover, merge));
+    this.timers =
+        new PeerTimers(
+            replica,
+            new PeerTimers.Parts(
+                leadership,
+                readies,
+                merge,
+                hibernation,
+                lifeCheck,
+                failover,
+                leaderWatch,
+                maintenance,
+                groupCommit,
+                reads,
+                periodic,
+                maxTs));
+    timers.arm();
     replica.handle().publishApplied(replica.appliedIndex());
     if (replica.image().initialized()) {
       register(start.state(), start.applyState().getTruncatedState());
@@ -189,7 +201,11 @@ public final class Peer {
 
   private void onTakenForLeader() {
     failover.onTakenForLeader();
-    hibernation.onTakenForLeader();
+    lifeCheck.onTakenForLeader();
+  }
+
+  private boolean flagsHibernation(Message message) {
+    return hibernation.flags(message);
   }
 
   private void askWhatBecame() {
@@ -221,6 +237,14 @@ public final class Peer {
     return failover;
   }
 
+  public PeerTimers timers() {
+    return timers;
+  }
+
+  public boolean isDestroyed() {
+    return destroyed;
+  }
+
   public long regionId() {
     return replica.regionId();
   }
@@ -235,10 +259,6 @@ public final class Peer {
 
   public boolean isLeader() {
     return leadership.leading();
-  }
-
-  public boolean isHibernating() {
-    return node.isQuiesced();
   }
 
   public long applyLag() {
@@ -268,6 +288,7 @@ public final class Peer {
   /** Another store says that the region was merged into {@code target}. */
   public void onMergedElsewhere(Region target) {
     merge.onMergedElsewhere(target);
+    timers.arm();
   }
 
   /** Returns whether the peer was not marked before. */
@@ -353,6 +374,9 @@ public final class Peer {
       return;
     }
     failover.step(message, inner);
+    if (message.getHibernate() && (isLeader() || failover.supportsLeader())) {
+      hibernation.onFlagged(inner);
+    }
     readies.awaitLog();
     MessageType type = inner.getMsgType();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
@@ -371,7 +395,7 @@ public final class Peer {
     io.rutile.proto.metapb.Peer peer = replica.image().peerOnStore(storeId);
     if (peer != null) {
       if (!failover.isWatched()) {
-        hibernation.onUnreachable(peer.getId());
+        lifeCheck.onUnreachable(peer.getId());
       }
       node.reportUnreachable(peer.getId());
       host.markDirty(this);
@@ -413,41 +437,6 @@ public final class Peer {
     return node.isOnlyVoter();
   }
 
-  public void tick() {
-    readies.settle();
-    merge.tick();
-    if (replica.isFrozen()) {
-      return;
-    }
-    if (hibernation.tick()) {
-      periodic.tickAsleep();
-      maintenance.tickAsleep();
-      return;
-    }
-    if (followed != store.config()) {
-      followed = store.config();
-      follow(followed);
-    }
-    failover.tick();
-    node.tick();
-    leaderWatch.tick();
-    maintenance.tick();
-    groupCommit.tick();
-    reads.tick(node);
-    reads.expire(host.turnNanos());
-    periodic.tick();
-    maxTs.tick();
-    host.markDirty(this);
-  }
-
-  private void follow(RaftstoreConfig changed) {
-    RaftstoreConfig.Log log = changed.log();
-    long messageBytes = log.maxSizePerMessageBytes();
-    node.setAppendLimits(
-        messageBytes, log.maxInflightMessages(), PeerStart.INFLIGHT_MESSAGES * messageBytes);
-    leadership.lease().setLength(changed.election().leaseNanos());
-  }
-
   /** Proposes what has gathered in this turn and does what the node wants done. */
   public void drive() {
     dirty = false;
@@ -486,6 +475,7 @@ public final class Peer {
               || merge.awaitsApplied());
     }
     readies.follow(replica.isAwaited());
+    timers.arm();
   }
 
   /** The log holds what the peer waits for. */
@@ -543,12 +533,10 @@ public final class Peer {
     reads.failUnconfirmed(notLeader);
   }
 
-  /** Whether nothing is under way that the sleep of the region would hold up. */
   private boolean isQuiet() {
     return !groupCommit.catchesUp()
         && !replica.isRecovering()
         && leadership.maxTsSynced()
-        && reads.isEmpty()
         && !writes.hasWaiting()
         && !admin.hasInFlight();
   }

@@ -43,6 +43,9 @@ public interface PeerHost {
   /** The peer has to be looked at before the turn ends. */
   void markDirty(Peer peer);
 
+  /** The peer gets one tick, no sooner than a tick interval from now. */
+  void requestTick(Peer peer);
+
   /** Has a snapshot of the peer's region built; the peer hears of it by a command. */
   void buildSnapshot(Peer peer);
 

@@ -13,6 +13,7 @@ import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -23,13 +24,18 @@ final class PeerLinks {
   private final Replica replica;
   private final PeerHost host;
   private final LeaderSupport support;
+  private final Predicate<Message> hibernates;
 
   /** Those that wrote and are no members, but for the last one that wrote. */
   private final Map<Long, Peer> learnt = new HashMap<>();
 
   private @Nullable Peer lastSender;
 
-  PeerLinks(Replica replica, LeaderSupport support) {
+  /**
+   * @param hibernates whether a message carries the flag of {@link Hibernation}
+   */
+  PeerLinks(Replica replica, LeaderSupport support, Predicate<Message> hibernates) {
+    this.hibernates = hibernates;
     this.support = support;
     this.replica = replica;
     this.host = replica.host();
@@ -44,7 +50,11 @@ final class PeerLinks {
         && !replica.image().isMember(before.getId())) {
       learnt.put(before.getId(), before);
     }
-    lastSender = sender;
+    // A long-lived peer that kept each message's copy would make work for the garbage collector.
+    Peer member = replica.image().peer(sender.getId());
+    if (before == null || before.getId() != sender.getId()) {
+      lastSender = member != null ? member : sender;
+    }
   }
 
   /** The other members, or, for a peer that knows none, those that wrote to it. */
@@ -63,12 +73,12 @@ final class PeerLinks {
   }
 
   @Nullable Peer find(long peerId) {
-    Peer last = lastSender; // whom most messages answer
-    if (last != null && last.getId() == peerId) {
-      return last;
-    }
     Peer member = replica.image().peer(peerId);
-    return member != null ? member : learnt.get(peerId);
+    if (member != null) {
+      return member;
+    }
+    Peer last = lastSender;
+    return last != null && last.getId() == peerId ? last : learnt.get(peerId);
   }
 
   void send(Message message) {
@@ -99,7 +109,8 @@ final class PeerLinks {
     if (to == null) {
       return null;
     }
-    RaftMessage.Builder envelope = envelope(to).setMessage(message);
+    RaftMessage.Builder envelope =
+        envelope(to).setMessage(message).setHibernate(hibernates.test(message));
     if (isFromLeader(message.getMsgType())) {
       support.stamp(envelope, to.getStoreId());
     }

@@ -181,6 +181,10 @@ final class PeerMerge {
     }
   }
 
+  boolean needsTicks() {
+    return state != null || catchUp != null || mergedInto != null;
+  }
+
   /** Whether this region is to stand still once all of it is applied. */
   boolean awaitsApplied() {
     return catchUp != null;

@@ -7,29 +7,14 @@ import io.rutile.proto.raftserverpb.RaftMessage;
  * What peers of one region tell each other beside Raft. Owned by: store loop. Every such message
  * may be lost; those that this store does not know mean nothing.
  */
-final class PeerMessages {
-  private final Replica replica;
-  private final PeerMerge merge;
-  private final LeaderWatch leaderWatch;
-  private final Hibernation hibernation;
-  private final PeerSnapshots snapshots;
-  private final HashVotes votes;
-
-  PeerMessages(
-      Replica replica,
-      PeerMerge merge,
-      LeaderWatch leaderWatch,
-      Hibernation hibernation,
-      PeerSnapshots snapshots,
-      HashVotes votes) {
-    this.votes = votes;
-    this.replica = replica;
-    this.merge = merge;
-    this.leaderWatch = leaderWatch;
-    this.hibernation = hibernation;
-    this.snapshots = snapshots;
-  }
-
+record PeerMessages(
+    Replica replica,
+    PeerMerge merge,
+    LeaderWatch leaderWatch,
+    Hibernation hibernation,
+    LifeCheck lifeCheck,
+    PeerSnapshots snapshots,
+    HashVotes votes) {
   void on(RaftMessage message) {
     ExtraMessage extra = message.getExtraMsg();
     long from = message.getFromPeer().getId();
@@ -38,7 +23,7 @@ final class PeerMessages {
           merge.onWantRollback(message.getFromPeer(), extra.getIndex(), !extra.getWaitData());
       case MsgCheckStalePeer -> leaderWatch.answer(message);
       case MsgCheckStalePeerResponse -> {
-        hibernation.onSignOfLife(from);
+        lifeCheck.onAnswer(from);
         leaderWatch.onAnswer(message);
       }
       case MsgHibernateRequest -> hibernation.onRequest(from, extra.getIndex());

@@ -41,7 +41,7 @@ final class PeerStorage implements RaftStorage {
   private final RaftLog log;
   private final Background background;
   private final EntryCache cache;
-  private HardState hardState;
+  private long commit;
   private long term;
   private long vote;
   private long storedCommit;
@@ -54,6 +54,10 @@ final class PeerStorage implements RaftStorage {
   private long truncatedTerm;
   private long lastIndex;
   private long lastTerm;
+
+  /** Entries from this index on are known to have the last term. */
+  private long lastTermFrom = Long.MAX_VALUE;
+
   private List<Entry> page = List.of();
 
   /**
@@ -72,16 +76,10 @@ final class PeerStorage implements RaftStorage {
     this.log = log;
     this.background = background;
     this.cache = new EntryCache(cachedBytes);
-    this.hardState = stored;
-    if (stored.getCommit() < applied.getAppliedIndex()) {
-      this.hardState =
-          stored.toBuilder()
-              .setCommit(applied.getAppliedIndex())
-              .setTerm(Math.max(stored.getTerm(), applied.getCommitTerm()))
-              .build();
-    }
-    this.term = hardState.getTerm();
-    this.vote = hardState.getVote();
+    boolean behind = stored.getCommit() < applied.getAppliedIndex();
+    this.commit = behind ? applied.getAppliedIndex() : stored.getCommit();
+    this.term = behind ? Math.max(stored.getTerm(), applied.getCommitTerm()) : stored.getTerm();
+    this.vote = stored.getVote();
     this.storedCommit = stored.getCommit();
     this.confState = confStateOf(region);
     this.truncatedIndex = applied.getTruncatedState().getIndex();
@@ -89,6 +87,7 @@ final class PeerStorage implements RaftStorage {
     this.lastIndex = Math.max(log.lastIndex(regionId), truncatedIndex);
     this.lastConfChange = lastIndex; // the log may hold one; finding out is not worth reading it
     this.lastTerm = term(lastIndex);
+    this.lastTermFrom = lastIndex;
   }
 
   static ConfState confStateOf(Region region) {
@@ -113,11 +112,11 @@ final class PeerStorage implements RaftStorage {
 
   @Override
   public InitialState initialState() {
-    return new InitialState(hardState, confState);
+    return new InitialState(hardState(), confState);
   }
 
   HardState hardState() {
-    return hardState;
+    return HardState.newBuilder().setTerm(term).setVote(vote).setCommit(commit).build();
   }
 
   /**
@@ -133,8 +132,9 @@ final class PeerStorage implements RaftStorage {
    */
   boolean onReady(Ready ready) {
     boolean elects = false;
-    if (ready.hardState() != null) {
-      hardState = ready.hardState();
+    HardState hardState = ready.hardState();
+    if (hardState != null) {
+      commit = hardState.getCommit();
       elects = hardState.getTerm() != term || hardState.getVote() != vote;
       term = hardState.getTerm();
       vote = hardState.getVote();
@@ -144,9 +144,9 @@ final class PeerStorage implements RaftStorage {
             || ready.snapshot() != null
             || (!ready.entries().isEmpty()
                 && storedCommit < lastConfChange
-                && storedCommit < hardState.getCommit());
+                && storedCommit < commit);
     if (store) {
-      storedCommit = hardState.getCommit();
+      storedCommit = commit;
     }
     for (Entry entry : ready.entries()) {
       if (entry.getEntryType() != EntryType.EntryNormal) {
@@ -163,7 +163,10 @@ final class PeerStorage implements RaftStorage {
     }
     cache.append(entries);
     lastIndex = entries.getLast().getIndex();
-    lastTerm = entries.getLast().getTerm();
+    if (entries.getLast().getTerm() != lastTerm || entries.getFirst().getIndex() <= lastTermFrom) {
+      lastTerm = entries.getLast().getTerm();
+      lastTermFrom = lastIndex;
+    }
   }
 
   /** The log now begins after a snapshot. */
@@ -173,6 +176,7 @@ final class PeerStorage implements RaftStorage {
     truncatedTerm = term;
     lastIndex = index;
     lastTerm = term;
+    lastTermFrom = index;
     confState = confStateOf(region);
   }
 
@@ -269,7 +273,7 @@ final class PeerStorage implements RaftStorage {
     if (index > lastIndex) {
       throw new UnavailableException("entry " + index + " of region " + regionId);
     }
-    if (index == lastIndex && lastTerm != 0) {
+    if (index >= lastTermFrom) {
       return lastTerm;
     }
     if (cache.holds(index)) {

@@ -1,12 +1,13 @@
 package io.rutile.store.peer;
 
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.time.Duration;
+import java.util.concurrent.TimeUnit;
 
 /**
- * What a peer does from time to time: reports, log cuts, looks at the region's size. Owned by:
- * store loop. Periods are counted in base ticks and spread over the regions by id, so that they do
- * not all fall into one tick.
+ * A peer's region heartbeats, log GC and split checks. They run by the clock, whether or not the
+ * peer hibernates, and are spread over their periods by region ID. Owned by: store loop.
  */
 final class PeriodicWork {
   /**
@@ -21,7 +22,9 @@ final class PeriodicWork {
   private final PeerSnapshots snapshots;
   private final BucketKeeper buckets;
   private final Splits splits;
-  private long ticks;
+  private long awakeTicks;
+  private long previousNanos;
+  private long nowNanos;
 
   PeriodicWork(
       Replica replica,
@@ -36,15 +39,19 @@ final class PeriodicWork {
     this.snapshots = snapshots;
     this.buckets = buckets;
     this.splits = splits;
-    this.ticks = replica.regionId() & 0xFFFF;
+    this.awakeTicks = RegionSpread.indexOf(replica.regionId(), Integer.MAX_VALUE);
+    this.nowNanos = replica.host().turnNanos();
   }
 
-  private boolean due(Duration period) {
-    return ticks % replica.ticksOf(period) == 0;
+  /** Whether one of the region's periods ended between the last two runs. */
+  boolean due(Duration period) {
+    long nanos = Math.max(1, TimeUnit.NANOSECONDS.convert(period));
+    long offset = RegionSpread.offsetOf(replica.regionId(), nanos);
+    return Math.floorDiv(previousNanos - offset, nanos) != Math.floorDiv(nowNanos - offset, nanos);
   }
 
-  void tick() {
-    ticks++;
+  void runAwake() {
+    run();
     buckets.tick();
     RaftstoreConfig config = replica.store().config();
     if (due(config.snapshots().gcTick())) {
@@ -52,11 +59,34 @@ final class PeriodicWork {
     }
     if (!replica.node().isLeader()) {
       replica.storage().evictCacheBelow(replica.appliedIndex() + 1);
-      return;
-    }
-    if (due(config.log().gcTick())) {
+    } else if (++awakeTicks % replica.ticksOf(config.log().gcTick()) == 0) {
       logGc.cut(false);
     }
+  }
+
+  void runHibernated() {
+    run();
+    snapshots.dropUnsent();
+    buckets.dropOutdated();
+    replica.storage().evictCacheBelow(replica.appliedIndex() + 1);
+    if (replica.node().isLeader()) {
+      RaftstoreConfig config = replica.store().config();
+      if (due(config.heartbeat().region())) {
+        buckets.report();
+      }
+      if (due(config.log().gcTick())) {
+        logGc.cutIfLong();
+      }
+    }
+  }
+
+  private void run() {
+    previousNanos = nowNanos;
+    nowNanos = replica.host().turnNanos();
+    if (!replica.node().isLeader()) {
+      return;
+    }
+    RaftstoreConfig config = replica.store().config();
     if (due(config.heartbeat().region())) {
       reports.report();
     }
@@ -65,25 +95,6 @@ final class PeriodicWork {
     }
     if (due(config.split().checkTick())) {
       splits.checkSize();
-    }
-  }
-
-  /** A tick of a sleeping peer: a leader goes on reporting. */
-  void tickAsleep() {
-    snapshots.dropUnsent();
-    ticks++;
-    if (!replica.node().isLeader()) {
-      return;
-    }
-    if (due(replica.store().config().heartbeat().region())) {
-      reports.report();
-      buckets.report();
-    }
-    if (due(MEASURE_AGAIN)) {
-      splits.measureAgain();
-    }
-    if (due(replica.store().config().split().checkTick())) {
-      splits.checkUnknownSize();
     }
   }
 }

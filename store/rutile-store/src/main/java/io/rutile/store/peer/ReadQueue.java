@@ -56,7 +56,7 @@ final class ReadQueue {
   private final Function<LockInfo, RuntimeException> blocked;
   private List<ReadRequest> waiting = new ArrayList<>();
   private final Map<Long, Round> asked = new LinkedHashMap<>();
-  private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>();
+  private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
   private long nextId;
 
   /** False only when there is nothing in any of the three; spares looking there for most peers. */

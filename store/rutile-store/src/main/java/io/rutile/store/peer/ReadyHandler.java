@@ -44,7 +44,6 @@ final class ReadyHandler {
   private long appendedBytes;
   private int events;
   private boolean following;
-  private long heartbeatRound;
 
   /**
    * @param peer to whom what goes to the log belongs
@@ -76,16 +75,10 @@ final class ReadyHandler {
     return appendedBytes;
   }
 
-  /** Number of the last round of heartbeats sent. */
-  long heartbeatRound() {
-    return heartbeatRound;
-  }
-
   void handle(Ready ready) {
     replica.store().metrics().loops().handled(ready);
     RaftNode node = replica.node();
     if (ready.heartbeatRound() > 0) {
-      heartbeatRound = ready.heartbeatRound();
       leadership.onRoundSent(ready.heartbeatRound(), replica.host().turnNanos());
     }
     if (ready.softState() != null

@@ -209,6 +209,10 @@ final class Replica {
     host.markDirty(peer);
   }
 
+  void requestTick() {
+    host.requestTick(peer);
+  }
+
   /** Has the loop drive the peer now and whenever there is news, until nothing waits in it. */
   void await() {
     awaited = true;

@@ -82,13 +82,6 @@ final class Splits {
     measured = false;
   }
 
-  /** Measures the region if that has not been done since {@link #measureAgain}. */
-  void checkUnknownSize() {
-    if (!measured) {
-      checkSize();
-    }
-  }
-
   /** Looks at the region's size if it may have changed much. */
   void checkSize() {
     if (!checkRunning

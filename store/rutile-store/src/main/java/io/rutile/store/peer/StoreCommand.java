@@ -18,9 +18,6 @@ public sealed interface StoreCommand
         StoreCommand.Persisted,
         StoreCommand.Applied,
         StoreCommand.Found,
-        StoreCommand.Awaken,
-        StoreCommand.ReportAgain,
-        StoreCommand.ReplicationChanged,
         StoreCommand.CatchUp,
         StoreCommand.GaveWay,
         StoreCommand.Revive,
@@ -28,9 +25,7 @@ public sealed interface StoreCommand
         StoreCommand.ReportPeers,
         StoreCommand.FoundRecovered,
         StoreCommand.LeaveAll,
-        StoreCommand.Sweep,
-        StoreCommand.LivenessChanged,
-        StoreCommand.Unreachable {
+        StoreCommand.ForAllPeers {
 
   /** The size of the Raft entries that the command keeps in memory while it is queued. */
   default long entryBytes() {
@@ -44,6 +39,9 @@ public sealed interface StoreCommand
     }
     return bytes;
   }
+
+  /** Concerns every peer of the loop. */
+  sealed interface ForAllPeers extends StoreCommand {}
 
   /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
   record Messages(List<RaftMessage> messages) implements StoreCommand {
@@ -71,17 +69,17 @@ public sealed interface StoreCommand
   record Found(Region region, boolean campaign) implements StoreCommand {}
 
   /** The placement driver wants sleeping regions awake. May be lost: it says so again. */
-  record Awaken() implements StoreCommand {}
+  record Awaken() implements ForAllPeers {}
 
   /** The placement driver is another one, or was restarted: it needs the regions' reports. */
-  record ReportAgain() implements StoreCommand {}
+  record ReportAgain() implements ForAllPeers {}
 
   /**
    * The store's replication state is another one: all peers have to follow it. Never lost.
    *
    * @param taken runs when they do
    */
-  record ReplicationChanged(Runnable taken) implements StoreCommand {}
+  record ReplicationChanged(Runnable taken) implements ForAllPeers {}
 
   /**
    * A region applies a merge and needs the one it takes in, complete up to {@code commit}, its last
@@ -141,7 +139,7 @@ public sealed interface StoreCommand
   record LeaveAll(Runnable done) implements StoreCommand {}
 
   /** The store is not fit to lead: its peers are to act on that. Never lost. */
-  record Sweep(Consumer<Backlog> done) implements StoreCommand {}
+  record Sweep(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**
    * How far the followers of a returning store have come.
@@ -158,8 +156,8 @@ public sealed interface StoreCommand
   }
 
   /** Store liveness has published a new view. Never lost. */
-  record LivenessChanged() implements StoreCommand {}
+  record LivenessChanged() implements ForAllPeers {}
 
   /** A store could not be reached. May be lost. */
-  record Unreachable(long storeId) implements StoreCommand {}
+  record Unreachable(long storeId) implements ForAllPeers {}
 }

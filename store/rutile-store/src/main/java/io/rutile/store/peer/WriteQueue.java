@@ -33,10 +33,10 @@ final class WriteQueue {
 
   private final StoreContext store;
   private final List<WriteRequest> waiting = new ArrayList<>();
-  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>(1);
 
   /** Committed writes that the apply worker has yet to complete. */
-  private final ArrayDeque<PendingWrite> applying = new ArrayDeque<>();
+  private final ArrayDeque<PendingWrite> applying = new ArrayDeque<>(1);
 
   WriteQueue(StoreContext store) {
     this.store = store;

@@ -79,6 +79,10 @@ public final class RegionLoad {
     written.setRelease(2, written.getPlain(2) + bytes);
   }
 
+  public long reads() {
+    return gets.sum() + scans.sum();
+  }
+
   public long writtenKeys() {
     return written.get(1);
   }

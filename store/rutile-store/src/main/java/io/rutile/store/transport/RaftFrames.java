@@ -146,6 +146,8 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
               envelope.setSupportEpoch(in.readFixed64());
           case RaftMessage.SUPPORT_REVISION_FIELD_NUMBER << 3 | VARINT ->
               envelope.setSupportRevision(in.readUInt64());
+          case RaftMessage.HIBERNATE_FIELD_NUMBER << 3 | VARINT ->
+              envelope.setHibernate(in.readBool());
           default -> readRareField(in, tag);
         }
       }

@@ -44,7 +44,8 @@ class SupportTest {
     SupportGrant grant = request(REQUESTER);
     clock.advanceTo(requested + 5 * TIMEOUT);
     held.onGrant(grant, TIMEOUT);
-    assertThat(held.untilNanos()).isEqualTo(requested + 900 * MILLI);
+    assertThat(held.bound().validAt(requested + 900 * MILLI - 1)).isTrue();
+    assertThat(held.bound().validAt(requested + 900 * MILLI)).isFalse();
   }
 
   @Test

@@ -1,0 +1,122 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.peer.Peer;
+import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.StoreCommand.Backlog;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.time.Duration;
+import java.util.Collection;
+import java.util.Collections;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.BiConsumer;
+import java.util.function.Consumer;
+
+/**
+ * Schedules the work that concerns many peers of a loop: ticks, the patrol of hibernated peers, and
+ * news for the whole store. Owned by: the store loop.
+ */
+final class PeerVisits {
+  /** How late a hibernated peer's periodic work may be. */
+  private static final int PATROL_TICKS_MAX = 5;
+
+  /** Between two batches of a sweep whose messages other servers have to absorb. */
+  private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
+  private final StoreContext store;
+  private final Collection<Peer> peers;
+  private final BiConsumer<Peer, Consumer<Peer>> enter;
+  private final TickQueue<Peer> ticks;
+  private final PeerSweeps<Peer> sweeps;
+  private final FailoverQueue failovers = new FailoverQueue();
+  private final Evacuation evacuation;
+  private int ticksSincePatrol;
+
+  /**
+   * @param enter runs a visit, unless the peer is gone by then
+   */
+  PeerVisits(StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> enter) {
+    this.store = store;
+    this.peers = peers;
+    this.enter = enter;
+    this.ticks = new TickQueue<>(store.clock(), store.config().election().baseTick());
+    this.sweeps = new PeerSweeps<>(peers, store.clock(), enter);
+    this.evacuation = new Evacuation(store);
+  }
+
+  void requestTick(Peer peer) {
+    ticks.add(peer);
+  }
+
+  long nextNanos() {
+    return Math.min(ticks.nextNanos(), Math.min(sweeps.nextNanos(), failovers.nextNanos()));
+  }
+
+  /** Does a bounded share of what is due; returns whether there was any. */
+  boolean run(long nowNanos) {
+    List<Peer> due = ticks.takeDue(nowNanos);
+    if (!due.isEmpty()) {
+      long began = store.clock().monotonicNanos();
+      due.forEach(peer -> enter.accept(peer, each -> each.timers().tick()));
+      store.metrics().ticked(store.clock().monotonicNanos() - began);
+    }
+    boolean swept = sweeps.run(nowNanos);
+    failovers.run(nowNanos);
+    return swept || !due.isEmpty();
+  }
+
+  /** A tick of the loop itself. */
+  void tick() {
+    RaftstoreConfig config = store.config();
+    Duration tick = config.election().baseTick();
+    Duration shortest =
+        Collections.min(
+            List.of(
+                config.heartbeat().region(),
+                config.split().checkTick(),
+                config.peers().staleCheck()));
+    int period = Math.clamp(shortest.dividedBy(tick), 1, PATROL_TICKS_MAX);
+    if (++ticksSincePatrol >= period) {
+      ticksSincePatrol = 0;
+      long pause = period * tick.toNanos() / (peers.size() / PeerSweeps.BATCH + 1);
+      sweeps.start("patrol", pause * 9 / 10, peer -> peer.timers().patrol());
+    }
+  }
+
+  void on(StoreCommand.ForAllPeers command) {
+    switch (command) {
+      case StoreCommand.Awaken _ -> sweeps.start(command, PACE_NANOS, Peer::awaken);
+      case StoreCommand.ReportAgain _ -> sweeps.start(command, PACE_NANOS, Peer::reportAgain);
+      case StoreCommand.ReplicationChanged change ->
+          sweeps.start(command, 0, Peer::onReplicationChanged, change.taken());
+      case StoreCommand.LivenessChanged _ -> sweeps.start(command, 0, failovers::onLivenessChanged);
+      case StoreCommand.Unreachable lost ->
+          sweeps.start(command, 0, peer -> peer.onUnreachable(lost.storeId()));
+      case StoreCommand.Sweep sweep -> onUnfit(sweep);
+    }
+    sweeps.run(store.clock().monotonicNanos());
+  }
+
+  private void onUnfit(StoreCommand.Sweep sweep) {
+    evacuation.sweep(peers, ticks::waiting);
+    if (store.health().condition() != Condition.RETURNING) {
+      sweep.done().accept(Backlog.NONE);
+      return;
+    }
+    long maxLag = store.config().peers().leaderTransferMaxLogLag();
+    Backlog[] sum = {Backlog.NONE};
+    sweeps.start(
+        sweep,
+        0,
+        peer -> sum[0] = sum[0].plus(backlogOf(peer, maxLag)),
+        () -> sweep.done().accept(sum[0]));
+  }
+
+  private static Backlog backlogOf(Peer peer, long maxLag) {
+    return peer.isLeader()
+        ? Backlog.NONE
+        : new Backlog(1, peer.applyLag() > maxLag ? 1 : 0, peer.handle().appliedIndex());
+  }
+}

@@ -1,0 +1,67 @@
+package io.rutile.store.loop;
+
+import io.rutile.base.clock.Clock;
+import java.time.Duration;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Holds peers until their next tick. Each keeps the phase at which it woke, so ticks are spread
+ * over the interval. Owned by: the store loop.
+ *
+ * <p>Leases rely on this: a tick never comes sooner than an interval after it was requested.
+ */
+final class TickQueue<P> {
+  /** Peers that ask within this share of an interval tick together, and so share Raft frames. */
+  private static final int SLICES = 16;
+
+  /** The most ticks in one loop iteration. */
+  static final int BATCH_MAX = 128;
+
+  private static final class Batch<P> {
+    final List<P> peers = new ArrayList<>();
+    final long openedNanos;
+    long dueNanos;
+
+    Batch(long openedNanos) {
+      this.openedNanos = openedNanos;
+    }
+  }
+
+  private final Clock clock;
+  private final long intervalNanos;
+  private final ArrayDeque<Batch<P>> batches = new ArrayDeque<>();
+
+  TickQueue(Clock clock, Duration interval) {
+    this.clock = clock;
+    this.intervalNanos = interval.toNanos();
+  }
+
+  void add(P peer) {
+    long now = clock.monotonicNanos();
+    Batch<P> last = batches.peekLast();
+    if (last == null
+        || last.peers.size() == BATCH_MAX
+        || now - last.openedNanos > intervalNanos / SLICES) {
+      last = new Batch<>(now);
+      batches.add(last);
+    }
+    last.peers.add(peer);
+    last.dueNanos = now + intervalNanos;
+  }
+
+  long nextNanos() {
+    return batches.isEmpty() ? Long.MAX_VALUE : batches.element().dueNanos;
+  }
+
+  /** Removes the next batch, if it is due. */
+  List<P> takeDue(long nowNanos) {
+    return nextNanos() <= nowNanos ? batches.remove().peers : List.of();
+  }
+
+  /** A copy of the peers that wait. */
+  List<P> waiting() {
+    return batches.stream().flatMap(batch -> batch.peers.stream()).toList();
+  }
+}

@@ -1,0 +1,21 @@
+package io.rutile.store.region;
+
+/**
+ * Spreads regions evenly, whatever the spacing of their IDs, by Fibonacci hashing. The order is the
+ * same for every pool size and store, so a batch from one thread goes to few others.
+ */
+public final class RegionSpread {
+  private static final long GOLDEN_RATIO = 0x9E3779B97F4A7C15L;
+
+  private RegionSpread() {}
+
+  /** The region's thread in a pool of this size. */
+  public static int indexOf(long regionId, int size) {
+    return (int) offsetOf(regionId, size);
+  }
+
+  /** The region's place in [0, length). */
+  public static long offsetOf(long regionId, long length) {
+    return Math.unsignedMultiplyHigh(regionId * GOLDEN_RATIO, length);
+  }
+}

@@ -1,0 +1,35 @@
+package io.rutile.store.loop;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.ManualTimers;
+import io.rutile.base.testing.Seeds;
+import java.time.Duration;
+import java.util.List;
+import java.util.SplittableRandom;
+
+class TickQueueTest {
+  private static final long INTERVAL = 1_000_000;
+
+  @Seeds(10)
+  void aTickIsNeverEarlyAndComesInABoundedBatch(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    ManualTimers clock = new ManualTimers(0);
+    TickQueue<Long> queue = new TickQueue<>(clock, Duration.ofNanos(INTERVAL));
+    int outstanding = 0;
+    for (int step = 0; step < 200; step++) {
+      for (int i = random.nextInt(random.nextInt(10) == 0 ? 500 : 3); i > 0; i--, outstanding++) {
+        queue.add(clock.monotonicNanos());
+      }
+      clock.advanceNanos(random.nextLong(INTERVAL / 20));
+      long now = clock.monotonicNanos();
+      for (List<Long> due = queue.takeDue(now); !due.isEmpty(); due = queue.takeDue(now)) {
+        outstanding -= due.size();
+        assertThat(due)
+            .hasSizeLessThanOrEqualTo(TickQueue.BATCH_MAX)
+            .allMatch(asked -> now - asked >= INTERVAL && now - asked < INTERVAL * 1.12);
+      }
+    }
+    assertThat(queue.waiting()).hasSize(outstanding);
+  }
+}
