@@ -19,6 +19,7 @@ import java.time.Duration;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.function.BooleanSupplier;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -34,6 +35,9 @@ import org.slf4j.LoggerFactory;
 public final class AccessControl implements ServerInterceptor {
   private static final Logger LOG = LoggerFactory.getLogger(AccessControl.class);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(1);
+
+  private static final Context.Key<BooleanSupplier> BYPASS =
+      Context.keyWithDefault("access-bypass", () -> true);
 
   private final RequestFilter filter;
   private final LogThrottle denials;
@@ -83,7 +87,8 @@ public final class AccessControl implements ServerInterceptor {
     }
     // Registered before the first check, so that no update falls between the two.
     streams.add(guarded);
-    Context context = Context.current().withValue(Caller.OF_STREAM, caller);
+    Context context =
+        Context.current().withValues(Caller.OF_STREAM, caller, BYPASS, guarded::passesUnchanged);
     Context outer = context.attach();
     try {
       return guarded.start(headers, next);
@@ -93,6 +98,14 @@ public final class AccessControl implements ServerInterceptor {
     } finally {
       context.detach(outer);
     }
+  }
+
+  /**
+   * For the stream that this thread is starting: whether its next message may skip this
+   * interceptor.
+   */
+  public static BooleanSupplier bypassOfStream() {
+    return BYPASS.get();
   }
 
   /** Tells PD that this server enforces the policy, and under which name it calls others. */

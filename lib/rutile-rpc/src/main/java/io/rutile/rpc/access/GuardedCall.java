@@ -46,6 +46,11 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     return new Requests(next.startCall(this, headers));
   }
 
+  /** Whether any message would pass as it is. */
+  boolean passesUnchanged() {
+    return !refused && right != Right.KEYS && caller.privileges().has(right);
+  }
+
   /** A subscription was checked only when it was made, so it ends if any keys are taken away. */
   synchronized void recheck() {
     try {

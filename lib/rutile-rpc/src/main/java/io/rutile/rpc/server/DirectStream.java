@@ -6,8 +6,9 @@ import io.grpc.Context;
 import io.grpc.ServerStreamTracer;
 import io.netty.buffer.ByteBuf;
 import io.netty.handler.codec.http2.Http2Stream;
-import io.rutile.rpc.access.Caller;
+import io.rutile.rpc.access.AccessControl;
 import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
@@ -18,7 +19,7 @@ import org.jspecify.annotations.Nullable;
  * <p>It is only a shortcut: gRPC still opens and ends the call, and carries every message that the
  * shortcut declines. A message takes it only while gRPC has none of this call in flight in that
  * direction, which is decided by counting bytes on both sides of gRPC. Interceptors do not see such
- * messages.
+ * messages, so access control is asked about each.
  *
  * <p>Owned by the connection's event loop, except where a method says otherwise.
  */
@@ -35,6 +36,7 @@ public final class DirectStream {
   private final DirectStreams connection;
   private final Http2Stream stream;
   private volatile @Nullable Receiver receiver;
+  private volatile BooleanSupplier allowed = () -> false;
 
   /** What the socket has passed to gRPC, and gRPC to the socket. */
   private long bytesToGrpc;
@@ -56,12 +58,13 @@ public final class DirectStream {
     this.stream = stream;
   }
 
-  /**
-   * Null unless the method is {@linkplain OnePortServer.Builder#direct direct}, and for a caller
-   * under access control, whose every message an interceptor has to see.
-   */
+  /** Null unless the method is {@linkplain OnePortServer.Builder#direct direct}. */
   public static @Nullable DirectStream ofCurrentCall() {
-    return Caller.ofStream() == null ? KEY.get() : null;
+    DirectStream direct = KEY.get();
+    if (direct != null) {
+      direct.allowed = AccessControl.bypassOfStream();
+    }
+    return direct;
   }
 
   /** Any thread. */
@@ -81,6 +84,7 @@ public final class DirectStream {
   public boolean trySend(int size, Supplier<byte[]> message) {
     if (!connection.isEventLoop()
         || compresses
+        || !allowed.getAsBoolean()
         || framedBytes == 0 // gRPC sends the headers with the first message
         || framedBytes != bytesFromGrpc
         || !connection.reserve(stream, size)) {
@@ -94,6 +98,7 @@ public final class DirectStream {
   boolean tryReceive(ByteBuf bytes, int from, int length) {
     Receiver direct = receiver;
     if (direct == null
+        || !allowed.getAsBoolean()
         || bytesToGrpc != deframedBytes
         || undelivered.get() != 0
         || stream.state() != Http2Stream.State.OPEN
