@@ -43,7 +43,7 @@ public record MemoryBudget(
     /** Changes keep arriving while a full buffer is flushed. */
     LOG_BACKUP(2, 2, 1, 256),
     /** The apply queues may hold as much again. */
-    RAFT_ENTRY_CACHE(3, 2, 8, 64),
+    RAFT_ENTRY_CACHE(3, 2, 8, 1024),
     /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
     RAFT_SEND_QUEUES(4, 1, 8, 256),

@@ -5,6 +5,22 @@ package io.rutile.engine.api;
  * reusable after {@link #clear()}.
  */
 public interface WriteBatch extends AutoCloseable {
+  /**
+   * The lane of a new or cleared batch, which is ordered after all earlier writes and before all
+   * later ones.
+   */
+  int SHARED_LANE = 0;
+
+  /** Lanes are numbered from 1 up to this. A read searches each one that is in use. */
+  int LANES_MAX = 8;
+
+  /**
+   * Lets the engine write this batch independently of those in other lanes, so that a crash may
+   * keep a later one and lose an earlier one. A key may pass from one lane to another only after a
+   * write in the {@link #SHARED_LANE}.
+   */
+  void setLane(int lane);
+
   void put(Cf cf, byte[] key, byte[] value);
 
   void delete(Cf cf, byte[] key);

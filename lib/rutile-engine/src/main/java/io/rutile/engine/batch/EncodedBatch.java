@@ -5,6 +5,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.WriteBatch;
 import java.util.Arrays;
+import java.util.Objects;
 
 /**
  * A write batch as one byte array in the form of RocksDB's log records: eight bytes of sequence
@@ -65,6 +66,7 @@ public final class EncodedBatch implements WriteBatch {
   private byte[] buffer = new byte[INITIAL_BYTES];
   private int size = HEADER_BYTES;
   private int count;
+  private int lane;
   private int[] savePoints = new int[4];
   private int savePointInts;
   private boolean deletesRanges;
@@ -119,6 +121,15 @@ public final class EncodedBatch implements WriteBatch {
   }
 
   @Override
+  public void setLane(int lane) {
+    this.lane = Objects.checkIndex(lane, LANES_MAX + 1);
+  }
+
+  public int lane() {
+    return lane;
+  }
+
+  @Override
   public int count() {
     return count;
   }
@@ -154,6 +165,7 @@ public final class EncodedBatch implements WriteBatch {
   public void clear() {
     size = HEADER_BYTES;
     count = 0;
+    lane = SHARED_LANE;
     savePointInts = 0;
     deletesRanges = false;
     families = 0;

@@ -86,6 +86,7 @@ public record RocksConfig(
             key = "max-total-wal-size",
             about = "Total WAL size that forces a memtable flush.",
             byDefault = "256MB",
+            derived = true,
             min = "1MB",
             bytes = true,
             online = true)

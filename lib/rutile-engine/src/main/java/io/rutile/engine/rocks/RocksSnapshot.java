@@ -28,7 +28,8 @@ import org.rocksdb.Snapshot;
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors that may wait, in each pool. */
-  private static final int IDLE_MAX = Threshold.of(4);
+  private static final int IDLE_MAX =
+      Threshold.of(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 4, 32));
 
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;

@@ -26,7 +26,7 @@ final class Merge {
     byte[] key();
   }
 
-  private final SortedTree<Change> changes;
+  private final StagedKeys changes;
   private final Stored stored;
   private final byte[] lower;
   private final byte[] upper;
@@ -41,7 +41,7 @@ final class Merge {
   /** The current entry's value, if it is staged. */
   private byte @Nullable [] stagedValue;
 
-  Merge(SortedTree<Change> changes, Stored stored, byte[] lower, byte[] upper) {
+  Merge(StagedKeys changes, Stored stored, byte[] lower, byte[] upper) {
     this.changes = changes;
     this.stored = stored;
     this.lower = lower;

@@ -1,12 +1,10 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.collect.SortedTree;
 import io.rutile.base.memory.OffHeap;
 import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
-import io.rutile.engine.staging.StagedChanges.Change;
 import org.jspecify.annotations.Nullable;
 
 /** An engine's in-place cursor with staged changes on top. Owned by one thread. */
@@ -19,7 +17,7 @@ final class MergedCursor extends InPlaceCursor {
   /** The staged key that {@link #keyCopy} holds. */
   private byte @Nullable [] copiedKey;
 
-  MergedCursor(SortedTree<Change> changes, InPlaceCursor stored, byte[] lower, byte[] upper) {
+  MergedCursor(StagedKeys changes, InPlaceCursor stored, byte[] lower, byte[] upper) {
     this.stored = stored;
     this.merge = new Merge(changes, new Beneath(), lower, upper);
   }

@@ -1,9 +1,7 @@
 package io.rutile.engine.staging;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.EngineIterator;
-import io.rutile.engine.staging.StagedChanges.Change;
 import org.jspecify.annotations.Nullable;
 
 /** An engine's iterator with staged changes on top. Owned by one thread. */
@@ -14,7 +12,7 @@ final class MergedIterator implements EngineIterator {
   /** The engine's current key, once a comparison has copied it. */
   private byte @Nullable [] storedKey;
 
-  MergedIterator(SortedTree<Change> changes, EngineIterator stored, byte[] lower, byte[] upper) {
+  MergedIterator(StagedKeys changes, EngineIterator stored, byte[] lower, byte[] upper) {
     this.stored = stored;
     this.merge = new Merge(changes, new Beneath(), lower, upper);
   }

@@ -13,7 +13,7 @@ import org.jspecify.annotations.Nullable;
  * engine's cursor stands beyond its key. Owned by one thread.
  */
 final class MergedPrefixCursor implements PrefixCursor {
-  private final SortedTree<Change> changes;
+  private final StagedKeys changes;
   private final PrefixCursor stored;
   private byte[] target = Bytes.EMPTY;
   private int prefix;
@@ -24,7 +24,7 @@ final class MergedPrefixCursor implements PrefixCursor {
   /** The current entry's value, if it is staged. */
   private byte @Nullable [] stagedValue;
 
-  MergedPrefixCursor(SortedTree<Change> changes, PrefixCursor stored) {
+  MergedPrefixCursor(StagedKeys changes, PrefixCursor stored) {
     this.changes = changes;
     this.stored = stored;
   }

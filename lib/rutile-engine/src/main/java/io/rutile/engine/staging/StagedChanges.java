@@ -9,7 +9,7 @@ import java.util.function.Predicate;
 import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
-/** The writes that the engine does not have yet: the last change to each key. Immutable. */
+/** One lane's writes that the engine does not have yet: the last change to each key. Immutable. */
 final class StagedChanges {
   /**
    * The last change to a key.

@@ -14,11 +14,9 @@ import io.rutile.engine.api.PrefixCursor;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.staging.StagingArea.Contents;
 import java.nio.file.Path;
-import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
-import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.ReadWriteLock;
 import java.util.concurrent.locks.ReentrantLock;
@@ -34,17 +32,18 @@ import org.slf4j.LoggerFactory;
  * intermediate apply states. The rest enters the memtables in key order, with warm CPU caches.
  * Since the engine changes only at a drain, readers share its snapshot and cursors in between.
  *
- * <p><b>Durability.</b> Everything else that changes or syncs the engine drains first, so the
- * engine always has a prefix of the writes.
+ * <p><b>Lanes.</b> Each {@linkplain WriteBatch#setLane lane} is staged and drained on its own, so
+ * apply workers write to the engine concurrently.
  *
- * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the {@link Contents}, and starts
- * over if the engine has counted a change meanwhile. A writer adds to the stored locks before it
- * changes the engine, and removes staged changes and stored locks only after that was counted. So
- * the contents cover the snapshot whether or not it has a write that is in flight.
+ * <p><b>Durability.</b> A write reaches the engine only after the earlier ones of its own lane and
+ * of the shared lane. Everything else that changes or syncs the engine drains all lanes first.
  *
- * <p>Thread-safe. Readers take no lock. Drains, and large batches with locks, run one at a time;
- * other writers wait for them only when the {@link StagingArea} is full. Nothing else may write to
- * the engine's lock CF.
+ * <p><b>Snapshots.</b> A reader takes the engine's snapshot, then the staged changes and the stored
+ * locks, and starts over if the engine has counted a change meanwhile. A writer removes staged
+ * changes only after their drain was counted, so they cover the snapshot whether or not it has a
+ * drain that is in flight.
+ *
+ * <p>Thread-safe. Readers take no lock. Nothing else may write to the engine's lock CF.
  */
 public final class StagedEngine extends ForwardingEngine {
   private static final Logger LOG = LoggerFactory.getLogger(StagedEngine.class);
@@ -61,28 +60,24 @@ public final class StagedEngine extends ForwardingEngine {
    */
   private static final int LOCKLESS_SHARE = Threshold.of(8);
 
-  private static final long PATIENCE_MILLIS = 20;
-
   private final KvEngine engine;
   private final int maxKeys;
   private final long maxBytes;
   private final SharedSnapshots snapshots;
-  private final StagingArea area;
-  private final ReentrantLock scanning = new ReentrantLock();
+  private final LockIndex index;
+  private final Object publishing = new Object();
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
 
-  /** Held to drain, and to change the stored locks. */
-  private final ReentrantLock storing = new ReentrantLock();
+  /** Held to stage in a lane, and to drain it. A thread holds at most one. */
+  private final ReentrantLock[] lanes = new ReentrantLock[StagingArea.LANES];
 
-  /** Ingests and file deletions in flight in the lock CF. Guarded by {@link #storing}. */
-  private int lockFileChanges;
-
+  private volatile StagingArea area = StagingArea.EMPTY;
   private volatile boolean closed;
 
   /**
    * @param engine is closed with this one; its batches must be {@link EncodedBatch}es
-   * @param maxKeys staged keys at which a drain is due; 0 stages nothing
+   * @param maxKeys staged keys at which a lane is drained; 0 stages nothing
    * @param maxStoredLocks the most keys of the engine's lock CF to keep in memory
    */
   public StagedEngine(KvEngine engine, int maxKeys, int maxStoredLocks) {
@@ -91,8 +86,9 @@ public final class StagedEngine extends ForwardingEngine {
     this.maxKeys = maxKeys;
     this.maxBytes = (long) maxKeys * BYTES_PER_KEY;
     this.snapshots = new SharedSnapshots(engine);
-    this.area = new StagingArea(StoredLocks.unknown(maxStoredLocks));
-    scanUnknownRanges();
+    this.index = new LockIndex(engine, maxStoredLocks);
+    Arrays.setAll(lanes, _ -> new ReentrantLock());
+    index.scanUnknownRanges();
   }
 
   @Override
@@ -104,9 +100,10 @@ public final class StagedEngine extends ForwardingEngine {
     while (true) {
       requireOpen();
       SharedSnapshots.Shared shared = snapshots.acquire();
-      Contents now = area.contents();
+      StagingArea staged = area;
+      StoredLocks locks = index.locks();
       if (engine.changes() == shared.changes) {
-        return new StagedSnapshot(this, shared, now.staged(), now.locks());
+        return new StagedSnapshot(this, shared, staged, locks);
       }
       shared.release();
     }
@@ -115,7 +112,7 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();
-    StagedChanges.Change change = area.contents().staged().of(cf).get(key);
+    StagedChanges.Change change = area.get(cf, key);
     return change != null ? change.copy() : engine.get(cf, key);
   }
 
@@ -158,40 +155,31 @@ public final class StagedEngine extends ForwardingEngine {
   @Override
   public void write(WriteBatch batch, boolean sync) {
     EncodedBatch encoded = EncodedBatch.of(batch);
-    if (!sync && canStage(encoded)) {
-      stage(encoded);
-    } else if (!encoded.touches(Cf.LOCK)) {
-      drain();
-      engine.write(encoded, sync);
-    } else if (encoded.deletesRanges() && !StoredLocks.addsLocks(encoded)) {
-      deleteRanges(encoded, sync);
-    } else {
-      afterDrain(() -> store(encoded));
-      if (sync) {
-        engine.sync();
-      }
+    int lane = sync || encoded.deletesRanges() ? WriteBatch.SHARED_LANE : encoded.lane();
+    if (lane != WriteBatch.SHARED_LANE) {
+      drain(WriteBatch.SHARED_LANE);
+    }
+    if (sync || !canStage(encoded) || !tryStage(lane, encoded)) {
+      writeThrough(lane, encoded, sync);
     }
     changes.addAndGet(Math.min(1, encoded.count()));
   }
 
-  /** A range deletion may wait for a flush, so other writers continue meanwhile. */
-  private void deleteRanges(EncodedBatch batch, boolean sync) {
-    drain();
-    engine.write(batch, sync);
-    storing.lock();
-    try {
-      area.setLocks(area.locks().after(batch, this::isAbsent));
-    } finally {
-      storing.unlock();
+  private void writeThrough(int lane, EncodedBatch batch, boolean sync) {
+    if (lane == WriteBatch.SHARED_LANE) {
+      drain();
+    } else {
+      drain(lane);
     }
-  }
-
-  /** Whether the engine is certain to have no such lock. */
-  private boolean isAbsent(byte[] key) {
-    try {
-      return engine.get(Cf.LOCK, key) == null;
-    } catch (EngineException e) {
-      return false; // Readers of the key report the error.
+    if (!batch.touches(Cf.LOCK)) {
+      engine.write(batch, sync);
+    } else if (batch.deletesRanges() && !StoredLocks.addsLocks(batch)) {
+      index.deleteRanges(batch, sync);
+    } else {
+      index.write(lane, batch);
+      if (sync) {
+        engine.sync();
+      }
     }
   }
 
@@ -206,23 +194,37 @@ public final class StagedEngine extends ForwardingEngine {
         && batch.sizeBytes() <= maxBytes / BATCH_SHARE;
   }
 
-  /** Drains first, so that a write that fails has changed nothing. */
-  private void stage(EncodedBatch batch) {
-    if (isFull(area.contents().pending())) {
-      makeRoom();
+  /** Drains a full lane first, so that a write that fails has changed nothing. */
+  private boolean tryStage(int lane, EncodedBatch batch) {
+    lanes[lane].lock();
+    try {
+      if (isFull(area.lane(lane))) {
+        drain(lane);
+      }
+      // Also checked here, or the batch could miss a lock that another lane is about to store.
+      if (!area.admits(lane)) {
+        return false;
+      }
+      boolean staged = publish(lane, area.lane(lane).with(batch, this::mayBeStored));
+      requireOpen(); // Last, so that closing drains every write that succeeded.
+      return staged;
+    } finally {
+      lanes[lane].unlock();
     }
-    area.add(batch);
-    requireOpen(); // Last, so that closing drains every write that succeeded.
   }
 
-  private void makeRoom() {
-    storing.lock();
-    try {
-      if (isFull(area.contents().pending())) { // unless another writer has drained meanwhile
-        drain();
+  private boolean mayBeStored(byte[] lock) {
+    return index.locks().mayContain(lock);
+  }
+
+  /** Always succeeds for a lane that has changes. */
+  private boolean publish(int lane, StagedChanges changes) {
+    synchronized (publishing) {
+      boolean admitted = area.admits(lane);
+      if (admitted) {
+        area = area.with(lane, changes);
       }
-    } finally {
-      storing.unlock();
+      return admitted;
     }
   }
 
@@ -232,38 +234,25 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private void drain() {
-    if (area.contents().staged() == StagedChanges.NONE) {
+    for (int lane = 0; lane < lanes.length; lane++) {
+      drain(lane);
+    }
+  }
+
+  private void drain(int lane) {
+    if (area.lane(lane) == StagedChanges.NONE) {
       return;
     }
-    storing.lock();
-    boolean stored = false;
+    lanes[lane].lock();
     try {
-      StagedChanges taken = area.beginDrain();
+      StagedChanges taken = area.lane(lane);
       if (taken.keys() > 0) {
-        store(taken.toBatch());
+        index.write(lane, taken.toBatch());
       }
-      stored = true;
+      publish(lane, StagedChanges.NONE);
     } finally {
-      area.endDrain(stored);
-      storing.unlock();
+      lanes[lane].unlock();
     }
-  }
-
-  private void afterDrain(Runnable change) {
-    storing.lock();
-    try {
-      drain();
-      change.run();
-    } finally {
-      storing.unlock();
-    }
-  }
-
-  /** Writes to the engine, and keeps track of its locks. */
-  private void store(EncodedBatch batch) {
-    area.setLocks(area.locks().during(batch));
-    engine.write(batch, false);
-    area.setLocks(area.locks().after(batch, _ -> true));
   }
 
   @Override
@@ -315,113 +304,36 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   private void changeFiles(Cf cf, KeyRange range, Runnable change) {
-    if (cf != Cf.LOCK) {
-      drain();
-      change.run();
+    drain();
+    if (cf == Cf.LOCK) {
+      index.changeFiles(range, change);
     } else {
-      afterDrain(() -> {
-        lockFileChanges++;
-        forget(range);
-      });
-      try {
-        change.run();
-      } finally {
-        afterDrain(() -> {
-          lockFileChanges--;
-          forget(range);
-        });
-      }
+      change.run();
     }
     changes.incrementAndGet();
-  }
-
-  private void forget(KeyRange range) {
-    area.setLocks(area.locks().forgetting(range.start(), range.end()));
   }
 
   @Override
   public long approximateSize(Cf cf, byte[] start, byte[] end) {
     return engine.approximateSize(cf, start, end)
-        + area.contents().staged().sum(cf, start, end, (key, value) -> key.length + value.length);
+        + area.sum(cf, start, end, (key, value) -> key.length + value.length);
   }
 
   @Override
   public long approximateKeys(Cf cf, byte[] start, byte[] end) {
-    return engine.approximateKeys(cf, start, end)
-        + area.contents().staged().sum(cf, start, end, (_, _) -> 1);
+    return engine.approximateKeys(cf, start, end) + area.sum(cf, start, end, (_, _) -> 1);
   }
 
   @Override
   public void maintain() {
     snapshots.trim();
-    scanUnknownRanges();
+    index.scanUnknownRanges();
     engine.maintain();
-  }
-
-  /** Finds the locks of unknown ranges, for as long as they fit. */
-  private void scanUnknownRanges() {
-    if (!scanning.tryLock()) {
-      return;
-    }
-    try {
-      int budget = area.locks().room() / 2;
-      for (StoredLocks.Unknown range : area.locks().unknownRanges()) {
-        if (budget > 0 && range.isDue()) {
-          budget -= scan(range, budget);
-        }
-      }
-    } finally {
-      scanning.unlock();
-    }
-  }
-
-  /** Returns the weight of the keys that it has read. */
-  private int scan(StoredLocks.Unknown range, int limit) {
-    long before = engine.changes();
-    List<byte[]> found = new ArrayList<>();
-    int weight = 0;
-    ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
-    try (EngineIterator locks = engine.iterator(Cf.LOCK, range.start, range.end, once)) {
-      for (locks.seekToFirst(); locks.valid() && weight <= limit; locks.next()) {
-        found.add(locks.key());
-        weight += StoredLocks.weightOf(found.getLast());
-      }
-      if (weight > limit) {
-        range.postpone();
-      } else {
-        resolve(range, found, before);
-      }
-    } catch (EngineException e) {
-      range.postpone(); // Readers of the range report the error.
-    }
-    return weight;
-  }
-
-  /** Gives up if a writer hangs, so that the caller does not. */
-  private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
-    try {
-      if (!storing.tryLock(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
-        return;
-      }
-    } catch (InterruptedException e) {
-      Thread.currentThread().interrupt();
-      return;
-    }
-    try {
-      if (engine.changes() != changesBefore) {
-        found.removeIf(this::isAbsent);
-      }
-      if (lockFileChanges == 0) {
-        area.setLocks(area.locks().resolving(range, found));
-      }
-    } finally {
-      storing.unlock();
-    }
   }
 
   /** The keys of the lock CF that are held in memory because the engine has them. */
   int storedLocks() {
-    return area.locks().keys().size();
+    return index.locks().keys().size();
   }
 
   boolean isClosed() {
@@ -436,8 +348,7 @@ public final class StagedEngine extends ForwardingEngine {
 
   /** Staged writes that the engine refuses are lost, as in a crash. */
   @Override
-  public void close() {
-    storing.lock();
+  public synchronized void close() {
     try {
       if (!closed) {
         closed = true;
@@ -446,7 +357,6 @@ public final class StagedEngine extends ForwardingEngine {
     } catch (EngineException e) {
       LOG.warn("failed to write staged changes; they will be replayed from the Raft log", e);
     } finally {
-      storing.unlock();
       snapshots.trim();
       engine.close();
     }

@@ -19,12 +19,12 @@ final class StagedSnapshot implements EngineSnapshot {
   private final StagedEngine owner;
   private final SharedSnapshots.Shared shared;
   private final EngineSnapshot stored;
-  private final StagedChanges staged;
+  private final StagingArea staged;
   private final StoredLocks locks;
   private final AtomicBoolean closed = new AtomicBoolean();
 
   StagedSnapshot(
-      StagedEngine owner, SharedSnapshots.Shared shared, StagedChanges staged, StoredLocks locks) {
+      StagedEngine owner, SharedSnapshots.Shared shared, StagingArea staged, StoredLocks locks) {
     this.owner = owner;
     this.shared = shared;
     this.stored = shared.snapshot;
@@ -35,7 +35,7 @@ final class StagedSnapshot implements EngineSnapshot {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
     requireOpen();
-    Change change = staged.of(cf).get(key);
+    Change change = staged.get(cf, key);
     if (change != null) {
       return change.copy();
     }
@@ -46,7 +46,7 @@ final class StagedSnapshot implements EngineSnapshot {
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     requireOpen();
     for (byte[] key : keys) {
-      if (staged.of(cf).get(key) != null || (cf == Cf.LOCK && !locks.mayContain(key))) {
+      if (staged.get(cf, key) != null || (cf == Cf.LOCK && !locks.mayContain(key))) {
         return EngineSnapshot.super.multiGet(cf, keys);
       }
     }
@@ -78,9 +78,8 @@ final class StagedSnapshot implements EngineSnapshot {
   InPlaceCursor lastingCursor(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     requireOpen();
     InPlaceCursor beneath = stored.inPlace(cf, lower, upper, options);
-    return staged.of(cf).hasKeyIn(lower, upper)
-        ? new MergedCursor(staged.of(cf), beneath, lower, upper)
-        : beneath;
+    StagedKeys changes = staged.in(cf, lower, upper);
+    return changes != null ? new MergedCursor(changes, beneath, lower, upper) : beneath;
   }
 
   @Override
@@ -108,15 +107,13 @@ final class StagedSnapshot implements EngineSnapshot {
   }
 
   private EngineIterator merged(Cf cf, EngineIterator beneath, byte[] lower, byte[] upper) {
-    return staged.of(cf).hasKeyIn(lower, upper)
-        ? new MergedIterator(staged.of(cf), beneath, lower, upper)
-        : beneath;
+    StagedKeys changes = staged.in(cf, lower, upper);
+    return changes != null ? new MergedIterator(changes, beneath, lower, upper) : beneath;
   }
 
   private PrefixCursor merged(Cf cf, PrefixCursor beneath) {
-    return staged.of(cf).hasKeyIn(Bytes.EMPTY, Bytes.EMPTY)
-        ? new MergedPrefixCursor(staged.of(cf), beneath)
-        : beneath;
+    StagedKeys changes = staged.in(cf, Bytes.EMPTY, Bytes.EMPTY);
+    return changes != null ? new MergedPrefixCursor(changes, beneath) : beneath;
   }
 
   private void requireOpen() {

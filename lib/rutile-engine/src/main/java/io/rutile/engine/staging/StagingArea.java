@@ -1,102 +1,77 @@
 package io.rutile.engine.staging;
 
+import io.rutile.base.collect.SortedTree;
 import io.rutile.engine.api.Cf;
-import io.rutile.engine.batch.EncodedBatch;
-import java.util.concurrent.locks.ReentrantLock;
-import java.util.function.UnaryOperator;
+import io.rutile.engine.api.WriteBatch;
+import java.util.Arrays;
+import java.util.Collections;
+import java.util.function.ToIntBiFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Publishes what readers merge with the engine, and accepts writes while a drain is in flight.
+ * The staged changes of all lanes. Immutable.
  *
- * <p>Any thread may read and {@link #add}; the caller serializes the other changes. The lock here
- * is held only to publish, never during I/O.
+ * <p>No key is staged in two lanes: writers see to that among their own lanes, and the shared lane
+ * has changes only while no other does.
  */
 final class StagingArea {
-  /**
-   * A drain in flight.
-   *
-   * @param taken what it writes to the engine
-   * @param later what was staged since, and so remains after it
-   */
-  record Drain(StagedChanges taken, StagedChanges later) {}
+  static final int LANES = WriteBatch.LANES_MAX + 1;
+  static final StagingArea EMPTY =
+      new StagingArea(
+          Collections.nCopies(LANES, StagedChanges.NONE).toArray(StagedChanges[]::new), 0);
 
-  /**
-   * One consistent state.
-   *
-   * @param staged includes what a drain in flight has taken
-   */
-  record Contents(StagedChanges staged, StoredLocks locks, @Nullable Drain drain) {
-    /** What the next drain would take. */
-    StagedChanges pending() {
-      return drain == null ? staged : drain.later;
+  private static final int SHARED_BIT = 1 << WriteBatch.SHARED_LANE;
+
+  private final StagedChanges[] lanes;
+
+  /** A bit for each lane that has changes. */
+  private final int used;
+
+  private StagingArea(StagedChanges[] lanes, int used) {
+    this.lanes = lanes;
+    this.used = used;
+  }
+
+  StagedChanges lane(int lane) {
+    return lanes[lane];
+  }
+
+  boolean admits(int lane) {
+    return (used & (lane == WriteBatch.SHARED_LANE ? ~SHARED_BIT : SHARED_BIT)) == 0;
+  }
+
+  StagingArea with(int lane, StagedChanges changes) {
+    StagedChanges[] next = lanes.clone();
+    next[lane] = changes;
+    return new StagingArea(
+        next, changes == StagedChanges.NONE ? used & ~(1 << lane) : used | 1 << lane);
+  }
+
+  StagedChanges.@Nullable Change get(Cf cf, byte[] key) {
+    for (int rest = used; rest != 0; rest &= rest - 1) {
+      StagedChanges.Change change = lanes[Integer.numberOfTrailingZeros(rest)].of(cf).get(key);
+      if (change != null) {
+        return change;
+      }
     }
+    return null;
+  }
 
-    private Contents with(EncodedBatch batch) {
-      return new Contents(
-          staged.with(batch, this::mayBeStored),
-          locks,
-          drain == null
-              ? null
-              : new Drain(drain.taken, drain.later.with(batch, this::mayBeStored)));
+  /** Covers at least the changes in [lower, upper); null if there are none. */
+  @Nullable StagedKeys in(Cf cf, byte[] lower, byte[] upper) {
+    boolean unbounded = lower.length == 0 && upper.length == 0;
+    StagedKeys found = null;
+    for (int rest = used; rest != 0; rest &= rest - 1) {
+      SortedTree<StagedChanges.Change> tree = lanes[Integer.numberOfTrailingZeros(rest)].of(cf);
+      if (unbounded ? tree.size() > 0 : tree.hasKeyIn(lower, upper)) {
+        found = new StagedKeys(tree, found);
+      }
     }
-
-    /** A lock that a drain has taken may reach the engine at any moment. */
-    private boolean mayBeStored(byte[] lock) {
-      return locks.mayContain(lock) || (drain != null && drain.taken.of(Cf.LOCK).get(lock) != null);
-    }
+    return found;
   }
 
-  private final ReentrantLock publishing = new ReentrantLock();
-  private volatile Contents contents;
-
-  StagingArea(StoredLocks locks) {
-    contents = new Contents(StagedChanges.NONE, locks, null);
-  }
-
-  Contents contents() {
-    return contents;
-  }
-
-  StoredLocks locks() {
-    return contents.locks;
-  }
-
-  /**
-   * Builds the new trees before it takes the lock, and again only if another writer came first. A
-   * compare-and-set loop would let small batches starve a large one.
-   */
-  @SuppressWarnings("ReferenceEquality") // Any change replaces the contents.
-  void add(EncodedBatch batch) {
-    Contents seen = contents;
-    Contents next = seen.with(batch);
-    publish(now -> now == seen ? next : now.with(batch));
-  }
-
-  void setLocks(StoredLocks locks) {
-    publish(now -> new Contents(now.staged, locks, now.drain));
-  }
-
-  /** Returns the changes to write to the engine. Readers still find them here. */
-  StagedChanges beginDrain() {
-    return publish(
-            now -> new Contents(now.staged, now.locks, new Drain(now.staged, StagedChanges.NONE)))
-        .staged;
-  }
-
-  /** Drops the changes that were taken if the engine has them, and keeps them otherwise. */
-  void endDrain(boolean stored) {
-    publish(now -> new Contents(stored ? now.pending() : now.staged, now.locks, null));
-  }
-
-  private Contents publish(UnaryOperator<Contents> change) {
-    publishing.lock();
-    try {
-      Contents next = change.apply(contents);
-      contents = next;
-      return next;
-    } finally {
-      publishing.unlock();
-    }
+  /** The sum of a measure over the staged puts in [start, end). */
+  long sum(Cf cf, byte[] start, byte[] end, ToIntBiFunction<byte[], byte[]> measure) {
+    return Arrays.stream(lanes).mapToLong(lane -> lane.sum(cf, start, end, measure)).sum();
   }
 }

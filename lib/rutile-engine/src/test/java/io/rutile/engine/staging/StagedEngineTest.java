@@ -40,6 +40,7 @@ class StagedEngineTest {
   private static final int STAGED_KEYS = 24;
   private static final int STORED_LOCKS = 12;
   private static final int KEYS = 60;
+  private static final int LANES = 3;
   private static final List<Cf> FAMILIES = List.of(Cf.LOCK, Cf.LOCK, Cf.DEFAULT);
 
   private final MemoryKvEngine stored = new MemoryKvEngine();
@@ -47,6 +48,7 @@ class StagedEngineTest {
   private final AtomicInteger reads = new AtomicInteger();
   private final AtomicInteger snapshots = new AtomicInteger();
   private boolean diskFull;
+  private int firstOwner;
 
   /** Runs before and after each write to the engine beneath. */
   private Runnable aroundWrite = () -> {};
@@ -164,24 +166,21 @@ class StagedEngineTest {
   }
 
   @Seeds(40)
-  void otherThreadsWriteAndReadDuringADrainWhetherOrNotItFails(long seed) {
+  void otherLanesWriteAndDrainDuringADrainWhetherOrNotItFails(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int step = 0; step < 100; step++) {
       String at = "seed " + seed + " step " + step;
-      write(random);
       engine.maintain();
+      Thread first = Thread.currentThread();
       aroundWrite =
           () -> {
-            assertThat(CompletableFuture.runAsync(() -> changeOneLock(random)))
-                .succeedsWithin(Duration.ofMinutes(1));
-            assertSameAsModel(at);
+            if (Thread.currentThread().equals(first)) {
+              assertThat(CompletableFuture.runAsync(() -> tryWrite(laneBatch(random, 2))))
+                  .succeedsWithin(Duration.ofMinutes(1));
+            }
           };
       diskFull = random.nextInt(4) == 0;
-      try {
-        engine.sync();
-      } catch (EngineException e) {
-        assertThat(e.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
-      }
+      tryWrite(laneBatch(random, 1));
       diskFull = false;
       aroundWrite = () -> {};
       assertSameAsModel(at);
@@ -190,46 +189,48 @@ class StagedEngineTest {
     assertThat(contents(stored)).isEqualTo(contents(model));
   }
 
-  /** Usually releases a lock that exists, which the drain in flight may be writing. */
-  private void changeOneLock(SplittableRandom random) {
-    EncodedBatch batch = new EncodedBatch();
-    byte[] key = key(random);
-    try (PrefixCursor locks = model.nearby(Cf.LOCK)) {
-      if (random.nextInt(4) > 0 && locks.seek(key, 0)) {
-        batch.delete(Cf.LOCK, locks.key());
+  @Seeds(40)
+  void keysPassBetweenLanesAfterASharedWrite(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    for (int step = 0; step < 300; step++) {
+      if (random.nextInt(8) == 0) {
+        write(random);
+        firstOwner = random.nextInt(LANES);
       } else {
-        batch.put(Cf.LOCK, key, key);
+        tryWrite(laneBatch(random, 1 + random.nextInt(LANES)));
+      }
+      engine.maintain();
+      try (EngineSnapshot now = engine.snapshot()) {
+        compare("seed " + seed + " step " + step, random, now, model);
       }
     }
-    engine.write(batch, false);
-    model.write(batch, false);
+    engine.sync();
+    assertThat(contents(stored)).isEqualTo(contents(model));
+  }
+
+  /** Changes only keys that the lane owns. */
+  private EncodedBatch laneBatch(SplittableRandom random, int lane) {
+    EncodedBatch batch = new EncodedBatch();
+    batch.setLane(lane);
+    for (int count = 1 + random.nextInt(8); batch.count() < count; ) {
+      byte[] key = key(random);
+      Cf cf = FAMILIES.get(random.nextInt(FAMILIES.size()));
+      if (1 + (key[0] + firstOwner) % LANES != lane) {
+        continue;
+      }
+      if (random.nextBoolean()) {
+        batch.delete(cf, key);
+      } else {
+        batch.put(cf, key, new byte[random.nextInt(30)]);
+      }
+    }
+    return batch;
   }
 
   private void assertSameAsModel(String at) {
     try (EngineSnapshot now = engine.snapshot()) {
       assertThat(contents(now)).as(at).isEqualTo(contents(model));
     }
-  }
-
-  /** The window is before the drain has listed its locks as stored. */
-  @Test
-  void releasingALockThatADrainHasTakenLeavesADeletion() {
-    byte[] key = {1};
-    StoredLocks unknown = StoredLocks.unknown(STORED_LOCKS);
-    StagingArea area =
-        new StagingArea(unknown.resolving(unknown.unknownRanges().getFirst(), List.of()));
-    EncodedBatch lock = new EncodedBatch();
-    lock.put(Cf.LOCK, key, key);
-    EncodedBatch release = new EncodedBatch();
-    release.delete(Cf.LOCK, key);
-
-    area.add(lock);
-    area.beginDrain();
-    area.add(release);
-    area.endDrain(true);
-
-    assertThat(area.contents().staged().of(Cf.LOCK).get(key))
-        .isSameAs(StagedChanges.Change.DELETION);
   }
 
   private void write(SplittableRandom random) {
@@ -243,16 +244,19 @@ class StagedEngineTest {
     model.write(batch, false);
   }
 
-  /** A write either succeeds or changes nothing. */
   private void writeToFullDisk(EncodedBatch batch) {
     diskFull = true;
+    tryWrite(batch);
+    diskFull = false;
+  }
+
+  /** A write either succeeds or changes nothing. */
+  private void tryWrite(EncodedBatch batch) {
     try {
       engine.write(batch, false);
       model.write(batch, false);
     } catch (EngineException e) {
       assertThat(e.kind()).isEqualTo(EngineException.Kind.NO_SPACE);
-    } finally {
-      diskFull = false;
     }
   }
 
@@ -490,6 +494,7 @@ class StagedEngineTest {
     SplittableRandom random = new SplittableRandom(writer);
     for (long count = 1; count <= 20_000; count++) {
       EncodedBatch batch = new EncodedBatch();
+      batch.setLane(writer);
       if (random.nextInt(20) == 0) {
         batch.deleteRange(Cf.LOCK, new byte[] {writer}, new byte[] {(byte) (writer + 1)});
       } else {

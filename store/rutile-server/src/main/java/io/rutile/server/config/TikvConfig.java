@@ -12,6 +12,7 @@ import io.rutile.base.memory.MemoryBudget;
 import io.rutile.base.memory.MemoryBudget.Share;
 import io.rutile.cdc.CdcSettings;
 import io.rutile.coprocessor.request.Coprocessor;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.crypt.EncryptionSettings;
 import io.rutile.engine.raftlog.RaftLogConfig;
 import io.rutile.engine.rocks.RocksConfig;
@@ -195,8 +196,17 @@ public record TikvConfig(
     items.put(BLOCK_CACHE, String.valueOf(memory.blockCacheBytes()));
     items.put(MEMTABLES, scarce ? memory.memtableBytes() + "" : "0");
     items.put("server.grpc-concurrency", String.valueOf(eventLoops(cores)));
-    // One thread sends a transaction's entries in one frame and one sync, whatever their regions.
-    items.put("raftstore.store-pool-size", cores > 2 ? "2" : "1");
+    // On two cores, one thread sends a transaction's entries in one frame and one sync.
+    int storeLoops = cores <= 2 ? 1 : Math.clamp(cores / 4, 2, 16);
+    items.put("raftstore.store-pool-size", String.valueOf(storeLoops));
+    items.put(
+        "raftstore.apply-pool-size",
+        String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.LANES_MAX)));
+    items.put("server.grpc-raft-conn-num", String.valueOf(Math.clamp(storeLoops / 2, 1, 4)));
+    // Each WAL that this forces out flushes memtables early, but a restart replays all of them.
+    items.put(
+        "rocksdb.max-total-wal-size",
+        String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));
     String jobs = "rocksdb.max-background-jobs";
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));

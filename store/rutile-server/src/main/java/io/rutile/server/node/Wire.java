@@ -65,6 +65,7 @@ record Wire(
     long snapshotRate = context.config().raftstore().snapshots().ioMaxBytesPerSecond();
     var transport =
         new GrpcRaftTransport(pool, pd, context.clock(), timers, snapshotRate, listener);
+    transport.setConnections(context.config().raftstore().pools().raftConnections());
     context.follow(now -> {
       transport.setSnapshotBytesPerSecond(now.raftstore().snapshots().ioMaxBytesPerSecond());
       transport.setFrameMessagesMax(now.raftstore().pools().messagesPerFrame());

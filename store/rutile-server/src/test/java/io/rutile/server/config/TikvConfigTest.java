@@ -335,7 +335,7 @@ class TikvConfigTest {
             "t.toml",
             """
             [server]
-            grpc-raft-conn-num = 2
+            raft-client-queue-size = 2
             [storage.flow-control]
             enable = true
             [backup.hadoop]

@@ -338,6 +338,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   void changeState(RegionLocalState state, RegionImage changed) {
     image = changed;
     takeOver(state);
+    context.onRegionChanged();
     context.batch().put(Cf.RAFT, LocalKeys.regionState(image.id()), localState.toByteArray());
   }
 

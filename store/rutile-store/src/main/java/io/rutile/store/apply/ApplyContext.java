@@ -27,9 +27,12 @@ final class ApplyContext {
   private final List<Completion> completions = new ArrayList<>();
   private final List<AppliedBatch> observed = new ArrayList<>();
   private final List<Runnable> afterWrite = new ArrayList<>();
+  private final int lane;
   private boolean syncNext;
+  private boolean regionChanged;
 
-  ApplyContext(ApplyServices services) {
+  ApplyContext(ApplyServices services, int lane) {
+    this.lane = lane;
     this.services = services;
     this.batch = services.engine().newWriteBatch();
   }
@@ -80,6 +83,11 @@ final class ApplyContext {
     syncNext = true;
   }
 
+  /** A split or merge passes keys to another worker, so the next write is ordered with theirs. */
+  void onRegionChanged() {
+    regionChanged = true;
+  }
+
   RegionErrorException epochNotMatch(RegionImage image) {
     return RegionErrors.epochNotMatch(
         "at apply, current " + image,
@@ -96,7 +104,9 @@ final class ApplyContext {
     for (AppliedRegion region : touched) {
       region.putApplyState(batch);
     }
+    batch.setLane(regionChanged ? WriteBatch.SHARED_LANE : lane);
     services.engine().write(batch, syncNext);
+    regionChanged = false;
     syncNext = false;
     batch.clear();
     for (AppliedRegion region : touched) {

@@ -1,6 +1,7 @@
 package io.rutile.store.apply;
 
 import io.rutile.base.flight.FlightEvents;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
@@ -29,9 +30,9 @@ public final class ApplyWorker implements Agent {
   /** Regions whose data is changed elsewhere, with what waits for that. */
   private final Long2ObjectHashMap<List<ApplyCommand>> held = new Long2ObjectHashMap<>();
 
-  public ApplyWorker(String name, ApplyServices services) {
-    this.name = name;
-    this.context = new ApplyContext(services);
+  public ApplyWorker(int index, ApplyServices services) {
+    this.name = "apply-" + index;
+    this.context = new ApplyContext(services, 1 + index % WriteBatch.LANES_MAX);
   }
 
   @Override

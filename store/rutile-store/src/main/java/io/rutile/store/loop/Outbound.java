@@ -12,11 +12,13 @@ import org.agrona.collections.Long2ObjectHashMap;
  * for once. Owned by: the store loop.
  */
 final class Outbound {
+  private final int loop;
   private final RaftTransport transport;
   private final MessageMetrics metrics;
   private final Long2ObjectHashMap<List<RaftMessage>> byStore = new Long2ObjectHashMap<>();
 
-  Outbound(RaftTransport transport, MessageMetrics metrics) {
+  Outbound(int loop, RaftTransport transport, MessageMetrics metrics) {
+    this.loop = loop;
     this.metrics = metrics;
     this.transport = transport;
   }
@@ -35,7 +37,7 @@ final class Outbound {
   void flush() {
     byStore.forEachLong((storeId, messages) -> {
       if (!messages.isEmpty()) {
-        metrics.sent(storeId, messages, transport.send(storeId, messages));
+        metrics.sent(storeId, messages, transport.send(loop, storeId, messages));
         messages.clear();
       }
     });

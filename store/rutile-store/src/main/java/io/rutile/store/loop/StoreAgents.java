@@ -86,7 +86,7 @@ public final class StoreAgents implements AutoCloseable {
     List<Mailbox<io.rutile.store.apply.ApplyCommand>> applies = new ArrayList<>();
     List<ApplyWorker> applyWorkers = new ArrayList<>();
     for (int i = 0; i < context.config().pools().applyWorkers(); i++) {
-      ApplyWorker worker = new ApplyWorker("apply-" + i, applyServices());
+      ApplyWorker worker = new ApplyWorker(i, applyServices());
       applyWorkers.add(worker);
       applies.add(worker.mailbox());
     }

@@ -72,7 +72,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.links = links;
     this.filter = new MessageFilter(store, this);
     this.awaited = new AwaitedSources(store, this, peers);
-    this.outbound = new Outbound(links.transport(), store.metrics().messages());
+    this.outbound = new Outbound(index, links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
     this.visits = new PeerVisits(store, peers.values(), this::visit);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());

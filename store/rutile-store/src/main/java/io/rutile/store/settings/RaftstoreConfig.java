@@ -433,6 +433,7 @@ public record RaftstoreConfig(
               key = "apply-pool-size",
               about = "Number of threads that apply committed Raft entries.",
               byDefault = "2",
+              derived = true,
               min = "1",
               max = "256")
           int applyWorkers,
@@ -462,6 +463,13 @@ public record RaftstoreConfig(
               min = "1",
               online = true)
           int messagesPerFrame,
+      @Setting(
+              key = "server.grpc-raft-conn-num",
+              about =
+                  "Number of Raft connections to each other store; at most one per raftstore thread is used.",
+              byDefault = "1",
+              derived = true)
+          int raftConnections,
       @Setting(
               about =
                   "Number of active regions in one loop iteration at which a region's new writes"

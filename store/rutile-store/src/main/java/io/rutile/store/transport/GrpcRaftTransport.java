@@ -15,17 +15,19 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.function.Consumer;
+import java.util.stream.IntStream;
 
 /**
- * Raft over gRPC: one {@code BatchRaft} stream to each store that carries the messages of all
- * regions, one for liveness heartbeats, and one for each snapshot. What a loop's turn has for a
- * store goes out in one frame; a link that is down or whose queue is full drops messages, since
- * Raft sends again.
+ * Raft over gRPC: a few {@code BatchRaft} streams to each store, which the store loops share, one
+ * for liveness heartbeats, and one for each snapshot. What a loop's turn has for a store goes out
+ * in one frame; a link that is down or whose queue is full drops messages, since Raft sends again.
  *
  * <p>Called by store loops; nothing here blocks. Snapshots are read and sent by virtual threads;
  * how many at a time is the limit of whoever asks for them.
  */
 public final class GrpcRaftTransport implements RaftTransport {
+  private static final int CONNECTIONS_MAX = 64;
+
   /** Hears of failed links, on any thread. */
   public interface Listener {
     /** The link for Raft messages broke; told once per outage. */
@@ -36,7 +38,7 @@ public final class GrpcRaftTransport implements RaftTransport {
   }
 
   /** The streams to one store; each connects on first use. */
-  private record Links(StoreLink raft, HeartbeatLink heartbeats) {}
+  private record Links(List<StoreLink> raft, HeartbeatLink heartbeats) {}
 
   private final StoreStream.Dialer dialer;
   private final Listener listener;
@@ -48,6 +50,7 @@ public final class GrpcRaftTransport implements RaftTransport {
   private volatile long snapshotBytesPerSecond;
   private volatile long snapshotPace;
   private volatile int frameMessagesMax = 256;
+  private volatile int connections = 1;
 
   /**
    * @param channels belongs to the caller
@@ -84,19 +87,25 @@ public final class GrpcRaftTransport implements RaftTransport {
     return limit == 0 || (pace != 0 && pace < limit) ? pace : limit;
   }
 
+  /** Sets the number of Raft connections to each store, before the first message is sent. */
+  public void setConnections(int count) {
+    connections = Math.clamp(count, 1, CONNECTIONS_MAX);
+  }
+
   /** Changes how many messages are sent to a store together. */
   public void setFrameMessagesMax(int changed) {
     frameMessagesMax = changed;
   }
 
   @Override
-  public int send(long storeId, List<RaftMessage> messages) {
-    return links(storeId).raft().send(messages);
+  public int send(int loop, long storeId, List<RaftMessage> messages) {
+    List<StoreLink> raft = links(storeId).raft();
+    return raft.get(loop % raft.size()).send(messages);
   }
 
   @Override
   public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
-    StoreLink link = links(head.getToPeer().getStoreId()).raft();
+    StoreLink link = links(head.getToPeer().getStoreId()).raft().getFirst();
     senders.execute(() -> {
       boolean sent = false;
       try (source) {
@@ -116,7 +125,7 @@ public final class GrpcRaftTransport implements RaftTransport {
   public void onHeardFrom(long storeId) {
     Links known = links.get(storeId);
     if (known != null) {
-      known.raft().onHeard();
+      known.raft().forEach(StoreLink::onHeard);
       known.heartbeats().onHeard();
     }
   }
@@ -125,7 +134,7 @@ public final class GrpcRaftTransport implements RaftTransport {
   public void close() {
     senders.shutdownNow();
     for (Links open : links.values()) {
-      open.raft().close();
+      open.raft().forEach(StoreLink::close);
       open.heartbeats().close();
     }
   }
@@ -137,7 +146,11 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   private Links newLinks(long storeId) {
     return new Links(
-        new StoreLink(storeId, dialer, queues, () -> frameMessagesMax, listener::onUnreachable),
+        IntStream.range(0, connections)
+            .mapToObj(i ->
+                new StoreLink(
+                    storeId, i, dialer, queues, () -> frameMessagesMax, listener::onUnreachable))
+            .toList(),
         new HeartbeatLink(storeId, dialer, listener::onHeartbeatsUnsupported));
   }
 }

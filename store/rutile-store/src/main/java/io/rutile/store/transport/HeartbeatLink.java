@@ -19,7 +19,7 @@ final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
    * @param unsupported told the store's id whenever it refuses the stream as unimplemented
    */
   HeartbeatLink(long storeId, Dialer dialer, LongConsumer unsupported) {
-    super(storeId, dialer, LivenessGrpc.getHeartbeatsMethod());
+    super(storeId, 0, dialer, LivenessGrpc.getHeartbeatsMethod());
     this.unsupported = unsupported;
   }
 

@@ -12,10 +12,11 @@ public interface RaftTransport extends AutoCloseable {
    * Sends what a loop's turn has for one store, in this order. Any of the messages may get lost;
    * all do when the link is down or what waits for it takes too much memory.
    *
+   * @param loop the index of the store loop; only one loop's messages keep their order
    * @param messages the caller's again afterwards
    * @return how many of them, from the first on, are on their way; the others are lost already
    */
-  int send(long storeId, List<RaftMessage> messages);
+  int send(int loop, long storeId, List<RaftMessage> messages);
 
   /**
    * Streams a snapshot: {@code head} first, then the files of {@code source}.

@@ -13,8 +13,8 @@ import java.util.function.Consumer;
 public record SiteTransport(RaftTransport all, GlobalReplicationState replication)
     implements RaftTransport {
   @Override
-  public int send(long storeId, List<RaftMessage> messages) {
-    return replication.view().reaches(storeId) ? all.send(storeId, messages) : 0;
+  public int send(int loop, long storeId, List<RaftMessage> messages) {
+    return replication.view().reaches(storeId) ? all.send(loop, storeId, messages) : 0;
   }
 
   @Override

@@ -16,7 +16,7 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The stream of Raft messages to one store, with a bounded queue in front of it. */
+/** A stream of Raft messages to one store, with a bounded queue in front of it. */
 final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLink.class);
 
@@ -44,11 +44,12 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
    */
   StoreLink(
       long storeId,
+      int number,
       Dialer dialer,
       MemoryQuota quota,
       IntSupplier frameMessagesMax,
       LongConsumer unreachable) {
-    super(storeId, dialer, TikvGrpc.getBatchRaftMethod());
+    super(storeId, number, dialer, TikvGrpc.getBatchRaftMethod());
     this.quota = quota;
     this.frameMessagesMax = frameMessagesMax;
     this.unreachable = unreachable;

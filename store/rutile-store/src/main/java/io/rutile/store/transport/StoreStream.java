@@ -51,6 +51,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   final long storeId;
+  private final String connection;
   private final Dialer dialer;
   private final MethodDescriptor<F, R> method;
   private State state = State.IDLE;
@@ -61,7 +62,11 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   private volatile int stepsLeft;
 
-  StoreStream(long storeId, Dialer dialer, MethodDescriptor<F, R> method) {
+  /**
+   * @param number tells the streams of one method to one store apart
+   */
+  StoreStream(long storeId, int number, Dialer dialer, MethodDescriptor<F, R> method) {
+    this.connection = method.getFullMethodName() + "#" + number;
     this.storeId = storeId;
     this.dialer = dialer;
     this.method = method;
@@ -195,7 +200,7 @@ abstract class StoreStream<F extends MessageLite, R> {
 
   private void open(Store store) {
     String address = addressOf(store);
-    Channel own = dialer.channels().channel(target(address), method.getFullMethodName());
+    Channel own = dialer.channels().channel(target(address), connection);
     Call opened = new Call(address, own.newCall(method, CallOptions.DEFAULT));
     ClientCalls.asyncClientStreamingCall(opened.grpc, opened);
     synchronized (this) {

@@ -41,7 +41,7 @@ class ApplyWorkerTest {
   private final Queue<Runnable> installs = new ArrayDeque<>();
   private final List<String> events = new ArrayList<>();
   private final MemoryKvEngine engine = new MemoryKvEngine();
-  private final ApplyWorker worker = new ApplyWorker("apply-test", services());
+  private final ApplyWorker worker = new ApplyWorker(0, services());
 
   private ApplyServices services() {
     return new ApplyServices(

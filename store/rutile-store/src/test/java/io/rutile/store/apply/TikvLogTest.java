@@ -68,7 +68,7 @@ class TikvLogTest {
     engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small());
     worker =
         new ApplyWorker(
-            "apply-test",
+            0,
             new ApplyServices(
                 engine,
                 new RegionDirectory(),

@@ -10,7 +10,7 @@ import java.util.function.Consumer;
 /** The transport of a store that is alone: everything gets lost. */
 public final class NoTransport implements RaftTransport {
   @Override
-  public int send(long storeId, List<RaftMessage> messages) {
+  public int send(int loop, long storeId, List<RaftMessage> messages) {
     return 0;
   }
 

@@ -178,7 +178,7 @@ public final class SimNetwork {
     }
 
     @Override
-    public int send(long to, List<RaftMessage> messages) {
+    public int send(int loop, long to, List<RaftMessage> messages) {
       for (RaftMessage message : manners.onSend(messages)) {
         long from = message.getFromPeer().getStoreId();
         if (!raftCut.contains(new Link(from, to))) {

@@ -49,7 +49,7 @@ class StoreLinkTest {
       List<StoreLink> links = new ArrayList<>();
       List<Integer> queued = new ArrayList<>();
       for (int store = 1; store <= 9; store++) {
-        links.add(new StoreLink(store, dialer, quota, () -> 256, id -> {}));
+        links.add(new StoreLink(store, 0, dialer, quota, () -> 256, id -> {}));
         queued.add(links.getLast().send(Collections.nCopies(100, large)));
       }
       assertThat(queued).containsExactly(64, 32, 16, 8, 4, 2, 1, 1, 1);
@@ -69,6 +69,7 @@ class StoreLinkTest {
       StoreLink link =
           new StoreLink(
               1,
+              0,
               new StoreStream.Dialer(
                   channels, pd(CompletableFuture.completedFuture(store)), timers),
               quota,
@@ -98,6 +99,7 @@ class StoreLinkTest {
       StoreLink link =
           new StoreLink(
               1,
+              0,
               new StoreStream.Dialer(channels, failing, timers),
               quota,
               () -> 256,
@@ -119,7 +121,7 @@ class StoreLinkTest {
     PdGateway broken = pd(CompletableFuture.completedFuture(null));
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       var dialer = new StoreStream.Dialer(channels, broken, new ManualTimers(0));
-      new StoreLink(1, dialer, quota, () -> 256, reported::add).send(List.of(large));
+      new StoreLink(1, 0, dialer, quota, () -> 256, reported::add).send(List.of(large));
       assertThat(reported).containsExactly(1L);
     }
   }

@@ -124,6 +124,11 @@ final class CountingEngine extends ForwardingEngine {
     }
 
     @Override
+    public void setLane(int lane) {
+      batch.setLane(lane);
+    }
+
+    @Override
     public void put(Cf cf, byte[] key, byte[] value) {
       if (cf == Cf.DEFAULT) {
         values++;

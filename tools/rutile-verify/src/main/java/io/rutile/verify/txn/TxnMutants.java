@@ -188,7 +188,7 @@ public final class TxnMutants {
         mutant("lock not in the index", STAGING + "StoredLocks$Replay", "put", doNothing()),
         mutant(
             "release of a stored lock is dropped",
-            STAGING + "StagingArea$Contents",
+            STAGING + "StagedEngine",
             "mayBeStored",
             insteadOfCall("StoredLocks", "mayContain", code -> code.pop2().iconst_0())));
   }

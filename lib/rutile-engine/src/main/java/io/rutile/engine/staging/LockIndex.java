@@ -1,0 +1,179 @@
+package io.rutile.engine.staging;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.WriteBatch;
+import io.rutile.engine.batch.EncodedBatch;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.locks.Lock;
+import java.util.concurrent.locks.ReadWriteLock;
+import java.util.concurrent.locks.ReentrantLock;
+import java.util.concurrent.locks.ReentrantReadWriteLock;
+import java.util.function.UnaryOperator;
+
+/**
+ * Makes all changes to the engine's lock CF, and keeps the {@link StoredLocks} in step: a lock is
+ * listed before the engine has it, and until the engine has counted its deletion.
+ *
+ * <p>Thread-safe. Lanes have no keys in common, so their writes run concurrently.
+ */
+final class LockIndex {
+  private static final long PATIENCE_MILLIS = 20;
+
+  private final KvEngine engine;
+  private final ReentrantLock scanning = new ReentrantLock();
+
+  /** Shared by the writes of lanes, and exclusive for changes that may touch any key. */
+  private final ReadWriteLock writes = new ReentrantReadWriteLock();
+
+  /** Ingests and file deletions in flight. Guarded by {@link #writes}. */
+  private int fileChanges;
+
+  private volatile StoredLocks locks;
+
+  LockIndex(KvEngine engine, int maxKeys) {
+    this.engine = engine;
+    this.locks = StoredLocks.unknown(maxKeys);
+  }
+
+  StoredLocks locks() {
+    return locks;
+  }
+
+  private synchronized void update(UnaryOperator<StoredLocks> change) {
+    locks = change.apply(locks);
+  }
+
+  /** Writes a batch to the engine, unsynced. */
+  void write(int lane, EncodedBatch batch) {
+    if (!batch.touches(Cf.LOCK)) {
+      engine.write(batch, false);
+      return;
+    }
+    holding(
+        lane == WriteBatch.SHARED_LANE ? writes.writeLock() : writes.readLock(),
+        () -> {
+          update(now -> now.during(batch));
+          try {
+            engine.write(batch, false);
+          } catch (RuntimeException e) {
+            update(now -> now.during(batch)); // another lane may have folded its keys
+            throw e;
+          }
+          update(now -> now.after(batch, _ -> true));
+        });
+  }
+
+  /**
+   * Writes a batch that adds no locks. It may wait for a flush, so other writers continue
+   * meanwhile.
+   */
+  void deleteRanges(EncodedBatch batch, boolean sync) {
+    engine.write(batch, sync);
+    holding(writes.writeLock(), () -> update(now -> now.after(batch, this::isAbsent)));
+  }
+
+  /** Runs a change after which the range may hold any locks. */
+  void changeFiles(KeyRange range, Runnable change) {
+    forget(range, 1);
+    try {
+      change.run();
+    } finally {
+      forget(range, -1);
+    }
+  }
+
+  private void forget(KeyRange range, int begun) {
+    holding(
+        writes.writeLock(),
+        () -> {
+          fileChanges += begun;
+          update(now -> now.forgetting(range.start(), range.end()));
+        });
+  }
+
+  private static void holding(Lock lock, Runnable work) {
+    lock.lock();
+    try {
+      work.run();
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  /** Whether the engine is certain to have no such lock. */
+  private boolean isAbsent(byte[] key) {
+    try {
+      return engine.get(Cf.LOCK, key) == null;
+    } catch (EngineException e) {
+      return false; // Readers of the key report the error.
+    }
+  }
+
+  /** Finds the locks of unknown ranges, for as long as they fit. */
+  void scanUnknownRanges() {
+    if (!scanning.tryLock()) {
+      return;
+    }
+    try {
+      int budget = locks.room() / 2;
+      for (StoredLocks.Unknown range : locks.unknownRanges()) {
+        if (budget > 0 && range.isDue()) {
+          budget -= scan(range, budget);
+        }
+      }
+    } finally {
+      scanning.unlock();
+    }
+  }
+
+  /** Returns the weight of the keys that it has read. */
+  private int scan(StoredLocks.Unknown range, int limit) {
+    long before = engine.changes();
+    List<byte[]> found = new ArrayList<>();
+    int weight = 0;
+    ReadOptions once = ReadOptions.DEFAULT.withFillCache(false);
+    try (EngineIterator locks = engine.iterator(Cf.LOCK, range.start, range.end, once)) {
+      for (locks.seekToFirst(); locks.valid() && weight <= limit; locks.next()) {
+        found.add(locks.key());
+        weight += StoredLocks.weightOf(found.getLast());
+      }
+      if (weight > limit) {
+        range.postpone();
+      } else {
+        resolve(range, found, before);
+      }
+    } catch (EngineException e) {
+      range.postpone(); // Readers of the range report the error.
+    }
+    return weight;
+  }
+
+  /** Gives up if a writer hangs, so that the caller does not. */
+  private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
+    try {
+      if (!writes.writeLock().tryLock(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+        return;
+      }
+    } catch (InterruptedException e) {
+      Thread.currentThread().interrupt();
+      return;
+    }
+    try {
+      if (engine.changes() != changesBefore) {
+        found.removeIf(this::isAbsent);
+      }
+      if (fileChanges == 0) {
+        update(now -> now.resolving(range, found));
+      }
+    } finally {
+      writes.writeLock().unlock();
+    }
+  }
+}
