@@ -207,6 +207,7 @@ public record TikvConfig(
     items.put(
         "rocksdb.max-total-wal-size",
         String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));
+    items.put("gc.num-threads", String.valueOf(Math.clamp(cores / 4, 2, 8)));
     String jobs = "rocksdb.max-background-jobs";
     int jobCount = open.contains(jobs) ? Math.clamp(cores - 1, 2, 9) : rocksdb.maxBackgroundJobs();
     items.put(jobs, String.valueOf(jobCount));

@@ -12,7 +12,6 @@ import io.rutile.engine.api.CompactionCost;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -64,13 +63,12 @@ public final class CompactionScheduler {
   }
 
   /**
-   * @param worker a pool of one thread
    * @param regions tell this store's turn
    */
   public record Parts(
       KvEngine engine,
       LocalRegions regions,
-      TaskPool worker,
+      GcThreads threads,
       Clock clock,
       Timers timers,
       MetricRegistry metrics) {}
@@ -163,9 +161,16 @@ public final class CompactionScheduler {
       return;
     }
     queue.remove(next);
-    Outcome outcome = next.abandoned.getAsBoolean() ? Outcome.ABANDONED : run(next);
-    onWorker(() -> next.done.accept(outcome));
-    onWorker(this::step);
+    parts
+        .threads()
+        .pool()
+        .resume(
+            Priority.LOW,
+            () -> {
+              Outcome outcome = next.abandoned.getAsBoolean() ? Outcome.ABANDONED : run(next);
+              onWorker(() -> next.done.accept(outcome));
+              onWorker(this::step);
+            });
   }
 
   private boolean isDue(Queued queued) {
@@ -203,6 +208,6 @@ public final class CompactionScheduler {
   }
 
   private void onWorker(Runnable task) {
-    parts.worker().resume(Priority.LOW, task);
+    parts.threads().worker().resume(Priority.LOW, task);
   }
 }

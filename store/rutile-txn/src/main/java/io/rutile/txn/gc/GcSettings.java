@@ -16,6 +16,13 @@ public record GcSettings(
             online = true)
         int batchKeys,
     @Setting(
+            key = "num-threads",
+            about = "Number of threads that scan for old versions and delete them.",
+            byDefault = "2",
+            derived = true,
+            online = true)
+        int threads,
+    @Setting(
             key = "max-write-bytes-per-sec",
             about = "Maximum bytes per second that GC writes; 0 means no limit.",
             byDefault = "0",
@@ -55,6 +62,11 @@ public record GcSettings(
             byDefault = "10s",
             internal = true)
         Duration pollInterval) {
+  private static final int THREADS_MAX = 64;
+
+  public GcSettings {
+    threads = Math.clamp(threads, 1, THREADS_MAX);
+  }
 
   /** A region is compacted when its garbage reaches any of these thresholds. */
   @Section("gc.auto-compaction")

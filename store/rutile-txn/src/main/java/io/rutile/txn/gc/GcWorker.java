@@ -8,7 +8,6 @@ import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
 import java.util.OptionalLong;
 import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -19,7 +18,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Polls the safe point, hands it to the {@link VersionFilter}, and runs one round after another:
- * first {@link LocalCollection}, then a {@link GcJob}.
+ * first {@link LocalCollection}, then a {@link GcJob}. Polling continues during a round, which can
+ * take hours.
  *
  * <p>Threads: each step is a task of the given worker and queues the next, so the state has one
  * owner at a time.
@@ -30,8 +30,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   /**
    * What the worker works with.
    *
-   * @param worker a pool of one thread
-   * @param scans runs the steps that read and delete, on {@code worker}
+   * @param scans runs steps on the worker, at the pace of background work
    * @param local the regions of which this store has a peer
    * @param filter drops versions in {@code engine}'s compactions
    */
@@ -40,7 +39,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
       LocalRegions local,
       KvEngine engine,
       VersionFilter filter,
-      TaskPool worker,
+      GcThreads threads,
       Executor scans,
       Clock clock,
       Timers timers,
@@ -65,6 +64,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   private volatile GcJob job = GcJob.NONE;
   private volatile @Nullable RetentionGuard guard;
   private volatile boolean closed;
+  private volatile boolean inRound;
   private volatile Timers.Timeout nextPoll = () -> false;
 
   /**
@@ -85,11 +85,12 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
             new CompactionScheduler.Parts(
                 parts.engine(),
                 parts.local(),
-                parts.worker(),
+                parts.threads(),
                 parts.clock(),
                 parts.timers(),
                 parts.metrics()));
-    this.local = new LocalCollection(runtime());
+    this.local = new LocalCollection(runtime(), parts.threads());
+    parts.threads().resize(settings.threads());
     parts.filter().bind(parts.engine(), local.reportedRows(), metrics);
     parts.filter().setOn(settings.compactionFilter() && !settings.isPaused());
   }
@@ -132,6 +133,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   /** Changes what can change while it runs: everything. */
   public void setSettings(GcSettings changed) {
     settings = changed;
+    parts.threads().resize(changed.threads());
     parts.filter().setOn(changed.compactionFilter() && !changed.isPaused());
   }
 
@@ -161,7 +163,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
           if (safePoints == null) {
             LOG.debug("failed to get the GC safe point from PD", failure);
             pollLater();
-          } else if (!parts.worker().offer(Priority.LOW, () -> beginRound(safePoints, before))) {
+          } else if (!parts
+              .threads()
+              .worker()
+              .offer(Priority.LOW, () -> onSafePoints(safePoints, before))) {
             pollLater();
           }
         });
@@ -173,12 +178,11 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     }
   }
 
-  private void beginRound(SafePoints safePoints, int foreignBefore) {
+  private void onSafePoints(SafePoints safePoints, int foreignBefore) {
+    pollLater();
     if (!saveRetention(safePoints)) {
-      pollLater();
       return;
     }
-    metrics.safePoint.set(safePoints.cluster());
     Collected last = collected;
     long newest = safePoints.newest();
     if (last != null && Long.compareUnsigned(newest, last.upTo()) < 0) {
@@ -186,7 +190,15 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     }
     collected = new Collected(newest, foreignBefore); // before anything is removed for it
     parts.filter().setSafePoints(safePoints);
+    if (!inRound) {
+      beginRound(safePoints);
+    }
+  }
+
+  private void beginRound(SafePoints safePoints) {
+    inRound = true;
     metrics.working.set(1);
+    metrics.safePoint.set(safePoints.cluster());
     local.round(parts.local().all(), safePoints, () -> job.round(safePoints, this::endRound));
   }
 
@@ -205,7 +217,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
 
   private void endRound() {
     metrics.working.set(0);
-    pollLater();
+    inRound = false;
   }
 
   /** Ends the round after the batch in flight. */

@@ -21,6 +21,7 @@ import java.util.Deque;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -41,8 +42,8 @@ import org.slf4j.LoggerFactory;
  * several regions are gathered in a {@link CompactionPlan}, and run by the {@link
  * CompactionScheduler}.
  *
- * <p>Threads: rounds and their steps are tasks of the worker, one after the other; a step blocks it
- * for one batch or one compaction.
+ * <p>Threads: the worker owns all state, and has the {@link GcThreads} scan several regions at a
+ * time.
  */
 final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
@@ -64,6 +65,7 @@ final class LocalCollection {
 
   private final KvEngine engine;
   private final LocalRemover remover;
+  private final GcThreads threads;
   private final CompactionScheduler compactions;
   private final Clock clock;
   private final GcMetrics metrics;
@@ -73,7 +75,8 @@ final class LocalCollection {
   private final ReportedRows reportedRows;
   private long reclaimedNanos;
 
-  LocalCollection(GcRuntime runtime) {
+  LocalCollection(GcRuntime runtime, GcThreads threads) {
+    this.threads = threads;
     this.engine = runtime.engine();
     this.schedule = new SurveySchedule(engine);
     this.remover = runtime.remover();
@@ -84,7 +87,12 @@ final class LocalCollection {
     this.settings = runtime.settings();
     this.stopped = runtime.stopped();
     this.reportedRows =
-        new ReportedRows(remover, metrics, stopped, this::onRemoved, ReportedRows.MAX_QUEUED_BYTES);
+        new ReportedRows(
+            new ReportedRows.Runner(remover, threads, () -> settings.get().threads()),
+            metrics,
+            stopped,
+            this::onRemoved,
+            ReportedRows.MAX_QUEUED_BYTES);
   }
 
   /** Where the compaction filter reports. */
@@ -98,6 +106,7 @@ final class LocalCollection {
     Deque<History> due = new ArrayDeque<>();
     try {
       schedule.update(regions, reportedRows.takeMissed());
+      reportedRows.setRegionStarts(schedule.regionStarts());
       due.addAll(schedule.due(safePoints, current));
       due.removeIf(history ->
           history.declined != null
@@ -108,9 +117,16 @@ final class LocalCollection {
     }
     metrics.processed.set(0);
     metrics.skipped.set(regions.size() - due.size());
-    boolean reclaims = clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS;
-    Runnable last = reclaims ? () -> reclaimSpace(RECLAIM_RANGES, done) : done;
-    new Batch(new Round(due, safePoints, current.compactionFilter(), last)).scanNext();
+    new Batch(new Round(due, safePoints, current.compactionFilter(), () -> reclaimIfDue(done)))
+        .scanNext();
+  }
+
+  private void reclaimIfDue(Runnable then) {
+    if (clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS) {
+      reclaimSpace(RECLAIM_RANGES, then);
+    } else {
+      then.run();
+    }
   }
 
   /**
@@ -175,6 +191,7 @@ final class LocalCollection {
     private final Map<Compaction, Outcome> skipped = new HashMap<>();
 
     private int pending;
+    private int scanning;
 
     /** Records the results that hold only after the compactions. */
     private final List<Runnable> afterCompactions = new ArrayList<>();
@@ -185,14 +202,25 @@ final class LocalCollection {
 
     void scanNext() {
       Deque<History> due = round.due();
-      if (stopped.getAsBoolean() || (due.isEmpty() && afterCompactions.isEmpty())) {
-        round.done().run();
-      } else if (due.isEmpty() || afterCompactions.size() == PLANNED_REGIONS) {
-        compact();
-      } else {
+      boolean stops = stopped.getAsBoolean();
+      int room = Math.min(settings.get().threads(), PLANNED_REGIONS - afterCompactions.size());
+      List<Task> tasks = new ArrayList<>();
+      for (; !stops && scanning < room && !due.isEmpty(); scanning++) {
         metrics.tasks.increment();
-        new Task(due.remove(), this).begin();
+        tasks.add(new Task(due.remove(), this));
       }
+      if (scanning > 0) {
+        tasks.forEach(Task::begin);
+      } else if (stops || afterCompactions.isEmpty()) {
+        round.done().run();
+      } else {
+        compact();
+      }
+    }
+
+    void onScanEnded() {
+      scanning--;
+      scanNext();
     }
 
     private void compact() {
@@ -250,7 +278,7 @@ final class LocalCollection {
     }
 
     private void nextBatch() {
-      remover.after(0, new Batch(round)::scanNext);
+      remover.after(0, () -> reclaimIfDue(new Batch(round)::scanNext));
     }
   }
 
@@ -286,7 +314,23 @@ final class LocalCollection {
 
     /** Queues the next step, behind the write limit for the bytes just written. */
     private void then(long writtenBytes, Runnable step) {
-      remover.afterWriting(writtenBytes, guarded(step, this::logFailure, batch::scanNext));
+      remover.afterWriting(writtenBytes, guarded(step, this::logFailure, batch::onScanEnded));
+    }
+
+    /** Runs a step that blocks, unless GC has stopped by then, and continues on the worker. */
+    private <R> void offload(Supplier<R> step, Consumer<R> next) {
+      threads.run(
+          () -> stopped.getAsBoolean() ? Optional.<R>empty() : Optional.of(step.get()),
+          result ->
+              result.ifPresentOrElse(
+                  value ->
+                      guarded(() -> next.accept(value), this::logFailure, batch::onScanEnded).run(),
+                  batch::onScanEnded),
+          e -> {
+            metrics.failures.increment();
+            logFailure(e);
+            batch.onScanEnded();
+          });
     }
 
     private void logFailure(RuntimeException e) {
@@ -294,12 +338,19 @@ final class LocalCollection {
     }
 
     private void survey(VersionSurvey counts, byte[] from) {
-      long before = counts.records();
-      byte[] next;
-      try (EngineSnapshot snapshot = engine.snapshot()) {
-        next = counts.look(snapshot, from, end, MAX_BATCH_SCANNED);
-      }
-      metrics.scannedRecords.add(counts.records() - before);
+      offload(
+          () -> {
+            long before = counts.records();
+            try (EngineSnapshot snapshot = engine.snapshot()) {
+              byte[] next = counts.look(snapshot, from, end, MAX_BATCH_SCANNED);
+              metrics.scannedRecords.add(counts.records() - before);
+              return Optional.ofNullable(next);
+            }
+          },
+          next -> onSurveyed(counts, next.orElse(null)));
+    }
+
+    private void onSurveyed(VersionSurvey counts, byte @Nullable [] next) {
       if (next != null) {
         then(0, () -> survey(counts, next));
       } else if (survey == null) {
@@ -320,11 +371,16 @@ final class LocalCollection {
               settings.get().batchKeys(),
               GarbageSweep.MAX_BATCH_BYTES,
               MAX_BATCH_SCANNED);
-      GarbageSweep.Batch swept =
-          remover.remove(snapshot ->
-              survey == null
-                  ? VersionSweep.next(snapshot, from, end, aim)
-                  : VersionSweep.nextLeftovers(snapshot, from, end, aim));
+      offload(
+          () ->
+              remover.remove(snapshot ->
+                  survey == null
+                      ? VersionSweep.next(snapshot, from, end, aim)
+                      : VersionSweep.nextLeftovers(snapshot, from, end, aim)),
+          this::onSwept);
+    }
+
+    private void onSwept(GarbageSweep.Batch swept) {
       onRemoved(swept);
       wrote |= !swept.modifies().isEmpty();
       dueAt = Long.compareUnsigned(swept.dueAt(), dueAt) < 0 ? swept.dueAt() : dueAt;
@@ -410,7 +466,7 @@ final class LocalCollection {
         record.run();
       }
       metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
-      remover.after(0, batch::scanNext);
+      remover.after(0, batch::onScanEnded);
     }
   }
 }

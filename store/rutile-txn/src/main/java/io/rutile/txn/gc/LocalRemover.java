@@ -25,7 +25,7 @@ import java.util.function.Function;
  * <p>A removal is one atomic batch, so a write record and its value disappear together. Batches are
  * not synced: a power loss brings both back.
  *
- * <p>Threads: the GC worker.
+ * <p>Thread-safe. Removals may overlap, since what is garbage in one snapshot stays garbage.
  */
 public final class LocalRemover {
   /** The outcome of a decision: keys to delete, as they are on disk. */

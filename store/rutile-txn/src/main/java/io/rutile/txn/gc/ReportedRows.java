@@ -8,8 +8,15 @@ import io.rutile.txn.command.action.TxnChanges;
 import java.util.ArrayDeque;
 import java.util.Deque;
 import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
+import java.util.function.IntSupplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,11 +26,11 @@ import org.slf4j.LoggerFactory;
  *
  * <p>A report is only a hint: the garbage is still on disk, complete with its write records, so a
  * report lost in a crash or shutdown leaks nothing. The queue is bounded by bytes. Rows that do not
- * fit, or whose removal fails, are folded into one key range, which {@link LocalCollection} sweeps
- * in its next round.
+ * fit, or whose removal fails, are folded into one key range per region, which {@link
+ * LocalCollection} sweeps in its next round.
  *
- * <p>Threads: compaction threads report and never wait for the worker; the worker removes. The
- * queue is guarded by this.
+ * <p>Threads: compaction threads report and never wait for the worker; the {@link GcThreads}
+ * remove. The queue is guarded by this.
  */
 final class ReportedRows implements VersionFilter.Leftovers {
   private static final Logger LOG = LoggerFactory.getLogger(ReportedRows.class);
@@ -39,6 +46,12 @@ final class ReportedRows implements VersionFilter.Leftovers {
     }
   }
 
+  /**
+   * @param concurrency how many reports are collected at a time
+   */
+  record Runner(LocalRemover remover, GcThreads threads, IntSupplier concurrency) {}
+
+  private final Runner runner;
   private final LocalRemover remover;
   private final GcMetrics metrics;
   private final BooleanSupplier stopped;
@@ -46,20 +59,24 @@ final class ReportedRows implements VersionFilter.Leftovers {
   private final long maxQueuedBytes;
   private final Deque<Report> queue = new ArrayDeque<>();
   private long queuedBytes;
-  private boolean draining;
-  private @Nullable KeyRange missed;
+  private int collectors;
+  private NavigableSet<byte[]> regionStarts = new TreeSet<>(Bytes.ORDER);
+
+  /** By the start of their region. */
+  private final Map<byte[], KeyRange> missed = new TreeMap<>(Bytes.ORDER);
 
   /**
    * @param stopped whether GC is paused or closed
    * @param onRemoved told of each batch, on the worker
    */
   ReportedRows(
-      LocalRemover remover,
+      Runner runner,
       GcMetrics metrics,
       BooleanSupplier stopped,
       Consumer<GarbageSweep.Batch> onRemoved,
       long maxQueuedBytes) {
-    this.remover = remover;
+    this.runner = runner;
+    this.remover = runner.remover();
     this.metrics = metrics;
     this.stopped = stopped;
     this.onRemoved = onRemoved;
@@ -74,7 +91,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
     }
   }
 
-  /** Returns whether the caller has to start the worker. */
+  /** Returns whether the caller has to start a collector. */
   private synchronized boolean enqueue(Report report) {
     long bytes = report.bytes();
     if (queuedBytes + bytes > maxQueuedBytes) {
@@ -83,15 +100,15 @@ final class ReportedRows implements VersionFilter.Leftovers {
     }
     queue.add(report);
     queuedBytes += bytes;
-    boolean idle = !draining;
-    draining = true;
-    return idle;
+    boolean starts = collectors < runner.concurrency().getAsInt();
+    collectors += starts ? 1 : 0;
+    return starts;
   }
 
   private synchronized @Nullable Report dequeue() {
     Report report = queue.poll();
     if (report == null) {
-      draining = false;
+      collectors--;
     } else {
       queuedBytes -= report.bytes();
     }
@@ -100,20 +117,30 @@ final class ReportedRows implements VersionFilter.Leftovers {
 
   private synchronized void miss(List<byte[]> rows) {
     metrics.reportedRowsWasted.add(rows.size());
-    byte[] start = rows.getFirst();
-    byte[] end = Bytes.next(rows.getLast());
-    if (missed != null) {
-      start = Bytes.compare(missed.start(), start) < 0 ? missed.start() : start;
-      end = Bytes.compare(missed.end(), end) > 0 ? missed.end() : end;
+    for (byte[] row : rows) {
+      byte[] region = Objects.requireNonNullElse(regionStarts.floor(row), Bytes.EMPTY);
+      missed.merge(region, new KeyRange(row, Bytes.next(row)), ReportedRows::spanning);
     }
-    missed = new KeyRange(start, end);
   }
 
-  /** A range of on-disk keys that covers every row missed since the last call; null if none. */
-  synchronized @Nullable KeyRange takeMissed() {
-    KeyRange range = missed;
-    missed = null;
-    return range;
+  private static KeyRange spanning(KeyRange one, KeyRange other) {
+    return new KeyRange(
+        Bytes.compare(one.start(), other.start()) < 0 ? one.start() : other.start(),
+        Bytes.compare(one.end(), other.end()) > 0 ? one.end() : other.end());
+  }
+
+  /**
+   * @param starts the regions' first keys as on disk; not modified afterwards
+   */
+  synchronized void setRegionStarts(NavigableSet<byte[]> starts) {
+    regionStarts = starts;
+  }
+
+  /** Ranges of on-disk keys that cover every row missed since the last call. */
+  synchronized List<KeyRange> takeMissed() {
+    List<KeyRange> ranges = List.copyOf(missed.values());
+    missed.clear();
+    return ranges;
   }
 
   private void collectNext() {
@@ -127,23 +154,30 @@ final class ReportedRows implements VersionFilter.Leftovers {
   }
 
   private void collect(Report report) {
-    if (stopped.getAsBoolean()) {
-      miss(report.rows());
-      remover.after(0, this::collectNext);
-      return;
-    }
-    GarbageSweep.Batch batch;
-    try {
-      batch = remover.remove(snapshot -> decide(snapshot, report));
-    } catch (RuntimeException e) {
-      LOG.atWarn()
-          .addKeyValue("keys", report.rows().size())
-          .setCause(e)
-          .log("failed to GC keys reported by the compaction filter, will retry");
-      miss(report.rows());
-      remover.after(0, this::collectNext);
-      return;
-    }
+    runner
+        .threads()
+        .run(
+            () ->
+                stopped.getAsBoolean()
+                    ? Optional.<GarbageSweep.Batch>empty()
+                    : Optional.of(remover.remove(snapshot -> decide(snapshot, report))),
+            removed ->
+                removed.ifPresentOrElse(batch -> onCollected(report, batch), () -> skip(report)),
+            e -> {
+              LOG.atWarn()
+                  .addKeyValue("keys", report.rows().size())
+                  .setCause(e)
+                  .log("failed to GC keys reported by the compaction filter, will retry");
+              skip(report);
+            });
+  }
+
+  private void skip(Report report) {
+    miss(report.rows());
+    remover.after(0, this::collectNext);
+  }
+
+  private void onCollected(Report report, GarbageSweep.Batch batch) {
     onRemoved.accept(batch);
     byte[] next = batch.next();
     List<byte[]> rest =

@@ -12,6 +12,8 @@ import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Objects;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
@@ -98,7 +100,7 @@ final class SurveySchedule {
   }
 
   private Map<Long, History> byId = new HashMap<>();
-  private final TreeMap<byte[], History> byStart = new TreeMap<>(Bytes.ORDER);
+  private TreeMap<byte[], History> byStart = new TreeMap<>(Bytes.ORDER);
   private long credit;
   private final KvEngine engine;
   private final SavedSurveys saved;
@@ -127,12 +129,12 @@ final class SurveySchedule {
   }
 
   /** Follows splits, merges and moves; called before each round. */
-  void update(List<LocalRegion> regions, @Nullable KeyRange missed) {
+  void update(List<LocalRegion> regions, List<KeyRange> missed) {
     Map<Long, Mark> unseen = restored == null ? saved.load() : restored;
     restored = unseen;
     Map<Long, History> known = byId;
     byId = new HashMap<>();
-    byStart.clear();
+    byStart = new TreeMap<>(Bytes.ORDER);
     for (LocalRegion region : regions) {
       History history = known.remove(region.id());
       if (history == null) {
@@ -140,16 +142,26 @@ final class SurveySchedule {
         history.mark = unseen.remove(region.id());
       }
       history.region = region;
-      byte[] start = KeyCodec.dataKey(region.start());
-      byte[] end = KeyCodec.dataEndKey(region.end());
-      if (missed != null && Bytes.overlap(start, end, missed.start(), missed.end())) {
+      byId.put(region.id(), history);
+      byStart.put(KeyCodec.dataKey(region.start()), history);
+    }
+    missed.forEach(this::onMissed);
+    known.keySet().forEach(saved::forget);
+  }
+
+  private void onMissed(KeyRange rows) {
+    byte[] first = Objects.requireNonNullElse(byStart.floorKey(rows.start()), rows.start());
+    for (History history : byStart.subMap(first, rows.end()).values()) {
+      if (Bytes.compare(rows.start(), KeyCodec.dataEndKey(history.region.end())) < 0) {
         history.missedRows = true;
         history.mark = null;
       }
-      byId.put(region.id(), history);
-      byStart.put(start, history);
     }
-    known.keySet().forEach(saved::forget);
+  }
+
+  /** The regions' first keys as on disk. Later updates do not change the result. */
+  NavigableSet<byte[]> regionStarts() {
+    return byStart.navigableKeySet();
   }
 
   /** GC deleted the value under this on-disk key; only a compaction will free its space. */

@@ -16,6 +16,7 @@ import io.rutile.txn.deadlock.DeadlockDetector;
 import io.rutile.txn.gc.CompactionScheduler;
 import io.rutile.txn.gc.GcJob;
 import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.GcThreads;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.RangeDestroyer;
@@ -60,8 +61,8 @@ import org.jspecify.annotations.Nullable;
  * The transaction layer of one store, put together: pools, scheduler, concurrency manager, and the
  * facades {@link RawKv} and {@link TxnKv} in front of them.
  *
- * <p>Owns the threads {@code read-i}, {@code scheduler-i} and {@code gc-worker-0}. Close it before
- * the RaftKv and the engine: it answers what it has taken in first.
+ * <p>Owns the threads {@code read-i}, {@code scheduler-i}, {@code gc-worker-0} and {@code
+ * gc-task-i}. Close it before the RaftKv and the engine: it answers what it has taken in first.
  */
 public final class TxnStorage implements AutoCloseable {
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -75,6 +76,7 @@ public final class TxnStorage implements AutoCloseable {
   private final TxnScheduler scheduler;
   private final WriteQuota clientWrites;
   private final TaskPool gcWorker;
+  private final TaskPool gcPool;
   private final RangeDestroyer destroyer;
   private final PipelinedTxns pipelined = new PipelinedTxns();
   private final DeadlockDetector detector;
@@ -181,6 +183,7 @@ public final class TxnStorage implements AutoCloseable {
             new BatchedCausalTimestamps(options.oracle()::allocate, options.clock()));
     raw = new RawKvFacade(options.raftKv(), readPools, rawService, metrics);
     gcWorker = options.pools().create("gc-worker", 1, RangeDestroyer.MAX_QUEUED);
+    gcPool = options.pools().create("gc-task", 1, 1);
     destroyer = new RangeDestroyer(options.engine(), gcWorker);
     retention = new RetentionGuard(options.engine(), options.clock());
     readServices = new TxnRead.Services(concurrency, lockTables, retention, trackers);
@@ -281,7 +284,7 @@ public final class TxnStorage implements AutoCloseable {
                 local,
                 options.engine(),
                 filter,
-                gcWorker,
+                new GcThreads(gcPool, groups.quota().pacing(gcPool), gcWorker),
                 groups.quota().pacing(gcWorker),
                 options.clock(),
                 options.timers(),
@@ -531,6 +534,7 @@ public final class TxnStorage implements AutoCloseable {
     schedulerPool.close();
     readPool.close();
     queryPool.close();
+    gcPool.close();
     gcWorker.close();
   }
 }

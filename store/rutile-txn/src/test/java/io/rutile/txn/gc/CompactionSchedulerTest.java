@@ -48,7 +48,8 @@ class CompactionSchedulerTest {
     LocalRegions regions =
         () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 1, turn));
     return new CompactionScheduler(
-        new CompactionScheduler.Parts(engine, regions, pool, timers, timers, new MetricRegistry()));
+        new CompactionScheduler.Parts(
+            engine, regions, GcThreads.on(pool), timers, timers, new MetricRegistry()));
   }
 
   private void submit(CompactionScheduler scheduler, String name, double share, boolean overdue) {

@@ -135,6 +135,7 @@ class GcWorkerTest {
     GcSettings defaults = GcSettings.defaults();
     return new GcSettings(
         batchKeys,
+        3,
         bytesPerSecond,
         false,
         1.1,
@@ -158,7 +159,7 @@ class GcWorkerTest {
                 List::of,
                 history.engine,
                 new VersionFilter(),
-                gcThread,
+                GcThreads.on(gcThread),
                 gcThread,
                 timers,
                 timers,

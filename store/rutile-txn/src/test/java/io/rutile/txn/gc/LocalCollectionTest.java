@@ -49,7 +49,7 @@ class LocalCollectionTest {
   }
 
   private static GcSettings settings(boolean filter, GcSettings.CompactAt compactAt) {
-    return new GcSettings(4, 0, filter, 1.1, true, false, compactAt, POLL);
+    return new GcSettings(4, 3, 0, filter, 1.1, true, false, compactAt, POLL);
   }
 
   private GcWorker start(GcSettings settings) {
@@ -61,7 +61,7 @@ class LocalCollectionTest {
                 this::regions,
                 engine,
                 filter,
-                gcThread,
+                GcThreads.on(gcThread),
                 gcThread,
                 timers,
                 timers,
@@ -242,7 +242,7 @@ class LocalCollectionTest {
   void aRestorePausesGcByImportModeOrByANegativeRatio() {
     history.addKeys(new Random(3), 30);
     long garbage = history.garbageAt(200);
-    GcWorker worker = start(new GcSettings(4, 0, true, -1, true, false, SOON, POLL));
+    GcWorker worker = start(new GcSettings(4, 3, 0, true, -1, true, false, SOON, POLL));
     poll(200);
     engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
     assertThat(history.garbageAt(200)).isEqualTo(garbage);
@@ -300,7 +300,7 @@ class LocalCollectionTest {
                 List::of,
                 engine,
                 filter,
-                gcThread,
+                GcThreads.on(gcThread),
                 gcThread,
                 timers,
                 timers,

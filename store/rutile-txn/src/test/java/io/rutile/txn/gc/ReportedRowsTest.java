@@ -1,5 +1,6 @@
 package io.rutile.txn.gc;
 
+import java.util.TreeSet;
 import static io.rutile.txn.testing.GcFixture.T0;
 import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -37,7 +38,12 @@ class ReportedRowsTest {
     RateLimiter unlimited = new RateLimiter(() -> 0, store.timers);
     LocalRemover remover = new LocalRemover(engine, new QueuePool(), unlimited, store.timers);
     GcMetrics metrics = new GcMetrics(new MetricRegistry());
-    return new ReportedRows(remover, metrics, () -> false, batches::add, maxQueuedBytes);
+    return new ReportedRows(
+        new ReportedRows.Runner(remover, GcThreads.on(new QueuePool()), () -> 1),
+        metrics,
+        () -> false,
+        batches::add,
+        maxQueuedBytes);
   }
 
   private void putVersions(byte[] row, int count) {
@@ -54,12 +60,16 @@ class ReportedRowsTest {
     ReportedRows rows = collector(memory, 10);
     rows.report(List.of(row("m"), row("x")), SAFE_POINTS);
     rows.report(List.of(row("c"), row("d")), SAFE_POINTS);
-    assertThat(rows.takeMissed()).isEqualTo(new KeyRange(row("c"), Bytes.next(row("x"))));
-    assertThat(rows.takeMissed()).isNull();
+    assertThat(rows.takeMissed()).containsExactly(new KeyRange(row("c"), Bytes.next(row("x"))));
+    assertThat(rows.takeMissed()).isEmpty();
   }
 
-  @Test
-  void aFailedWriteKeepsRecordAndValueAndIsRemembered() {
+  @Test void missedRowsDoNotCoverTheRegionsBetweenThem() { ReportedRows rows = collector(memory, 10);
+TreeSet<byte[]> starts = new TreeSet<>(Bytes.ORDER); starts.addAll(List.of(row("a"), row("e"), row("w"))); rows.setRegionStarts(starts);
+rows.report(List.of(row("c"), row("d"), row("x")), SAFE_POINTS);
+assertThat(rows.takeMissed()).containsExactly(new KeyRange(row("c"), Bytes.next(row("d"))), new KeyRange(row("x"), Bytes.next(row("x")))); }
+
+@Test void aFailedWriteKeepsRecordAndValueAndIsRemembered() {
     putVersions(row("a"), 2);
     KvEngine failing =
         new ForwardingEngine(memory) {
@@ -71,7 +81,7 @@ class ReportedRowsTest {
     ReportedRows rows = collector(failing, ReportedRows.MAX_QUEUED_BYTES);
     rows.report(List.of(row("a")), SAFE_POINTS);
     assertThat(store.count(Cf.WRITE)).isEqualTo(store.count(Cf.DEFAULT)).isEqualTo(2);
-    assertThat(rows.takeMissed()).isEqualTo(new KeyRange(row("a"), Bytes.next(row("a"))));
+    assertThat(rows.takeMissed()).containsExactly(new KeyRange(row("a"), Bytes.next(row("a"))));
   }
 
   @Test

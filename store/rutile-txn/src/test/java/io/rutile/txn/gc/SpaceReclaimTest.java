@@ -74,7 +74,7 @@ class SpaceReclaimTest {
     GcSettings usual = GcSettings.defaults();
     worker.setSettings(
         new GcSettings(
-            512, 0, withFilter, 1.1, true, false, usual.compactAt(), usual.pollInterval()));
+            512, 3, 0, withFilter, 1.1, true, false, usual.compactAt(), usual.pollInterval()));
     fillTwiceAndThin(5000, 400);
     long before = sstBytes();
     store.safePoint = T0 + 100;
@@ -88,7 +88,7 @@ class SpaceReclaimTest {
     GcSettings usual = GcSettings.defaults();
     GcSettings.CompactAt oneMegabyte = new GcSettings.CompactAt(50_000, 20, 1 << 20);
     worker.setSettings(
-        new GcSettings(512, 0, true, 1.1, true, false, oneMegabyte, usual.pollInterval()));
+        new GcSettings(512, 3, 0, true, 1.1, true, false, oneMegabyte, usual.pollInterval()));
     write(1000, (batch, i) -> GcFixture.put(batch, row(i), T0, value(i < 10 ? 300_000 : 300)));
     write(10, (batch, i) -> delete(batch, i));
     store.safePoint = T0 + 100;
@@ -106,7 +106,7 @@ class SpaceReclaimTest {
     store.safePoint = T0 + 100;
     GcSettings usual = GcSettings.defaults();
     worker.setSettings(
-        new GcSettings(512, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
+        new GcSettings(512, 3, 0, true, 1.1, true, true, usual.compactAt(), usual.pollInterval()));
     new OrphanSweep(
             worker.runtime(), new OrphanSweep.Host(APIVersion.V1, new byte[] {1}, data -> false))
         .start();

@@ -71,7 +71,11 @@ class VersionFilterTest {
     LocalRemover remover =
         new LocalRemover(engine, new QueuePool(), new RateLimiter(() -> 0, timers), timers);
     return new ReportedRows(
-        remover, counts, () -> false, batch -> {}, ReportedRows.MAX_QUEUED_BYTES);
+        new ReportedRows.Runner(remover, GcThreads.on(new QueuePool()), () -> 1),
+        counts,
+        () -> false,
+        batch -> {},
+        ReportedRows.MAX_QUEUED_BYTES);
   }
 
   @Seeds(60)

@@ -12,6 +12,7 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.txn.gc.CompactionScheduler;
+import io.rutile.txn.gc.GcThreads;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import io.rutile.txn.testing.QueuePool;
 import java.nio.file.Path;
@@ -53,7 +54,12 @@ class TtlCheckerTest {
                 pool,
                 new CompactionScheduler(
                     new CompactionScheduler.Parts(
-                        engine, () -> regions, pool, clock, clock, new MetricRegistry())),
+                        engine,
+                        () -> regions,
+                        GcThreads.on(pool),
+                        clock,
+                        clock,
+                        new MetricRegistry())),
                 clock,
                 clock,
                 metrics),

@@ -11,6 +11,7 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.WriteBatch;
 import io.rutile.txn.gc.GcSettings;
+import io.rutile.txn.gc.GcThreads;
 import io.rutile.txn.gc.GcWorker;
 import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.SafePoints;
@@ -47,7 +48,7 @@ public final class GcFixture {
             () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, appliedIndex)),
             engine,
             filter,
-            pool,
+            GcThreads.on(pool),
             step -> pool.resume(Priority.LOW, step),
             timers,
             timers,

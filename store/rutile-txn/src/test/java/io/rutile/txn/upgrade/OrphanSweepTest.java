@@ -55,7 +55,7 @@ class OrphanSweepTest {
   private GcSettings settings(boolean sweeps) {
     GcSettings usual = GcSettings.defaults();
     return new GcSettings(
-        1, 0, true, 1.1, sweeps, assumeNoRawData, usual.compactAt(), usual.pollInterval());
+        1, 3, 0, true, 1.1, sweeps, assumeNoRawData, usual.compactAt(), usual.pollInterval());
   }
 
   private void sweep(APIVersion api) {

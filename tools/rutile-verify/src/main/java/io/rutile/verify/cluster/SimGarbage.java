@@ -81,7 +81,7 @@ final class SimGarbage {
   /** How a store collects. */
   GcSettings settings(int store) {
     boolean filter = way == Way.COMPACTIONS || (way == Way.MIXED && store % 2 == 0);
-    return new GcSettings(BATCH_KEYS, 0, filter, 1.1, false, false, AT_ONCE, pollInterval);
+    return new GcSettings(BATCH_KEYS, 3, 0, filter, 1.1, false, false, AT_ONCE, pollInterval);
   }
 
   SafePoints inForce() {

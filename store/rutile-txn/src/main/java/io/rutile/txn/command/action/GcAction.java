@@ -1,11 +1,8 @@
 package io.rutile.txn.command.action;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
-import io.rutile.engine.api.Cf;
-import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineReader;
-import io.rutile.engine.api.ReadOptions;
+import io.rutile.engine.api.PrefixCursor;
 import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
@@ -34,14 +31,13 @@ public final class GcAction {
   public static Progress collect(
       TxnChanges changes, EngineReader reader, byte[] encodedKey, long safePoint, long maxBytes) {
     byte[] lower = KeyCodec.appendTimestamp(encodedKey, safePoint);
-    byte[] upper = Bytes.next(KeyCodec.appendTimestamp(encodedKey, 0));
     WriteRef write = new WriteRef();
     long scanned = 0;
     long deleted = 0;
     boolean changeSeen = false;
     long newestDelete = 0;
-    try (EngineIterator writes = reader.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
-      for (boolean valid = writes.seek(lower); valid; valid = writes.next()) {
+    try (PrefixCursor writes = reader.versions()) {
+      for (boolean valid = writes.seek(lower, encodedKey.length); valid; valid = writes.next()) {
         if (changes.sizeBytes() >= maxBytes) {
           return new Progress(scanned, deleted, false);
         }
