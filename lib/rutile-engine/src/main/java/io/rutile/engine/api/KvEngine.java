@@ -1,5 +1,6 @@
 package io.rutile.engine.api;
 
+import io.rutile.base.bytes.KeyRange;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -68,6 +69,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
 
   /** Adds the files atomically; they are moved, not copied, when {@code move}. */
   void ingest(Cf cf, List<Path> files, boolean move);
+
+  /** The same for files whose keys all lie in a range, which spares what is cached of others. */
+  default void ingestWithin(KeyRange range, Cf cf, List<Path> files, boolean move) {
+    ingest(cf, files, move);
+  }
 
   /**
    * Whether compaction is so far behind that ingests should wait: their files would pile up in L0

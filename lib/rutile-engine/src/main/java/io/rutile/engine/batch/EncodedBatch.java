@@ -1,5 +1,6 @@
 package io.rutile.engine.batch;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -44,7 +45,7 @@ public final class EncodedBatch implements WriteBatch {
 
     default void delete(Cf cf, byte[] buffer, int keyFrom, int keyTo) {}
 
-    default void deleteRange(Cf cf) {}
+    default void deleteRange(Cf cf, KeyRange range) {}
   }
 
   /** Bytes before the first operation. */
@@ -263,8 +264,8 @@ public final class EncodedBatch implements WriteBatch {
         int valueFrom = at.skip();
         visitor.put(cf, buffer, keyFrom, keyTo, valueFrom, at.position);
       } else {
-        at.skip();
-        visitor.deleteRange(cf);
+        visitor.deleteRange(
+            cf, new KeyRange(Arrays.copyOfRange(buffer, keyFrom, keyTo), at.bytes()));
       }
     }
   }

@@ -1,6 +1,7 @@
 package io.rutile.engine.deadrows;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
@@ -104,7 +105,7 @@ public final class DeadRangeIndex implements WriteTracker {
   }
 
   @Override
-  public Pending beginFileChange(Cf cf) {
+  public Pending beginFileChange(Cf cf, KeyRange range) {
     if (cf != Cf.WRITE) {
       return Pending.NONE;
     }

@@ -1,5 +1,6 @@
 package io.rutile.engine.rowcache;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.BytesHash;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.CachedRow;
@@ -8,6 +9,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.batch.WriteTracker;
 import java.util.Arrays;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -22,7 +24,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
  * its mark keeps out what readers have seen before it ended. A put then caches a raw row again,
- * unless another write to its mark has overlapped it. Any thread.
+ * unless another write to its mark has overlapped it.
+ *
+ * <p>Rows are found by hash, so a change to a key range cannot drop them. Lookups bypass the range
+ * until {@link #purge} has passed over all rows. Any thread.
  */
 public final class RowCache implements CachedRows, WriteTracker {
   /** Rows that are longer are not kept: for them copying dominates, not finding. */
@@ -34,6 +39,24 @@ public final class RowCache implements CachedRows, WriteTracker {
   private static final int OFFERS_MAX = 1 << 24;
   private static final int SHARD_BYTES_MIN = 1 << 20;
   private static final int SHARDS_MAX = 64;
+
+  /** Beyond this many, the whole cache is dropped instead. */
+  private static final int STALE_RANGES_MAX = Threshold.of(1024);
+
+  /** What one call of {@link #purge} examines. */
+  private static final int PURGE_BYTES = Threshold.of(16 << 20);
+
+  /**
+   * @param purging what the current pass over the shards drops
+   * @param waiting what has changed since that pass began
+   */
+  private record Stale(StaleRanges purging, StaleRanges waiting) {}
+
+  /** Written under {@code this}. */
+  private volatile Stale stale = new Stale(StaleRanges.NONE, StaleRanges.NONE);
+
+  /** Guarded by {@link #shards}. */
+  private int nextToPurge;
 
   private final WriteMarks marks = new WriteMarks();
   private final RowShard[] shards;
@@ -70,6 +93,10 @@ public final class RowCache implements CachedRows, WriteTracker {
 
   @Override
   public @Nullable CachedRow find(Cf cf, byte[] key) {
+    Stale ranges = stale; // first, since a range is forgotten after its rows are gone
+    if (ranges.purging.touches(key) || ranges.waiting.touches(key)) {
+      return null;
+    }
     long hash = BytesHash.of(key);
     return shardOf(hash).find(hash, cf, key);
   }
@@ -94,6 +121,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     if (touched.all) {
       return beginAll();
     }
+    Pending ranges = touched.ranges.isEmpty() ? Pending.NONE : beginRanges(touched.ranges);
     long began = marks.now();
     for (int i = 0; i < touched.count; i++) {
       if (!beginRow(touched.hashes[i])) {
@@ -106,6 +134,7 @@ public final class RowCache implements CachedRows, WriteTracker {
           writeThrough(touched, began);
         }
       } finally {
+        ranges.end(succeeded);
         long time = marks.tick();
         for (int i = 0; i < touched.count; i++) {
           marks.end(touched.hashes[i], time);
@@ -127,8 +156,45 @@ public final class RowCache implements CachedRows, WriteTracker {
 
   /** Even an empty range may have cached rows: a compaction drops expired ones unreported. */
   @Override
-  public Pending beginFileChange(Cf cf) {
-    return beginAll();
+  public Pending beginFileChange(Cf cf, KeyRange range) {
+    return range.equals(KeyRange.ALL) ? beginAll() : beginRanges(List.of(range));
+  }
+
+  private synchronized Pending beginRanges(List<KeyRange> ranges) {
+    StaleRanges waiting = stale.waiting;
+    if (waiting.size() + ranges.size() > STALE_RANGES_MAX) {
+      return beginAll();
+    }
+    for (KeyRange range : ranges) {
+      waiting = waiting.with(range);
+    }
+    marks.beginRanges();
+    stale = new Stale(stale.purging, waiting);
+    return succeeded -> marks.endRanges(marks.tick());
+  }
+
+  /** Drops some of the rows of changed ranges. Called periodically. */
+  public void purge() {
+    synchronized (shards) {
+      if (stale.purging.size() == 0) {
+        beginPass();
+      }
+      StaleRanges ranges = stale.purging;
+      for (long bytes = 0;
+          ranges.size() > 0 && nextToPurge < shards.length && bytes < PURGE_BYTES;
+          nextToPurge++) {
+        shards[nextToPurge].purge(ranges);
+        bytes += shards[nextToPurge].bytes();
+      }
+      if (nextToPurge == shards.length) {
+        beginPass();
+      }
+    }
+  }
+
+  private synchronized void beginPass() {
+    stale = new Stale(stale.waiting, StaleRanges.NONE);
+    nextToPurge = 0;
   }
 
   /** Begins a write, which {@link WriteMarks#end} must end. Returns whether the row was cached. */

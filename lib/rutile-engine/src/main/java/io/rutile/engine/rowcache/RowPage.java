@@ -94,7 +94,7 @@ final class RowPage {
     return at;
   }
 
-  private byte[] key(int at) {
+  byte[] key(int at) {
     byte[] key = new byte[bytes.getChar(at + KEY_LENGTH)];
     bytes.get(at + KEY, key);
     return key;

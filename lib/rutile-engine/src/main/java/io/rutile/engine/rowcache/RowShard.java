@@ -91,6 +91,7 @@ final class RowShard {
     try {
       long all = marks.markOfAll();
       if (!WriteMarks.isCurrent(all, time, 0)
+          || !WriteMarks.isCurrent(marks.markOfRanges(), time, 0)
           || !WriteMarks.isCurrent(marks.mark(hash), time, byWriter ? 1 : 0)) {
         return;
       }
@@ -118,6 +119,28 @@ final class RowShard {
       return place != NOWHERE;
     } finally {
       lock.unlockWrite(stamp);
+    }
+  }
+
+  /**
+   * Drops the rows of these ranges. It locks for one page at a time, and no row changes its page.
+   */
+  void purge(StaleRanges stale) {
+    for (int number = 0; ; number++) {
+      long stamp = lock.writeLock();
+      try {
+        if (number == pages.size()) {
+          return;
+        }
+        RowPage page = pages.get(number);
+        for (int at = 0; at < page.end(); at += page.size(at)) {
+          if (stale.touches(page.key(at))) {
+            forget(places.remove((int) page.hash(at)));
+          }
+        }
+      } finally {
+        lock.unlockWrite(stamp);
+      }
     }
   }
 

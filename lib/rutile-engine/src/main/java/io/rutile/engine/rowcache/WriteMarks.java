@@ -32,6 +32,7 @@ final class WriteMarks {
 
   private final AtomicLongArray marks = new AtomicLongArray(MARKS);
   private final AtomicLong everything = new AtomicLong();
+  private final AtomicLong ranges = new AtomicLong();
   private final AtomicLong clock = new AtomicLong();
 
   /** The mark that the row of that hash shares. */
@@ -52,6 +53,21 @@ final class WriteMarks {
   /** A write to any number of rows begins. */
   void beginAll() {
     everything.getAndIncrement();
+  }
+
+  /**
+   * A write to key ranges begins. Its mark keeps new rows out, but leaves the cached ones valid.
+   */
+  void beginRanges() {
+    ranges.getAndIncrement();
+  }
+
+  void endRanges(long time) {
+    ranges.getAndUpdate(mark -> ended(mark, time));
+  }
+
+  long markOfRanges() {
+    return ranges.get();
   }
 
   /** The time for writes that end now: all of a batch share it. */

@@ -2,8 +2,10 @@ package io.rutile.engine.rowcache;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.BytesHash;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineSnapshot;
@@ -140,7 +142,7 @@ class RowCacheTest {
     keepNow(Cf.DEFAULT, "k", "1");
     WriteTracker.Pending put = rows.beginWrite(putOf("k", "2"));
     WriteTracker.Pending other =
-        ingest ? rows.beginFileChange(Cf.DEFAULT) : rows.beginWrite(putOf("k", "3"));
+        ingest ? rows.beginFileChange(Cf.DEFAULT, KeyRange.ALL) : rows.beginWrite(putOf("k", "3"));
 
     for (WriteTracker.Pending change : putEndsFirst ? List.of(put, other) : List.of(other, put)) {
       change.end(true);
@@ -200,7 +202,7 @@ class RowCacheTest {
   }
 
   @Test
-  void deletedRangeTakesAllRowsAlong() {
+  void aDeletedRangeLosesItsRows() {
     keepNow(Cf.DEFAULT, "a", "1");
     keepNow(Cf.DEFAULT, "z", "1");
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -208,8 +210,6 @@ class RowCacheTest {
       engine.write(batch, false);
     }
     assertThat(found(Cf.DEFAULT, "a")).isNull();
-    assertThat(found(Cf.DEFAULT, "z")).isNull();
-    keepNow(Cf.DEFAULT, "z", "1");
     assertThat(found(Cf.DEFAULT, "z")).isEqualTo("1");
     engine.deleteFilesInRange(Cf.DEFAULT, KeyCodec.dataKey(bytes("z")), new byte[0]);
     assertThat(found(Cf.DEFAULT, "z")).isNull();
@@ -420,6 +420,35 @@ class RowCacheTest {
       }
       keep(snapshot, Cf.DEFAULT, name, new CachedRow(0, value));
       return Long.parseLong(new String(value, StandardCharsets.US_ASCII));
+    }
+  }
+
+  @Seeds(20)
+  void aChangedRangeLosesItsRowsAndNoOthers(long seed) {
+    SplittableRandom random = new SplittableRandom(seed);
+    List<String> keys = List.of("a", "b", "c", "d", "e", "f", "g", "h", "i");
+    for (int round = 0; round < 10; round++) {
+      keys.forEach(key -> keepNow(Cf.WRITE, key, "old"));
+      List<String> left = new ArrayList<>(keys);
+      for (int change = 0; change < 3; change++) {
+        int from = random.nextInt(keys.size() - 3);
+        int to = from + 1 + random.nextInt(3);
+        String first = keys.get(from);
+        KeyRange range =
+            new KeyRange(
+                KeyCodec.dataKey(random.nextBoolean() ? bytes(first) : version(first, 5)),
+                KeyCodec.dataKey(bytes(keys.get(to))));
+        try (EngineSnapshot before = engine.snapshot()) {
+          engine.ingestWithin(range, Cf.WRITE, List.of(), false);
+          if (random.nextBoolean()) {
+            engine.maintain();
+          }
+          keep(before, Cf.WRITE, first, new CachedRow(0, bytes("old")));
+        }
+        left.removeAll(keys.subList(from, to));
+        assertThat(keys).filteredOn(key -> rows.find(Cf.WRITE, bytes(key)) != null).isEqualTo(left);
+      }
+      engine.maintain();
     }
   }
 }

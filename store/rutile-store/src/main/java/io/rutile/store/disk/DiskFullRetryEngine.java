@@ -1,5 +1,6 @@
 package io.rutile.store.disk;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.ForwardingEngine;
 import io.rutile.engine.api.KvEngine;
@@ -15,6 +16,7 @@ import java.util.List;
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class DiskFullRetryEngine extends ForwardingEngine {
+  private final KvEngine engine;
   private final StoreDisk disk;
   private final DiskActivity activity;
 
@@ -23,6 +25,7 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
    */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
+    this.engine = engine;
     this.disk = disk;
     this.activity = activity;
   }
@@ -45,5 +48,10 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
   @Override
   public void ingest(Cf cf, List<Path> files, boolean move) {
     disk.persist(() -> super.ingest(cf, files, move));
+  }
+
+  @Override
+  public void ingestWithin(KeyRange range, Cf cf, List<Path> files, boolean move) {
+    disk.persist(() -> engine.ingestWithin(range, cf, files, move));
   }
 }

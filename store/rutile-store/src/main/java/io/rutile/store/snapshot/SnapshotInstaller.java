@@ -1,5 +1,6 @@
 package io.rutile.store.snapshot;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.EngineException;
@@ -86,13 +87,17 @@ public final class SnapshotInstaller {
     event.begin();
     String key = SnapshotFiles.key(region.getId(), term, index);
     Map<Cf, List<Path>> files = SnapshotFiles.received(directory, key);
-    clear(engine, region);
+    KeyRange range =
+        new KeyRange(
+            DataKeys.of(region.getStartKey().toByteArray()),
+            DataKeys.endOf(region.getEndKey().toByteArray()));
+    clear(engine, range.start(), range.end());
     files.forEach((cf, parts) -> {
       if (parts.stream().allMatch(part -> PlainFile.is(engine.files(), part))) {
         parts.forEach(part -> copy(engine, cf, part));
       } else {
         List<Path> links = SnapshotFiles.links(directory, key, parts);
-        engine.ingest(cf, links == null ? parts : links, links != null);
+        engine.ingestWithin(range, cf, links == null ? parts : links, links != null);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {
@@ -128,9 +133,7 @@ public final class SnapshotInstaller {
    * Only where there is anything: a deletion of the range would have the engine flush what all
    * regions wrote before it takes the files in.
    */
-  private static void clear(KvEngine engine, Region region) {
-    byte[] start = DataKeys.of(region.getStartKey().toByteArray());
-    byte[] end = DataKeys.endOf(region.getEndKey().toByteArray());
+  private static void clear(KvEngine engine, byte[] start, byte[] end) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (Cf cf : Cf.data()) {
         if (holdsAny(engine, cf, start, end)) {

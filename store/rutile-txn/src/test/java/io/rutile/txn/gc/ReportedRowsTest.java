@@ -1,6 +1,5 @@
 package io.rutile.txn.gc;
 
-import java.util.TreeSet;
 import static io.rutile.txn.testing.GcFixture.T0;
 import static io.rutile.txn.testing.GcFixture.row;
 import static org.assertj.core.api.Assertions.assertThat;
@@ -19,6 +18,7 @@ import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.TreeSet;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -64,12 +64,21 @@ class ReportedRowsTest {
     assertThat(rows.takeMissed()).isEmpty();
   }
 
-  @Test void missedRowsDoNotCoverTheRegionsBetweenThem() { ReportedRows rows = collector(memory, 10);
-TreeSet<byte[]> starts = new TreeSet<>(Bytes.ORDER); starts.addAll(List.of(row("a"), row("e"), row("w"))); rows.setRegionStarts(starts);
-rows.report(List.of(row("c"), row("d"), row("x")), SAFE_POINTS);
-assertThat(rows.takeMissed()).containsExactly(new KeyRange(row("c"), Bytes.next(row("d"))), new KeyRange(row("x"), Bytes.next(row("x")))); }
+  @Test
+  void missedRowsDoNotCoverTheRegionsBetweenThem() {
+    ReportedRows rows = collector(memory, 10);
+    TreeSet<byte[]> starts = new TreeSet<>(Bytes.ORDER);
+    starts.addAll(List.of(row("a"), row("e"), row("w")));
+    rows.setRegionStarts(starts);
+    rows.report(List.of(row("c"), row("d"), row("x")), SAFE_POINTS);
+    assertThat(rows.takeMissed())
+        .containsExactly(
+            new KeyRange(row("c"), Bytes.next(row("d"))),
+            new KeyRange(row("x"), Bytes.next(row("x"))));
+  }
 
-@Test void aFailedWriteKeepsRecordAndValueAndIsRemembered() {
+  @Test
+  void aFailedWriteKeepsRecordAndValueAndIsRemembered() {
     putVersions(row("a"), 2);
     KvEngine failing =
         new ForwardingEngine(memory) {
