@@ -28,8 +28,10 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.HashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
@@ -151,7 +153,7 @@ public final class OnePortServer implements AutoCloseable {
     private final ExecutorService virtualThreads =
         Executors.newThreadPerTaskExecutor(Thread.ofVirtual().name("rpc-", 0).factory());
     private Executor executor = virtualThreads;
-    private final Set<String> onEventLoop = new HashSet<>();
+    private final Map<String, Executor> executors = new HashMap<>();
     private final Set<String> direct = new HashSet<>();
     private final Set<String> peerPaths = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
@@ -269,7 +271,13 @@ public final class OnePortServer implements AutoCloseable {
 
     /** The same for one method. */
     public Builder onEventLoop(MethodDescriptor<?, ?> method) {
-      onEventLoop.add(method.getFullMethodName());
+      executors.put(method.getFullMethodName(), Runnable::run);
+      return this;
+    }
+
+    /** The opposite, for a method whose requests take long to decode or to serve. */
+    public Builder offEventLoop(MethodDescriptor<?, ?> method) {
+      executors.put(method.getFullMethodName(), virtualThreads);
       return this;
     }
 
@@ -311,9 +319,7 @@ public final class OnePortServer implements AutoCloseable {
     }
 
     private <Q, R> @Nullable Executor executorOf(ServerCall<Q, R> call, Metadata headers) {
-      return onEventLoop.contains(call.getMethodDescriptor().getFullMethodName())
-          ? Runnable::run
-          : null;
+      return executors.get(call.getMethodDescriptor().getFullMethodName());
     }
 
     /** The server listens early, but serves only when {@link #setServing} says so. */
@@ -345,7 +351,7 @@ public final class OnePortServer implements AutoCloseable {
             .addStreamTracerFactory(DirectStreams.tracers(Set.copyOf(direct)))
             .withChildOption(ChannelOption.RECVBUF_ALLOCATOR, DirectStreams.readBuffers());
       }
-      if (!onEventLoop.isEmpty()) {
+      if (!executors.isEmpty()) {
         builder.callExecutor(this::executorOf);
       }
       EventLoops shared = loops;

@@ -117,6 +117,8 @@ final class StorePorts {
         .peerStream(TikvGrpc.getSnapshotMethod())
         .peerStream(LivenessGrpc.getHeartbeatsMethod())
         .onEventLoop()
+        .offEventLoop(TikvGrpc.getCheckLeaderMethod())
+        .offEventLoop(TikvGrpc.getGetStoreSafeTSMethod())
         .notServingYet()
         .interceptor(new IdentityCheck(this::clusterId, this::storeId))
         .interceptor(

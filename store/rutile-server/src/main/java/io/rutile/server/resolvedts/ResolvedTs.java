@@ -61,7 +61,7 @@ import org.slf4j.LoggerFactory;
  * So no commit at or below the resulting timestamp can still come.
  *
  * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
- * the map and the resolvers; rounds begin on {@code resolved-ts-0}.
+ * the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
@@ -221,7 +221,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
               limit,
               ready,
               with.store().readProgress(),
-              with.checks(),
+              answeringOnWorker(with),
               (region, safeTs) -> with.followers().onResolved(region, safeTs),
               () -> finish(with))
           .start();
@@ -229,6 +229,14 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       LOG.error("failed to advance the resolved ts", e);
       later();
     }
+  }
+
+  /** An answer can name all regions of the store, which is too much work for an event loop. */
+  private static LeaderChecks answeringOnWorker(Parts with) {
+    return (store, request) ->
+        with.checks()
+            .ask(store, request)
+            .whenCompleteAsync((_, _) -> {}, task -> with.worker().resume(Priority.NORMAL, task));
   }
 
   /** Steps 2 and 3: returns the timestamp above which every commit without an applied lock lies. */

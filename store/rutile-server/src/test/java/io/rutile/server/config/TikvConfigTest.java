@@ -393,4 +393,18 @@ class TikvConfigTest {
     active = active.replaceAll("(?m)^# ", "");
     assertThat(mapper.parse("sample", active)).isEqualTo(mapper.defaults());
   }
+
+  @ParameterizedTest
+  @CsvSource({"2, 2, 1, 2, 1, 2, 256", "8, 32, 2, 2, 1, 2, 512", "32, 128, 8, 8, 4, 8, 2048"})
+  void defaultsGrowWithTheMachine(
+      int cores, long gib, int loops, int applies, int connections, int gcThreads, long walMib) {
+    Machine machine = new Machine(cores, gib << 30, gib << 28);
+    TikvConfig config = TikvConfig.load(null, Map.of(), machine);
+    assertThat(config.raftstore().pools().storeLoops()).isEqualTo(loops);
+    assertThat(config.raftstore().pools().applyWorkers()).isEqualTo(applies);
+    assertThat(config.raftstore().pools().raftConnections()).isEqualTo(connections);
+    assertThat(config.gc().threads()).isEqualTo(gcThreads);
+    assertThat(config.rocksdb().maxTotalWalBytes()).isEqualTo(walMib << 20);
+    assertThat(config.memory(machine).fits()).isTrue();
+  }
 }
