@@ -137,6 +137,49 @@ class FailoverTest {
   }
 
   @Test
+  void aHibernatedRegionLeavesAHungStoreLoop() {
+    hibernate();
+    cluster.latency(0).stall("store-loop");
+    await(() -> leader() != 0, 12 * SECOND);
+    cluster.latency(0).resume("store-loop");
+  }
+
+  @Test
+  void aHibernatedRegionLeavesAStoreWhoseRaftConnectionsBreak() {
+    hibernate();
+    others(i -> {
+      cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(i));
+      cluster.network().cutRaft(cluster.storeId(i), cluster.storeId(0));
+      cluster.store(i).onStoreUnreachable(cluster.storeId(0));
+    });
+    await(() -> leader() != 0, 17 * SECOND);
+  }
+
+  @Test
+  void hibernatedFollowersElectALeaderWithoutLivenessBetweenThem() {
+    hibernate();
+    cluster.network().cutHeartbeats(cluster.storeId(1), cluster.storeId(2));
+    cluster.runNanos(2 * SECOND);
+    cluster.crash(0);
+    await(() -> leader() != 0, 26 * SECOND);
+  }
+
+  @Test
+  void followersThatWakeOnTheirOwnDoNotDeposeALiveLeader() {
+    hibernate();
+    long term = term();
+    others(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
+    cluster.runNanos(40 * SECOND);
+    assertThat(term()).isEqualTo(term);
+    assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+  }
+
+  private void hibernate() {
+    start(3, DEFAULTS);
+    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 5 * SECOND);
+  }
+
+  @Test
   void aLoneWriteCostsOneHeartbeatRoundAndALeaseRenewalNoMore() {
     start(3, DEFAULTS);
     cluster.runNanos(20 * SECOND);

@@ -38,6 +38,7 @@ final class HealthWatch implements Agent {
   /** Stall timeouts after which a disk counts as hung. */
   private static final int HUNG_TIMEOUTS = 5;
 
+  private static final long LOOP_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long DATA_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long PD_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
 
@@ -63,8 +64,8 @@ final class HealthWatch implements Agent {
   private Backlog backlog = Backlog.NONE;
 
   /**
-   * @param blocked told when a stalled disk begins or ceases to block a store loop, which then
-   *     cannot transfer its leaders
+   * @param blocked told when a store loop becomes blocked or unblocked; a blocked one cannot
+   *     transfer its leaders
    */
   HealthWatch(StoreContext store, List<Mailbox<StoreCommand>> loops, Consumer<Boolean> blocked) {
     this.store = store;
@@ -72,6 +73,7 @@ final class HealthWatch implements Agent {
     this.blocked = blocked;
     long now = store.clock().monotonicNanos();
     this.nextCheckNanos = now;
+    this.sweptNanos = now;
     this.runningSinceNanos = now;
     this.dataProbedNanos = now;
     this.pdProbedNanos = now;
@@ -107,16 +109,27 @@ final class HealthWatch implements Agent {
     probe(now);
     Condition condition = assess(now);
     publish(condition);
-    boolean isBlocked =
-        condition.isDiskStalled() && unanswered > 0 && now - sweptNanos >= LOOP_BLOCKED_NANOS;
+    boolean isBlocked = isLoopBlocked(condition, now);
     if (isBlocked != wasBlocked) {
       wasBlocked = isBlocked;
       blocked.accept(isBlocked);
     }
-    if (condition != Condition.FIT && unanswered == 0) {
+    if (unanswered == 0 && (condition != Condition.FIT || now - sweptNanos >= LOOP_PROBE_NANOS)) {
       sweep(now);
     }
     return true;
+  }
+
+  /** Hibernated followers run no election timer, so they rely on this to notice a hung loop. */
+  private boolean isLoopBlocked(Condition condition, long now) {
+    if (unanswered == 0) {
+      return false;
+    }
+    long silent = now - sweptNanos;
+    return condition.isDiskStalled()
+        ? silent >= LOOP_BLOCKED_NANOS
+        : (wasBlocked ? silent : Math.min(silent, now - runningSinceNanos))
+            >= store.config().election().timeout().toNanos();
   }
 
   /** Reads and buffered writes do not show that the data disk hangs, so it is synced at times. */

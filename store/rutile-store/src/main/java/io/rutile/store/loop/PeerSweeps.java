@@ -6,6 +6,7 @@ import java.util.Collection;
 import java.util.Iterator;
 import java.util.LinkedHashMap;
 import java.util.Map;
+import java.util.concurrent.TimeUnit;
 import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
@@ -16,13 +17,15 @@ import java.util.function.Consumer;
 final class PeerSweeps<P> {
   static final int BATCH = 256;
 
+  /** A sweep makes up for lost time, at most by one batch for each such delay. */
+  private static final long CATCH_UP_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+
   private final class Sweep {
     final Consumer<P> visit;
-    final Runnable done;
+    Runnable done;
     final long pauseNanos;
     final Iterator<P> left = new ArrayList<>(peers).iterator();
     long dueNanos = clock.monotonicNanos();
-    boolean again;
 
     Sweep(long pauseNanos, Consumer<P> visit, Runnable done) {
       this.pauseNanos = pauseNanos;
@@ -52,15 +55,15 @@ final class PeerSweeps<P> {
   }
 
   /**
-   * Visits every peer after this call. Calls with the reason of a running sweep share one more pass
-   * of it.
+   * Visits every peer after this call. Calls with the reason of a running sweep share one more
+   * pass, with the arguments of the last.
    *
    * @param pauseNanos between two batches
    */
   void start(Object reason, long pauseNanos, Consumer<P> visit, Runnable done) {
     Sweep sweep = running.get(reason);
     if (sweep != null) {
-      sweep.again = true;
+      sweep.done = () -> start(reason, pauseNanos, visit, done);
       return;
     }
     sweep = new Sweep(pauseNanos, visit, done);
@@ -72,7 +75,7 @@ final class PeerSweeps<P> {
     return nextNanos;
   }
 
-  /** Advances each sweep that is due by one batch; returns whether there was one. */
+  /** Advances each sweep that is due; returns whether there was one. */
   boolean run(long nowNanos) {
     if (nowNanos < nextNanos) {
       return false;
@@ -84,20 +87,17 @@ final class PeerSweeps<P> {
 
   private void advance(Object reason, Sweep sweep, long nowNanos) {
     if (sweep.dueNanos <= nowNanos) {
-      sweep.dueNanos = nowNanos + sweep.pauseNanos;
-      for (int i = 0; i < BATCH && sweep.left.hasNext(); i++) {
+      long batches = 1 + (nowNanos - sweep.dueNanos) / Math.max(sweep.pauseNanos, CATCH_UP_NANOS);
+      for (long i = 0; i < batches * BATCH && sweep.left.hasNext(); i++) {
         enter.accept(sweep.left.next(), sweep.visit);
       }
+      sweep.dueNanos = Math.max(nowNanos + sweep.pauseNanos, clock.monotonicNanos());
     }
     if (sweep.left.hasNext()) {
       nextNanos = Math.min(nextNanos, sweep.dueNanos);
       return;
     }
     running.remove(reason);
-    if (sweep.again) {
-      start(reason, sweep.pauseNanos, sweep.visit, sweep.done);
-    } else {
-      sweep.done.run();
-    }
+    sweep.done.run();
   }
 }

@@ -94,12 +94,12 @@ final class PeerVisits {
       case StoreCommand.LivenessChanged _ -> sweeps.start(command, 0, failovers::onLivenessChanged);
       case StoreCommand.Unreachable lost ->
           sweeps.start(command, 0, peer -> peer.onUnreachable(lost.storeId()));
-      case StoreCommand.Sweep sweep -> onUnfit(sweep);
+      case StoreCommand.Sweep sweep -> onHealthCheck(sweep);
     }
     sweeps.run(store.clock().monotonicNanos());
   }
 
-  private void onUnfit(StoreCommand.Sweep sweep) {
+  private void onHealthCheck(StoreCommand.Sweep sweep) {
     evacuation.sweep(peers, ticks::waiting);
     if (store.health().condition() != Condition.RETURNING) {
       sweep.done().accept(Backlog.NONE);

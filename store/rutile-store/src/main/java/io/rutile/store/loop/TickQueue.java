@@ -16,7 +16,7 @@ final class TickQueue<P> {
   /** Peers that ask within this share of an interval tick together, and so share Raft frames. */
   private static final int SLICES = 16;
 
-  /** The most ticks in one loop iteration. */
+  /** The most ticks in one iteration of a loop that keeps up. */
   static final int BATCH_MAX = 128;
 
   private static final class Batch<P> {
@@ -55,9 +55,18 @@ final class TickQueue<P> {
     return batches.isEmpty() ? Long.MAX_VALUE : batches.element().dueNanos;
   }
 
-  /** Removes the next batch, if it is due. */
+  /**
+   * Removes the next batch if it is due, and any that slow loop iterations have left far behind.
+   */
   List<P> takeDue(long nowNanos) {
-    return nextNanos() <= nowNanos ? batches.remove().peers : List.of();
+    if (nextNanos() > nowNanos) {
+      return List.of();
+    }
+    List<P> due = batches.remove().peers;
+    while (nextNanos() <= nowNanos - intervalNanos / 4) {
+      due.addAll(batches.remove().peers);
+    }
+    return due;
   }
 
   /** A copy of the peers that wait. */

@@ -121,6 +121,10 @@ public final class Failover {
     return leadership.leading() ? leadership.support().isCovered() : stamp.isWatched(view());
   }
 
+  boolean hasAbandonedLeader() {
+    return isAbandoned(view());
+  }
+
   /** Whether this follower's store still supports its leader, and will notice if that ends. */
   boolean supportsLeader() {
     return stamp.isWatched(view()) && !stamp.isWithdrawn(view());

@@ -82,7 +82,10 @@ final class Hibernation {
   /** Comes before the tick of a Raft node that is awake. */
   void tick() {
     boolean appended = node.lastIndex() != seenIndex;
-    if (appended && support.isUnanimous() && node.replicatedIndex() == node.lastIndex()) {
+    if (appended
+        && reads.isEmpty()
+        && support.isUnanimous()
+        && node.replicatedIndex() == node.lastIndex()) {
       node.postponeHeartbeat();
     }
     seenIndex = node.lastIndex();

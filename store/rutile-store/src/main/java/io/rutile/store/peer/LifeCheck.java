@@ -4,27 +4,51 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.raft.core.RaftNode;
+import io.rutile.store.settings.ElectionConfig;
 
 /**
- * Wakes a hibernated peer when another may have failed in a way that store liveness does not see.
- * Owned by: store loop.
+ * Restarts Raft's timers in a hibernated region whose leader may have failed in a way that store
+ * liveness does not resolve. Owned by: store loop.
+ *
+ * <p>A follower that is awake and hears no leader wakes all other peers. A live leader then puts
+ * them back to sleep before any election; otherwise their vote embargoes expire together.
  */
 final class LifeCheck {
   private final Replica replica;
+  private final RaftNode node;
   private final PeerLinks links;
+  private final Failover failover;
   private int unansweredTicks;
+  private long silentTicks;
+  private boolean leaderUnreachable;
 
-  LifeCheck(Replica replica, PeerLinks links) {
+  LifeCheck(Replica replica, PeerLinks links, Failover failover) {
     this.replica = replica;
+    this.node = replica.node();
     this.links = links;
+    this.failover = failover;
   }
 
-  /** A hibernated follower asks its leader for a sign of life. */
-  void ask() {
-    if (tellLeader(ExtraMessageType.MsgCheckStalePeer)) {
-      unansweredTicks = Math.max(1, unansweredTicks);
-    } else {
+  /**
+   * Periodic work of a hibernated follower. A failover has usually ended by then.
+   *
+   * @param ask whether to ask the leader for a sign of life
+   */
+  void review(boolean ask) {
+    if (leaderUnreachable || failover.hasAbandonedLeader()) {
       replica.wake();
+    } else if (ask) {
+      askLeader();
+    }
+  }
+
+  private void askLeader() {
+    Peer leader = replica.image().peer(node.leaderId());
+    if (leader == null) {
+      replica.wake();
+    } else {
+      send(leader, ExtraMessageType.MsgCheckStalePeer);
+      unansweredTicks = Math.max(1, unansweredTicks);
     }
   }
 
@@ -32,45 +56,53 @@ final class LifeCheck {
     return unansweredTicks > 0;
   }
 
-  void onAnswer(long from) {
-    if (from == replica.node().leaderId()) {
+  /** That peer has sent an append, a heartbeat or a sign of life. */
+  void onHeard(long from) {
+    if (from == node.leaderId()) {
       unansweredTicks = 0;
+      silentTicks = 0;
+      leaderUnreachable = false;
     }
   }
 
   void tick() {
-    if (!replica.node().isQuiesced()) {
-      unansweredTicks = 0;
-    } else if (isWaiting()
-        && ++unansweredTicks > replica.store().config().election().electionTicks()) {
-      replica.wake();
+    ElectionConfig config = replica.store().config().election();
+    if (node.isQuiesced()) {
+      if (isWaiting() && ++unansweredTicks > config.electionTicks()) {
+        replica.wake();
+      }
+      return;
+    }
+    unansweredTicks = 0;
+    if (!node.isLeader()
+        && node.leaderId() != 0
+        && ++silentTicks < config.electionTicks()
+        && silentTicks % (config.heartbeatTicks() + 1) == 0) {
+      wakeOthers();
     }
   }
 
   /** That peer's store cannot be reached. */
   void onUnreachable(long peerId) {
-    RaftNode node = replica.node();
-    if (node.isQuiesced() && (node.isLeader() || node.leaderId() == peerId)) {
+    leaderUnreachable |= node.leaderId() == peerId;
+    if (node.isQuiesced() && !failover.isWatched() && (node.isLeader() || leaderUnreachable)) {
       replica.wake();
     }
   }
 
-  /**
-   * A client takes this peer for the leader, maybe because it cannot reach the leader. The whole
-   * region wakes, and if the leader does not, another is elected.
-   */
+  /** A client takes this peer for the leader, maybe because it cannot reach the leader. */
   void onTakenForLeader() {
-    if (replica.node().isQuiesced()) {
-      tellLeader(ExtraMessageType.MsgRegionWakeUp);
+    if (node.isQuiesced()) {
+      wakeOthers();
       replica.wake();
     }
   }
 
-  private boolean tellLeader(ExtraMessageType type) {
-    Peer leader = replica.image().peer(replica.node().leaderId());
-    if (leader != null) {
-      links.sendExtra(leader, ExtraMessage.newBuilder().setType(type).build());
-    }
-    return leader != null;
+  private void wakeOthers() {
+    links.others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
+  }
+
+  private void send(Peer to, ExtraMessageType type) {
+    links.sendExtra(to, ExtraMessage.newBuilder().setType(type).build());
   }
 }

@@ -82,6 +82,11 @@ final class Membership {
     this.replica = replica;
   }
 
+  /** Whether a change waits for the peers to answer. */
+  boolean isWaiting() {
+    return currentProbe() != null;
+  }
+
   void onChangePeers(List<ChangePeer> orders) {
     List<ChangePeerRequest> changes = new ArrayList<>();
     for (ChangePeer order : orders) {

@@ -138,7 +138,7 @@ public final class Peer {
     this.leaderWatch = new LeaderWatch(replica, links, merge);
     this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));
     this.hibernation = new Hibernation(replica, leadership.support(), links, reads, this::isQuiet);
-    this.lifeCheck = new LifeCheck(replica, links);
+    this.lifeCheck = new LifeCheck(replica, links, failover);
     HashVotes votes = new HashVotes(replica, links);
     this.messages =
         new PeerMessages(replica, merge, leaderWatch, hibernation, lifeCheck, snapshots, votes);
@@ -381,6 +381,7 @@ public final class Peer {
     MessageType type = inner.getMsgType();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
       leaderWatch.onHeard(inner.getFrom());
+      lifeCheck.onHeard(inner.getFrom());
       replica.onLeaderCommit(inner.getCommit());
     } else if (replica.isListening()) {
       replica.setListening(reports.onHeard(inner.getFrom()));
@@ -394,11 +395,8 @@ public final class Peer {
   public void onUnreachable(long storeId) {
     io.rutile.proto.metapb.Peer peer = replica.image().peerOnStore(storeId);
     if (peer != null) {
-      if (!failover.isWatched()) {
-        lifeCheck.onUnreachable(peer.getId());
-      }
+      lifeCheck.onUnreachable(peer.getId());
       node.reportUnreachable(peer.getId());
-      host.markDirty(this);
     }
   }
 
@@ -536,6 +534,7 @@ public final class Peer {
   private boolean isQuiet() {
     return !groupCommit.catchesUp()
         && !replica.isRecovering()
+        && !membership.isWaiting()
         && leadership.maxTsSynced()
         && !writes.hasWaiting()
         && !admin.hasInFlight();

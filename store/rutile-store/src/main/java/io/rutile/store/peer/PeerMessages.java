@@ -23,7 +23,7 @@ record PeerMessages(
           merge.onWantRollback(message.getFromPeer(), extra.getIndex(), !extra.getWaitData());
       case MsgCheckStalePeer -> leaderWatch.answer(message);
       case MsgCheckStalePeerResponse -> {
-        lifeCheck.onAnswer(from);
+        lifeCheck.onHeard(from);
         leaderWatch.onAnswer(message);
       }
       case MsgHibernateRequest -> hibernation.onRequest(from, extra.getIndex());

@@ -98,8 +98,8 @@ public final class PeerTimers {
     parts.periodic.runHibernated();
     if (node.isLeader() || parts.maintenance.needsTicks()) {
       parts.maintenance.tickHibernated();
-    } else if (parts.periodic.due(followed.peers().staleCheck())) {
-      parts.lifeCheck.ask();
+    } else {
+      parts.lifeCheck.review(parts.periodic.due(followed.peers().staleCheck()));
     }
   }
 

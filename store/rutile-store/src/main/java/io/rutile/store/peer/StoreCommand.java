@@ -138,7 +138,7 @@ public sealed interface StoreCommand
    */
   record LeaveAll(Runnable done) implements StoreCommand {}
 
-  /** The store is not fit to lead: its peers are to act on that. Never lost. */
+  /** Probes the loop. If the store is not fit to lead, its peers act on that. Never lost. */
   record Sweep(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**

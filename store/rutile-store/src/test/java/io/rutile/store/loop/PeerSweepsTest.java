@@ -35,4 +35,15 @@ class PeerSweepsTest {
     }
     assertThat(visited).isEqualTo(Stream.concat(peers.stream(), peers.stream()).toList());
   }
+
+  @Test
+  void aRepeatedSweepTakesTheNewPaceAndASlowLoopDoesNotStretchIt() {
+    sweeps.start("patrol", 1_000_000_000, visited::add);
+    sweeps.start("patrol", 100, visited::add);
+    clock.advanceNanos(4_000_000_000L);
+    sweeps.run(clock.monotonicNanos());
+    assertThat(visited).isEqualTo(peers);
+    sweeps.run(clock.monotonicNanos());
+    assertThat(sweeps.nextNanos()).isEqualTo(clock.monotonicNanos() + 100);
+  }
 }

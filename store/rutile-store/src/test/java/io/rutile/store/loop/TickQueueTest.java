@@ -7,6 +7,8 @@ import io.rutile.base.testing.Seeds;
 import java.time.Duration;
 import java.util.List;
 import java.util.SplittableRandom;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.Test;
 
 class TickQueueTest {
   private static final long INTERVAL = 1_000_000;
@@ -31,5 +33,13 @@ class TickQueueTest {
       }
     }
     assertThat(queue.waiting()).hasSize(outstanding);
+  }
+
+  @Test
+  void aSlowLoopTakesAllOverdueTicks() {
+    ManualTimers clock = new ManualTimers(0);
+    TickQueue<Integer> queue = new TickQueue<>(clock, Duration.ofNanos(INTERVAL));
+    IntStream.range(0, 1000).forEach(queue::add);
+    assertThat(queue.takeDue(clock.monotonicNanos() + INTERVAL * 5 / 4)).hasSize(1000);
   }
 }
