@@ -443,12 +443,13 @@ final class LocalCollection {
             history.deletedValues / (double) (history.deletedValues + history.liveValues);
         batch.plan.add(new Compaction(Cf.DEFAULT, range, share, false, overdue));
       }
+      long freedValues = history.deletedValues; // others are deleted during the compaction
       Runnable record =
           () -> {
             Outcome writes = compactsWrites ? batch.outcome(Cf.WRITE, range) : Outcome.DONE;
             Outcome values = compactsValues ? batch.outcome(Cf.DEFAULT, range) : Outcome.DONE;
             if (compactsValues && values == Outcome.DONE) {
-              history.deletedValues = 0;
+              history.deletedValues -= freedValues;
             }
             if (writes == Outcome.DONE) {
               schedule.onScanned(history, mark.get());

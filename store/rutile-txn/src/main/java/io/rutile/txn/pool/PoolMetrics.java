@@ -1,10 +1,11 @@
 package io.rutile.txn.pool;
 
 import io.rutile.base.metric.Readings;
+import java.util.List;
 import java.util.Map;
 
 /** How many tasks wait and have run in the pools, under the names that such pools have in TiKV. */
-public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, TaskPool garbage)
+public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, List<TaskPool> garbage)
     implements Readings {
   private static final String PRIORITY = "priority";
   private static final String NAME = "name";
@@ -26,7 +27,13 @@ public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, Tas
           sink.put("tikv_futurepool_handled_task_total", Map.of(NAME, name), pool.handled());
         });
     Map<String, String> collector = Map.of(NAME, "gc-worker");
-    sink.put("tikv_worker_pending_task_total", collector, garbage.queued());
-    sink.put("tikv_worker_handled_task_total", collector, garbage.handled());
+    sink.put(
+        "tikv_worker_pending_task_total",
+        collector,
+        garbage.stream().mapToInt(TaskPool::queued).sum());
+    sink.put(
+        "tikv_worker_handled_task_total",
+        collector,
+        garbage.stream().mapToLong(TaskPool::handled).sum());
   }
 }

@@ -241,7 +241,8 @@ public final class TxnStorage implements AutoCloseable {
             "type");
     memory.labels("in_use").callback(scheduler::memoryBytes);
     memory.labels("capacity").callback(scheduler::memoryQuota);
-    registry.readings(new PoolMetrics(readPool, queryPool, schedulerPool, gcWorker));
+    registry.readings(
+        new PoolMetrics(readPool, queryPool, schedulerPool, List.of(gcWorker, gcPool)));
   }
 
   /** Looks at the oracle again and again: what it has given out limits what clients may send. */
