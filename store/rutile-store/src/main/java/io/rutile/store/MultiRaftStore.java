@@ -544,6 +544,11 @@ final class MultiRaftStore implements Store {
     return store.directory().handles().stream().map(RegionHandle::regionId).toList();
   }
 
+  @Override
+  public List<Long> leaderlessRegions() {
+    return store.directory().leaderless();
+  }
+
   private static Optional<RegionStatus> status(RegionHandle handle) {
     ReadView view = handle.view();
     if (view == null) {

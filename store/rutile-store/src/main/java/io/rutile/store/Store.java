@@ -136,6 +136,9 @@ public interface Store extends RaftKv, AutoCloseable {
   /** Every region with a peer here, including peers that have no data yet. */
   List<Long> regionIds();
 
+  /** The initialized regions whose peer here knows no leader. */
+  List<Long> leaderlessRegions();
+
   /** The corruption that this store has found and not yet repaired. */
   Quarantine quarantine();
 

@@ -132,6 +132,9 @@ final class LogPurger {
   private void nameLaggards(long lastSurplus, LongConsumer laggard) {
     LongSummaryStatistics indexes =
         log.groups().values().stream().mapToLong(GroupIndex::heapBytes).summaryStatistics();
+    if (lastSurplus == 0 && indexes.getSum() <= indexBytesMax) {
+      return;
+    }
     for (GroupIndex group : log.groups().values()) {
       if ((lastSurplus > 0 && group.firstUpTo(lastSurplus, 0) >= 0)
           || (indexes.getSum() > indexBytesMax && group.heapBytes() >= indexes.getAverage())) {

@@ -6,11 +6,11 @@ import io.rutile.store.Store;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.ScrubStatus;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
-import java.util.stream.Collectors;
 
 /** Collects a serving store's {@link Vitals}. Safe for use by any thread. */
 public final class VitalsSource implements Supplier<Vitals> {
@@ -57,11 +57,7 @@ public final class VitalsSource implements Supplier<Vitals> {
     long now = clock.monotonicNanos();
     if (now - scannedNanos >= SCAN_NANOS) {
       scannedNanos = now;
-      Set<Long> found =
-          store.regions().stream()
-              .filter(status -> status.leader() == null)
-              .map(status -> status.region().getId())
-              .collect(Collectors.toSet());
+      Set<Long> found = new HashSet<>(store.leaderlessRegions());
       leaderless = found.stream().filter(suspects::contains).toList();
       suspects = found;
     }

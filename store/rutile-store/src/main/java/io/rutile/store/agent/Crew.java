@@ -34,7 +34,9 @@ public final class Crew {
   /** Longest rest without looking around, whatever the agents say. */
   private static final long REST_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-  /** An agent whose turn is under way has not said yet when the next one is due. */
+  /** An agent whose turn is in flight has not said yet when the next one is due. */
+  private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
+
   private static final long REST_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
 
   private final Clock clock;
@@ -200,10 +202,11 @@ public final class Crew {
         long now = clock.monotonicNanos();
         long due = now + REST_NANOS_MAX;
         for (Seat seat : seats) {
-          if (stopped || seat.dueNanos <= now) {
+          long wanted = seat.dueNanos;
+          if (stopped || wanted <= now) {
             seat.call();
           }
-          due = Math.min(due, seat.dueNanos);
+          due = Math.min(due, wanted <= now ? now + RECHECK_NANOS : wanted);
         }
         if (held.get() == null) {
           LockSupport.parkNanos(this, Math.max(REST_NANOS_MIN, due - now));

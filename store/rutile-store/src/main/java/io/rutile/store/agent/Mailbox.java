@@ -67,6 +67,11 @@ public final class Mailbox<T> {
     return queue.size();
   }
 
+  /** How many commands the owner has taken so far. */
+  public long taken() {
+    return queue.currentConsumerIndex();
+  }
+
   boolean isEmpty() {
     return queue.isEmpty();
   }

@@ -9,6 +9,7 @@ import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreCommand.Backlog;
 import io.rutile.store.peer.StoreContext;
+import java.util.Arrays;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
@@ -50,6 +51,8 @@ final class HealthWatch implements Agent {
   private final Consumer<Boolean> blocked;
   private final Mailbox<Backlog> mailbox = new Mailbox<>();
   private final AtomicBoolean probingData = new AtomicBoolean();
+  private final long[] loopTaken;
+  private final long[] loopMovedNanos;
   private final WarmUp warmUp = new WarmUp();
   private long nextCheckNanos;
   private long runningSinceNanos;
@@ -74,6 +77,9 @@ final class HealthWatch implements Agent {
     long now = store.clock().monotonicNanos();
     this.nextCheckNanos = now;
     this.sweptNanos = now;
+    this.loopTaken = new long[loops.size()];
+    this.loopMovedNanos = new long[loops.size()];
+    Arrays.fill(loopMovedNanos, now);
     this.runningSinceNanos = now;
     this.dataProbedNanos = now;
     this.pdProbedNanos = now;
@@ -120,16 +126,25 @@ final class HealthWatch implements Agent {
     return true;
   }
 
-  /** Hibernated followers run no election timer, so they rely on this to notice a hung loop. */
+  /**
+   * Hibernated followers run no election timer, so they rely on this to notice a hung loop. One
+   * that is only behind does not count: moving all leaders would add to its work.
+   */
   private boolean isLoopBlocked(Condition condition, long now) {
-    if (unanswered == 0) {
-      return false;
+    long stuck = 0;
+    for (int i = 0; i < loops.size(); i++) {
+      long taken = loops.get(i).taken();
+      if (taken != loopTaken[i] || loops.get(i).size() == 0) {
+        loopTaken[i] = taken;
+        loopMovedNanos[i] = now;
+      }
+      stuck = Math.max(stuck, now - loopMovedNanos[i]);
     }
-    long silent = now - sweptNanos;
-    return condition.isDiskStalled()
-        ? silent >= LOOP_BLOCKED_NANOS
-        : (wasBlocked ? silent : Math.min(silent, now - runningSinceNanos))
-            >= store.config().election().timeout().toNanos();
+    if (condition.isDiskStalled()) {
+      return unanswered > 0 && now - sweptNanos >= LOOP_BLOCKED_NANOS;
+    }
+    return (wasBlocked ? stuck : Math.min(stuck, now - runningSinceNanos))
+        >= store.config().election().timeout().toNanos();
   }
 
   /** Reads and buffered writes do not show that the data disk hangs, so it is synced at times. */

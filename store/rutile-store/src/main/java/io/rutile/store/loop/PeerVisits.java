@@ -5,6 +5,7 @@ import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreCommand.Backlog;
 import io.rutile.store.peer.StoreContext;
+import io.rutile.store.settings.ElectionConfig;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.time.Duration;
 import java.util.Collection;
@@ -54,9 +55,14 @@ final class PeerVisits {
     return Math.min(ticks.nextNanos(), Math.min(sweeps.nextNanos(), failovers.nextNanos()));
   }
 
-  /** Does a bounded share of what is due; returns whether there was any. */
-  boolean run(long nowNanos) {
-    List<Peer> due = ticks.takeDue(nowNanos);
+  /**
+   * Does a bounded share of what is due; returns whether there was any.
+   *
+   * @param backlogged whether commands are left in the mailbox. Ticks then slow down, or they would
+   *     start elections against leaders whose heartbeats are waiting there
+   */
+  boolean run(long nowNanos, boolean backlogged) {
+    List<Peer> due = ticks.takeDue(backlogged ? nowNanos - backlogDelayNanos() : nowNanos);
     if (!due.isEmpty()) {
       long began = store.clock().monotonicNanos();
       due.forEach(peer -> enter.accept(peer, each -> each.timers().tick()));
@@ -65,6 +71,15 @@ final class PeerVisits {
     boolean swept = sweeps.run(nowNanos);
     failovers.run(nowNanos);
     return swept || !due.isEmpty();
+  }
+
+  /** Stretches the heartbeat interval to at most two thirds of the others' election timeout. */
+  private long backlogDelayNanos() {
+    ElectionConfig election = store.config().election();
+    return Math.max(
+        0,
+        election.timeout().toNanos() * 2 / 3 / election.heartbeatTicks()
+            - election.baseTick().toNanos());
   }
 
   /** A tick of the loop itself. */

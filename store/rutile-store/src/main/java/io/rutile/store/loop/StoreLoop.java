@@ -135,7 +135,7 @@ public final class StoreLoop implements Agent, PeerHost {
     if (ticked) {
       tick();
     }
-    boolean visited = visits.run(turnNanos);
+    boolean visited = visits.run(turnNanos, taken >= most);
     boolean worked = taken > 0 || ticked || visited || !dirty.isEmpty();
     crowded = dirty.size() >= store.config().pools().crowd();
     if (!dirty.isEmpty()) {

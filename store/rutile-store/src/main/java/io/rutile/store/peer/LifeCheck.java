@@ -10,8 +10,8 @@ import io.rutile.store.settings.ElectionConfig;
  * Restarts Raft's timers in a hibernated region whose leader may have failed in a way that store
  * liveness does not resolve. Owned by: store loop.
  *
- * <p>A follower that is awake and hears no leader wakes all other peers. A live leader then puts
- * them back to sleep before any election; otherwise their vote embargoes expire together.
+ * <p>A follower that is awake and hears no leader wakes it. A live leader then puts the region back
+ * to sleep before any election.
  */
 final class LifeCheck {
   private final Replica replica;
@@ -43,12 +43,10 @@ final class LifeCheck {
   }
 
   private void askLeader() {
-    Peer leader = replica.image().peer(node.leaderId());
-    if (leader == null) {
-      replica.wake();
-    } else {
-      send(leader, ExtraMessageType.MsgCheckStalePeer);
+    if (tellLeader(ExtraMessageType.MsgCheckStalePeer)) {
       unansweredTicks = Math.max(1, unansweredTicks);
+    } else {
+      replica.wake();
     }
   }
 
@@ -78,7 +76,7 @@ final class LifeCheck {
         && node.leaderId() != 0
         && ++silentTicks < config.electionTicks()
         && silentTicks % (config.heartbeatTicks() + 1) == 0) {
-      wakeOthers();
+      tellLeader(ExtraMessageType.MsgRegionWakeUp);
     }
   }
 
@@ -90,16 +88,23 @@ final class LifeCheck {
     }
   }
 
-  /** A client takes this peer for the leader, maybe because it cannot reach the leader. */
+  /**
+   * A client takes this peer for the leader, maybe because it cannot reach the leader. All peers
+   * wake, so that their vote embargoes expire together.
+   */
   void onTakenForLeader() {
     if (node.isQuiesced()) {
-      wakeOthers();
+      links.others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
       replica.wake();
     }
   }
 
-  private void wakeOthers() {
-    links.others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
+  private boolean tellLeader(ExtraMessageType type) {
+    Peer leader = replica.image().peer(node.leaderId());
+    if (leader != null) {
+      send(leader, type);
+    }
+    return leader != null;
   }
 
   private void send(Peer to, ExtraMessageType type) {

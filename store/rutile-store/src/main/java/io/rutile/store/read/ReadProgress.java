@@ -6,6 +6,8 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import java.util.Objects;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -79,15 +81,17 @@ public final class ReadProgress {
    * meaning no bound; those that have none yet are left out. 0 when there is no other.
    */
   public long safeTs(byte[] start, byte[] end) {
-    long least = 0;
-    for (RegionImage image : directory.overlapping(start, end)) {
-      State state = state(image.id());
-      if (state != null
-          && state.safeTs() != 0
-          && (least == 0 || Long.compareUnsigned(state.safeTs(), least) < 0)) {
-        least = state.safeTs();
-      }
-    }
-    return least;
+    Stream<RegionHandle> handles =
+        start.length == 0 && end.length == 0
+            ? directory.handles().stream()
+            : directory.overlapping(start, end).stream()
+                .map(image -> directory.handle(image.id()))
+                .filter(Objects::nonNull);
+    return handles
+        .map(RegionHandle::view)
+        .mapToLong(view -> view == null ? 0 : view.safeTs().get())
+        .filter(safeTs -> safeTs != 0)
+        .min()
+        .orElse(0);
   }
 }

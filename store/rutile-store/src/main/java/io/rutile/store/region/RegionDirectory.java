@@ -57,6 +57,18 @@ public final class RegionDirectory {
     return byId.values();
   }
 
+  /** The initialized regions whose peer here knows no leader. */
+  public List<Long> leaderless() {
+    List<Long> found = new ArrayList<>();
+    for (RegionHandle handle : byId.values()) {
+      ReadView view = handle.hibernating() ? null : handle.view();
+      if (view != null && !view.image().isMember(view.leaderId())) {
+        found.add(handle.regionId());
+      }
+    }
+    return found;
+  }
+
   /**
    * Adds a peer. One that was made for a message, before it knew its region's range, gives way to a
    * split that founds the region here.
