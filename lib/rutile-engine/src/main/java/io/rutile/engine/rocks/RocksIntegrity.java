@@ -72,6 +72,9 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** Files that a compaction keeps from being dropped. Their CFs' compactions are paused. */
   private final Set<String> claimed = new HashSet<>();
 
+  /** The sum of the CFs' version numbers when the files were last listed. */
+  private long listedVersions = -1;
+
   RocksIntegrity(Source source) {
     this.source = source;
   }
@@ -123,6 +126,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
     KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
     synchronized (this) {
+      listedVersions = -1;
       boolean isNew =
           corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason)) == null;
       if (!isReadError(name, reason)) {
@@ -182,7 +186,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized List<CorruptFile> stillNeeded() throws RocksDBException {
-    if (!corrupt.isEmpty()) {
+    if (!corrupt.isEmpty() && haveFilesChanged()) {
       corrupt.keySet().retainAll(liveFiles().keySet());
       abandonedAt.keySet().retainAll(corrupt.keySet());
       unreadable.retainAll(corrupt.keySet());
@@ -190,6 +194,17 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     adjustPauses();
     adjustStalls();
     return List.copyOf(corrupt.values());
+  }
+
+  /** Listing the files holds RocksDB's mutex, and a repair polls for hours. */
+  private boolean haveFilesChanged() throws RocksDBException {
+    long before = listedVersions;
+    listedVersions = 0;
+    for (ColumnFamilyHandle family : source.families()) {
+      listedVersions +=
+          source.database().getLongProperty(family, "rocksdb.current-super-version-number");
+    }
+    return listedVersions != before;
   }
 
   /**
