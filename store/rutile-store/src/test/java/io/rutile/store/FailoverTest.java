@@ -174,6 +174,28 @@ class FailoverTest {
     assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
   }
 
+  @Test
+  void aFollowerThatAnswersLateStillLetsTheRegionHibernate() {
+    hibernate();
+    client.put("b", "2");
+    cluster.runNanos(SECOND);
+    cluster.latency(2).stall("store-loop");
+    cluster.runNanos(2 * SECOND);
+    cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
+    cluster.runNanos(4 * SECOND);
+    cluster.latency(2).resume("store-loop");
+    await(() -> sleeps(0), 2 * SECOND);
+  }
+
+  @Test
+  void oneBrokenLinkWakesNoRegion() {
+    hibernate();
+    long sent = cluster.network().sentCount();
+    cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(2));
+    cluster.runNanos(30 * SECOND);
+    assertThat(cluster.network().sentCount()).isEqualTo(sent);
+  }
+
   private void hibernate() {
     start(3, DEFAULTS);
     await(() -> sleeps(0) && sleeps(1) && sleeps(2), 5 * SECOND);

@@ -37,6 +37,7 @@ public final class ThreadMetrics implements Readings {
           Map.entry("read-", "unified_read_po_"),
           Map.entry("query-", "cop_normal_"),
           Map.entry("snap-install-", "region_worker_"),
+          Map.entry("gc-task-", "gc_worker_task_"),
           Map.entry("backup-", "bkwkr_"));
 
   private static final Map<String, String> WAITS =

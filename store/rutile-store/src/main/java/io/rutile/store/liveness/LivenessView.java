@@ -100,6 +100,10 @@ public final class LivenessView {
     return standing.state() == State.SUPPORTING && !standing.unfit();
   }
 
+  public boolean isUnfit(long storeId) {
+    return of(storeId).unfit();
+  }
+
   /** Whether {@code storeId} says that it has given up on the leaders of {@code suspectId}. */
   public boolean suspects(long storeId, long suspectId) {
     return of(storeId).suspects().contains(suspectId);

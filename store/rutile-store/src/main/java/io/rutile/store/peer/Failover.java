@@ -121,8 +121,20 @@ public final class Failover {
     return leadership.leading() ? leadership.support().isCovered() : stamp.isWatched(view());
   }
 
-  boolean hasAbandonedLeader() {
-    return isAbandoned(view());
+  /** Whether the leader may be gone, as opposed to cut off from this store alone. */
+  boolean doubtsLeader() {
+    LivenessView view = view();
+    return view.isUnfit(stamp.storeId())
+        || (isAbandoned(view)
+            && (view.canVote(stamp.storeId()) || node.isQuorum(id -> !vouches(id, view))));
+  }
+
+  private boolean vouches(long peerId, LivenessView view) {
+    Peer member = replica.image().peer(peerId);
+    return member == null
+        || member.getStoreId() == stamp.storeId()
+        || (view.canVote(member.getStoreId())
+            && !view.suspects(member.getStoreId(), stamp.storeId()));
   }
 
   /** Whether this follower's store still supports its leader, and will notice if that ends. */

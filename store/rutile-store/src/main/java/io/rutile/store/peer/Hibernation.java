@@ -51,11 +51,14 @@ final class Hibernation {
   /** The context of the leader's last heartbeats. */
   private ByteString round = ByteString.EMPTY;
 
-  /** The last index when the leader asked; 0 unless it waits for answers. */
+  /** The last index when the leader asked, 0 if it did not. */
   private long askedIndex;
 
-  /** A bit for each member, by its position in the region, that has yet to agree. */
-  private long undecided;
+  // A bit for each member, by its position in the region. Consent outlasts heartbeat rounds, or an
+  // overloaded follower's would always come too late.
+  private long asked;
+  private long agreed;
+  private boolean hibernated;
 
   // The request that a follower answers at the end of the loop iteration.
   private long askedBy;
@@ -119,15 +122,11 @@ final class Hibernation {
 
   private void beginRound(ByteString context) {
     round = context;
-    askedIndex = 0;
     requestDue = false; // heartbeat responses would arrive after the followers' consent
-    if (!support.isCovered()) {
-      return;
-    }
-    if (isReadOften()) {
-      idleTicks = 0;
-    } else {
-      tryAsk();
+    boolean busy = support.isCovered() && isReadOften();
+    idleTicks = busy ? 0 : idleTicks;
+    if (!support.isCovered() || busy || !tryAsk()) {
+      askedIndex = 0;
     }
   }
 
@@ -146,17 +145,19 @@ final class Hibernation {
       return false;
     }
     List<Peer> members = replica.image().region().getPeersList();
-    long asked = 0;
+    long needed = 0;
     for (int i = 0; i < members.size(); i++) {
       long id = members.get(i).getId();
       if (isAsked(id)) {
         if (i >= Long.SIZE || !node.isCaughtUp(id)) {
           return false;
         }
-        asked |= 1L << i;
+        needed |= 1L << i;
       }
     }
-    undecided = asked;
+    agreed = hibernated || askedIndex != node.lastIndex() ? 0 : agreed & needed;
+    hibernated = false;
+    asked = needed;
     askedIndex = node.lastIndex();
     return true;
   }
@@ -166,6 +167,11 @@ final class Hibernation {
     return peerId != replica.peerId() && !support.isDown(peerId);
   }
 
+  /** A follower has answered a heartbeat without the flag, so it is awake. */
+  void onAwake(long follower) {
+    agreed &= ~bitOf(follower);
+  }
+
   /** The Raft node has stepped a message with the flag. */
   void onFlagged(Message message) {
     if (message.getTerm() != node.term()) {
@@ -173,8 +179,8 @@ final class Hibernation {
     }
     if (message.getMsgType() == MessageType.MsgHeartbeat) {
       tryAgree(message.getFrom(), message.getCommit());
-    } else if (message.getContext().equals(round)) {
-      onResponse(message.getFrom(), askedIndex);
+    } else {
+      onResponse(message.getFrom(), message.getCommit());
     }
   }
 
@@ -204,23 +210,28 @@ final class Hibernation {
 
   /** A follower hibernates with a log that ends at {@code index}. */
   void onResponse(long follower, long index) {
-    if (askedIndex == 0 || index != askedIndex) {
-      return;
-    }
-    List<Peer> members = replica.image().region().getPeersList();
-    for (int i = 0; i < members.size(); i++) {
-      if (members.get(i).getId() == follower) {
-        undecided &= ~(1L << i);
+    if (askedIndex != 0 && index == askedIndex) {
+      agreed |= bitOf(follower);
+      if (allAgree()) {
+        replica.await();
       }
     }
-    if (undecided == 0) {
-      replica.await();
+  }
+
+  private long bitOf(long peerId) {
+    List<Peer> members = replica.image().region().getPeersList();
+    for (int i = 0; i < members.size(); i++) {
+      if (members.get(i).getId() == peerId) {
+        return 1L << i;
+      }
     }
+    return 0;
   }
 
   /** Called after the peer has sent everything else. */
   void afterDrive() {
     if (requestDue && tryAsk()) {
+      idleTicks = 0;
       links.others().stream()
           .filter(member -> isAsked(member.getId()))
           .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, askedIndex));
@@ -231,11 +242,15 @@ final class Hibernation {
       send(asker, ExtraMessageType.MsgHibernateResponse, askedByIndex);
     }
     askedBy = 0;
-    if (undecided == 0 && askedIndex == node.lastIndex() && isIdle() && reads.isEmpty()) {
-      askedIndex = 0;
+    if (allAgree() && askedIndex == node.lastIndex() && isIdle() && reads.isEmpty()) {
+      hibernated = true;
       idleTicks = 0;
       node.quiesce();
     }
+  }
+
+  private boolean allAgree() {
+    return (agreed & asked) == asked;
   }
 
   private void send(Peer to, ExtraMessageType type, long index) {

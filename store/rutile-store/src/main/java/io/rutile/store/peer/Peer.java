@@ -376,6 +376,8 @@ public final class Peer {
     failover.step(message, inner);
     if (message.getHibernate() && (isLeader() || failover.supportsLeader())) {
       hibernation.onFlagged(inner);
+    } else if (inner.getMsgType() == MessageType.MsgHeartbeatResponse) {
+      hibernation.onAwake(inner.getFrom());
     }
     readies.awaitLog();
     MessageType type = inner.getMsgType();
