@@ -192,8 +192,19 @@ class FailoverTest {
     hibernate();
     long sent = cluster.network().sentCount();
     cluster.network().cutBoth(cluster.storeId(0), cluster.storeId(2));
+    cluster.runNanos(2 * SECOND);
+    cluster.store(2).onStoreUnreachable(cluster.storeId(0));
     cluster.runNanos(30 * SECOND);
     assertThat(cluster.network().sentCount()).isEqualTo(sent);
+  }
+
+  @Test
+  void anIdleRegionThatStaysAwakeStopsTruncatingItsLog() {
+    start(3, DEFAULTS.with("raftstore.hibernate-regions", false));
+    cluster.runNanos(40 * SECOND);
+    long applied = cluster.store(0).regions().getFirst().appliedIndex();
+    cluster.runNanos(40 * SECOND);
+    assertThat(cluster.store(0).regions().getFirst().appliedIndex()).isEqualTo(applied);
   }
 
   private void hibernate() {

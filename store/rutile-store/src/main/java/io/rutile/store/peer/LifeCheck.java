@@ -35,7 +35,7 @@ final class LifeCheck {
    * @param ask whether to ask the leader for a sign of life
    */
   void review(boolean ask) {
-    if (leaderUnreachable || failover.doubtsLeader()) {
+    if ((leaderUnreachable && failover.supportsLeader()) || failover.doubtsLeader()) {
       replica.wake();
     } else if (ask) {
       askLeader();

@@ -126,7 +126,10 @@ final class LogGc {
       cut = Math.max(firstIndex + (appliedIndex - firstIndex) / 2, replicated);
     } else if (replicated < firstIndex || replicated - firstIndex < config.gcThreshold()) {
       skippedTicks++;
-      if (replicated <= firstIndex || skippedTicks < config.reserveMaxTicks()) {
+      // A truncation is an entry too: it must not cause the next, or keep a slow follower behind.
+      if (replicated <= firstIndex + 1
+          || replicated < appliedIndex
+          || skippedTicks < config.reserveMaxTicks()) {
         replica.store().metrics().loops().cutSkipped();
         return 0;
       }
