@@ -5,6 +5,7 @@ import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.copr.CoprBench;
 import io.rutile.bench.copr.TidbCalls;
 import io.rutile.bench.flags.Seconds;
+import io.rutile.bench.oltp.CeilingBench;
 import io.rutile.bench.oltp.OltpBench;
 import io.rutile.bench.raft.RaftBench;
 import java.io.IOException;
@@ -29,6 +30,7 @@ import picocli.CommandLine.Spec;
     sortOptions = false,
     subcommands = {
       OltpBench.class,
+      CeilingBench.class,
       TsoBench.class,
       SerializableBench.class,
       RaftBench.class,

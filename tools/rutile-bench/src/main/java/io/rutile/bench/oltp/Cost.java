@@ -2,10 +2,8 @@ package io.rutile.bench.oltp;
 
 import java.io.IOException;
 import java.nio.file.Files;
-import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
 import java.util.List;
-import java.util.stream.Stream;
 
 /**
  * Resources that processes have used, from Linux's {@code /proc}. An unknown figure is NaN.
@@ -36,18 +34,9 @@ record Cost(
         List<String> io = Files.readAllLines(process.resolve("io"));
         calls += field(io, "syscr:") + field(io, "syscw:");
         written += field(io, "write_bytes:");
-        try (Stream<Path> threads = Files.list(process.resolve("task"))) {
-          for (Path thread : threads.toList()) {
-            try {
-              boolean jit = Files.readString(thread.resolve("comm")).contains("CompilerThre");
-              String[] schedule =
-                  Files.readString(thread.resolve("schedstat")).strip().split(" ", -1);
-              micros[jit ? 1 : 0] += Long.parseLong(schedule[0]) / 1e3;
-              switches += jit ? 0 : Long.parseLong(schedule[2]);
-            } catch (NoSuchFileException ended) {
-              // The thread ended after it was listed.
-            }
-          }
+        for (ThreadUse thread : ThreadUse.of(pid).values()) {
+          micros[thread.isJit() ? 1 : 0] += thread.cpuMicros();
+          switches += thread.isJit() ? 0 : thread.contextSwitches();
         }
       }
     } catch (IOException e) {

@@ -29,11 +29,14 @@ final class LocalCluster implements AutoCloseable {
   private final Path directory;
   private final int firstPort;
   private final int stores;
+  private final String storeJavaOptions;
 
   /** PD, then the stores. Also read by the shutdown hook. */
   private final List<Process> processes = new CopyOnWriteArrayList<>();
 
-  LocalCluster(Path distribution, Path directory, int firstPort, int stores) {
+  LocalCluster(
+      Path distribution, Path directory, int firstPort, int stores, String storeJavaOptions) {
+    this.storeJavaOptions = storeJavaOptions;
     this.launcher = distribution.resolve("bin").resolve("rutile");
     this.directory = directory;
     this.firstPort = firstPort;
@@ -77,6 +80,11 @@ final class LocalCluster implements AutoCloseable {
     command.add("--data-dir=" + data);
     command.addAll(List.of(options));
     ProcessBuilder builder = new ProcessBuilder(command).redirectErrorStream(true);
+    if (!processes.isEmpty()) {
+      builder
+          .environment()
+          .merge("RUTILE_JAVA_OPTS", storeJavaOptions, (own, added) -> added + " " + own);
+    }
     processes.add(builder.redirectOutput(log(processes.size()).toFile()).start());
   }
 
@@ -116,6 +124,13 @@ final class LocalCluster implements AutoCloseable {
 
   String pdAddress() {
     return address(0);
+  }
+
+  /**
+   * @param store an index into {@link #storePids}
+   */
+  String statusAddress(int store) {
+    return address(2 * store + 3);
   }
 
   List<Long> storePids() {

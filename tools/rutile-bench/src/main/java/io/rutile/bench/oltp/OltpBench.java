@@ -180,7 +180,8 @@ public final class OltpBench implements Callable<Integer> {
   private void startClusters(Path directory) throws IOException {
     for (Path home : distributions.values()) {
       int firstPort = port + started.size() * LocalCluster.portsFor(stores);
-      started.add(new LocalCluster(home, directory.resolve("at" + firstPort), firstPort, stores));
+      started.add(
+          new LocalCluster(home, directory.resolve("at" + firstPort), firstPort, stores, ""));
       started.getLast().start();
     }
     for (String name : distributions.keySet()) {

@@ -1,5 +1,6 @@
 package io.rutile.bench.oltp;
 
+import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
 import java.util.SplittableRandom;
 import java.util.concurrent.Executor;
@@ -29,6 +30,18 @@ final class Sessions {
   void createTables() {
     Table.ALL.forEach(table -> database.split(table.prefix()));
     inEach((session, number) -> session.insertRows(number, count));
+  }
+
+  /** Splits the tables' rows and indexes evenly into about this many regions. */
+  void split(int regions) {
+    int parts = Math.ceilDiv(regions, 2 * Table.ALL.size());
+    for (Table table : Table.ALL) {
+      for (long part = 0; part < parts; part++) {
+        int id = (int) (part * rows / parts);
+        database.split(table.rowKey(id));
+        database.split(table.indexKey(new Table.Row(id, ByteString.EMPTY, ByteString.EMPTY), 0));
+      }
+    }
   }
 
   /**

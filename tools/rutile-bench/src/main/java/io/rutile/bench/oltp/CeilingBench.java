@@ -1,0 +1,174 @@
+package io.rutile.bench.oltp;
+
+import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
+import io.rutile.bench.error.BenchException;
+import io.rutile.bench.flags.Seconds;
+import io.rutile.client.internal.route.Futures;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.PrintWriter;
+import java.net.Proxy;
+import java.net.URI;
+import java.nio.charset.StandardCharsets;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.concurrent.Callable;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.TimeUnit;
+import java.util.stream.IntStream;
+import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.Command;
+import picocli.CommandLine.Model.CommandSpec;
+import picocli.CommandLine.Option;
+import picocli.CommandLine.ParameterException;
+import picocli.CommandLine.Parameters;
+import picocli.CommandLine.Spec;
+
+/** {@code rutile bench ceiling}. */
+@Command(
+    name = "ceiling",
+    mixinStandardHelpOptions = true,
+    sortOptions = false,
+    description =
+        "Estimates how many cores a store's writes can use. It starts three stores with a large machine's"
+            + " thread counts, runs sysbench's write transactions, and reports the CPU time of the busiest"
+            + " threads and locks, summed over the stores. Needs Linux.")
+public final class CeilingBench implements Callable<Integer> {
+  private static final int STORES = 3;
+  private static final int ROWS = 100_000;
+
+  @Spec @Nullable CommandSpec spec;
+
+  @Parameters(paramLabel = "DIR", description = "The distribution to measure.")
+  Path distribution = Path.of("");
+
+  @Option(
+      names = "--cores",
+      description = "Number of cores that the stores assume (default: ${DEFAULT-VALUE}).")
+  int cores = 32;
+
+  @Option(names = "--regions", description = "Number of regions (default: ${DEFAULT-VALUE}).")
+  int regions = 1000;
+
+  @Option(
+      names = "--threads",
+      description = "Number of transactions in flight (default: ${DEFAULT-VALUE}).")
+  int threads = 512;
+
+  @Option(
+      names = "--warmup",
+      converter = Seconds.class,
+      description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
+  int warmupSeconds = 180;
+
+  @Option(
+      names = "--duration",
+      converter = Seconds.class,
+      description = "Duration of the measurement in seconds (default: ${DEFAULT-VALUE}).")
+  int durationSeconds = 30;
+
+  @Option(
+      names = "--port",
+      description = "First port of the temporary cluster (default: ${DEFAULT-VALUE}).")
+  int port = 31000;
+
+  @Override
+  public Integer call() throws IOException {
+    require(
+        Files.isExecutable(distribution.resolve("bin/rutile")),
+        distribution + " has no bin/rutile");
+    require(
+        cores > 0 && regions > 0 && threads > 0 && durationSeconds > 0,
+        "--cores, --regions, --threads and --duration must be positive");
+    require(
+        port > 0 && port <= (1 << 16) - LocalCluster.portsFor(STORES), "--port is out of range");
+    Path directory = TempDirectory.create("rutile-ceiling");
+    // The JVM's own threads are sized for the cores that it really has.
+    String options =
+        "-XX:ActiveProcessorCount="
+            + cores
+            + " -XX:CICompilerCount=2 -XX:ParallelGCThreads="
+            + Runtime.getRuntime().availableProcessors();
+    LocalCluster cluster = new LocalCluster(distribution, directory, port, STORES, options);
+    Thread onSignal = Thread.ofPlatform().unstarted(() -> remove(cluster, directory));
+    Runtime.getRuntime().addShutdownHook(onSignal);
+    try {
+      cluster.start();
+      cluster.awaitStarted();
+      run(cluster);
+    } finally {
+      remove(cluster, directory);
+    }
+    Runtime.getRuntime().removeShutdownHook(onSignal);
+    return 0;
+  }
+
+  private void require(boolean condition, String message) {
+    if (!condition) {
+      throw new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
+    }
+  }
+
+  private synchronized void remove(LocalCluster cluster, Path directory) {
+    cluster.close();
+    if (Files.exists(directory)) {
+      Directories.delete(directory);
+    }
+  }
+
+  private void run(LocalCluster cluster) {
+    try (Database database = new Database(cluster.pdAddress(), null);
+        ExecutorService watchers = Executors.newVirtualThreadPerTaskExecutor()) {
+      new Sessions(database, 8, ROWS, 1).createTables();
+      Sessions sessions = new Sessions(database, threads, ROWS, 2);
+      sessions.split(regions);
+      sessions.run(Load.WRITE_ONLY, TimeUnit.SECONDS.toNanos(warmupSeconds), 0);
+      CompletableFuture<Long> transactions = new CompletableFuture<>();
+      List<CompletableFuture<SerialWork>> stores =
+          IntStream.range(0, STORES)
+              .mapToObj(store ->
+                  CompletableFuture.supplyAsync(
+                      () -> watch(cluster, store, transactions), watchers))
+              .toList();
+      transactions.completeAsync(
+          () -> sessions.run(Load.WRITE_ONLY, TimeUnit.SECONDS.toNanos(durationSeconds), 0),
+          watchers);
+      PrintWriter out = Objects.requireNonNull(spec).commandLine().getOut();
+      stores.stream()
+          .map(Futures::await)
+          .reduce(SerialWork::plus)
+          .orElseThrow()
+          .report(transactions.join())
+          .forEach(out::println);
+      out.flush();
+    }
+  }
+
+  private SerialWork watch(LocalCluster cluster, int store, CompletableFuture<?> load) {
+    long pid = cluster.storePids().get(store);
+    URI page =
+        URI.create(
+            "http://"
+                + cluster.statusAddress(store)
+                + "/debug/pprof/profile?format=collapsed&frequency=250&seconds="
+                + durationSeconds);
+    try {
+      Map<String, ThreadUse> before = ThreadUse.of(pid);
+      try (InputStream profile = page.toURL().openConnection(Proxy.NO_PROXY).getInputStream()) {
+        List<String> stacks =
+            new String(profile.readAllBytes(), StandardCharsets.UTF_8).lines().toList();
+        Futures.await(load);
+        return SerialWork.between(before, ThreadUse.of(pid), stacks);
+      }
+    } catch (IOException e) {
+      throw new BenchException(ErrorCategory.CALLER, "failed to profile a store: " + e);
+    }
+  }
+}

@@ -1,0 +1,97 @@
+package io.rutile.bench.oltp;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Locale;
+import java.util.Map;
+import java.util.function.Predicate;
+import java.util.regex.Pattern;
+
+/**
+ * A store's CPU time, and the parts of it that more cores cannot share.
+ *
+ * @param micros of the busiest thread of each pool, and under each lock
+ */
+record SerialWork(double totalMicros, Map<String, Double> micros) {
+  /**
+   * A profile does not show which locks are held, so they are known by the methods that hold them.
+   */
+  private static final Map<String, Pattern> LOCKS =
+      Map.of(
+          "lock: Raft log", Pattern.compile("LogWriter.turn|SegmentRaftLog.write"),
+          "lock: staging",
+              Pattern.compile("Stag(edEngine|ingArea).(publish|makeRoom|afterDrain|store;)"),
+          "lock: lock index", Pattern.compile("LockIndex.update"),
+          "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
+          "lock: lock waits", Pattern.compile("LockManager[.$]"),
+          "lock: dead ranges", Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|learn)"));
+
+  /** Pools whose threads take any task, so that the busiest one is no limit. */
+  private static final Pattern UNPINNED =
+      Pattern.compile("GC Thread|G1 |rocksdb|read-|query-|scheduler-|ForkJoin");
+
+  /**
+   * @param profile collapsed stacks of the same interval
+   */
+  static SerialWork between(
+      Map<String, ThreadUse> before, Map<String, ThreadUse> after, List<String> profile) {
+    Map<String, Double> micros = new HashMap<>();
+    double total = 0;
+    for (Map.Entry<String, ThreadUse> entry : after.entrySet()) {
+      ThreadUse thread = entry.getValue();
+      ThreadUse earlier = before.get(entry.getKey());
+      double used =
+          thread.isJit() ? 0 : thread.cpuMicros() - (earlier == null ? 0 : earlier.cpuMicros());
+      total += used;
+      if (!UNPINNED.matcher(thread.name()).lookingAt()) {
+        micros.merge("thread: " + thread.name().replaceAll("[-\\d]+$", ""), used, Math::max);
+      }
+    }
+    double perSample = total / Math.max(1, samples(profile, stack -> !stack.contains("Compile")));
+    LOCKS.forEach(
+        (lock, methods) -> micros.put(lock, perSample * samples(profile, methods.asPredicate())));
+    return new SerialWork(total, micros);
+  }
+
+  private static long samples(List<String> profile, Predicate<String> counted) {
+    return profile.stream()
+        .filter(counted)
+        .mapToLong(line -> Long.parseLong(line.substring(line.lastIndexOf(' ') + 1)))
+        .sum();
+  }
+
+  SerialWork plus(SerialWork other) {
+    Map<String, Double> sum = new HashMap<>(micros);
+    other.micros.forEach((name, used) -> sum.merge(name, used, Double::sum));
+    return new SerialWork(totalMicros + other.totalMicros, sum);
+  }
+
+  /**
+   * The parts above half a percent, largest first, and the number of cores that this one allows.
+   */
+  List<String> report(long transactions) {
+    List<String> lines = new ArrayList<>();
+    lines.add(row("all threads", totalMicros, transactions));
+    micros.entrySet().stream()
+        .filter(part -> part.getValue() >= totalMicros / 200)
+        .sorted(Map.Entry.<String, Double>comparingByValue().reversed())
+        .forEach(part -> lines.add(row(part.getKey(), part.getValue(), transactions)));
+    lines.add(
+        String.format(
+            Locale.ROOT,
+            "estimated ceiling: %.0f cores",
+            totalMicros / Collections.max(micros.values())));
+    return lines;
+  }
+
+  private String row(String name, double used, long transactions) {
+    return String.format(
+        Locale.ROOT,
+        "%-26s %9.1f us/txn %5.1f%%",
+        name,
+        used / transactions,
+        100 * used / totalMicros);
+  }
+}
