@@ -42,6 +42,11 @@ public final class KeyCodec {
     return out;
   }
 
+  /** Encodes a bound of a range. An empty one means unbounded, and stays empty. */
+  public static byte[] encodeBound(byte[] userKey) {
+    return userKey.length == 0 ? userKey : encode(userKey);
+  }
+
   /** The user key of {@code MCE(K)}. */
   public static byte[] decode(byte[] encodedKey) {
     return MemComparable.decode(encodedKey);

@@ -16,7 +16,7 @@ record KeyFormat(boolean raw, APIVersion version) {
 
   /** An empty bound stays empty. */
   byte[] encode(byte[] key) {
-    return isUnencoded() || key.length == 0 ? key : KeyCodec.encode(key);
+    return isUnencoded() ? key : KeyCodec.encodeBound(key);
   }
 
   ByteString decode(byte[] bound) {

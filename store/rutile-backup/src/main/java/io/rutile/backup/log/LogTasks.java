@@ -57,7 +57,10 @@ record LogTasks(TaskBoard board) {
     List<KeyRange> ranges = new ArrayList<>();
     under(pairs, RANGES + name + "/")
         .forEach((start, end) ->
-            ranges.add(new KeyRange(bound(start.getBytes(ISO_8859_1)), bound(end.toByteArray()))));
+            ranges.add(
+                new KeyRange(
+                    KeyCodec.encodeBound(start.getBytes(ISO_8859_1)),
+                    KeyCodec.encodeBound(end.toByteArray()))));
     ByteString global = pairs.get(globalCheckpointKey(name));
     long globalCheckpoint = global == null ? 0 : decode(global);
     long storageCheckpoint =
@@ -185,10 +188,6 @@ record LogTasks(TaskBoard board) {
 
   private static String lastErrorKey(LogTask task, long storeId) {
     return LAST_ERROR + task.name() + "/" + storeId;
-  }
-
-  private static byte[] bound(byte[] userKey) {
-    return userKey.length == 0 ? userKey : KeyCodec.encode(userKey);
   }
 
   private static ByteString encode(long timestamp) {

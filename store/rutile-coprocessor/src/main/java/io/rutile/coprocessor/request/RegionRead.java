@@ -1,6 +1,5 @@
 package io.rutile.coprocessor.request;
 
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
@@ -72,9 +71,7 @@ final class RegionRead implements ReadCommand<Response> {
   }
 
   private static KeyRange encode(KeyRange range) {
-    return new KeyRange(
-        KeyCodec.encode(range.start()),
-        range.end().length == 0 ? Bytes.EMPTY : KeyCodec.encode(range.end()));
+    return new KeyRange(KeyCodec.encode(range.start()), KeyCodec.encodeBound(range.end()));
   }
 
   @Override

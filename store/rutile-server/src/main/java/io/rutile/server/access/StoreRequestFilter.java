@@ -180,13 +180,11 @@ public final class StoreRequestFilter implements RequestFilter {
     }
     List<KeyRange> encoded =
         tenant.privileges().readable().ranges().stream()
-            .map(range -> new KeyRange(encodeBound(range.start()), encodeBound(range.end())))
+            .map(range ->
+                new KeyRange(
+                    KeyCodec.encodeBound(range.start()), KeyCodec.encodeBound(range.end())))
             .toList();
     new TenantKeys(tenant, KeySet.of(encoded), "watch")
         .require(feed.getStartKey(), feed.getEndKey());
-  }
-
-  private static byte[] encodeBound(byte[] key) {
-    return key.length == 0 ? key : KeyCodec.encode(key);
   }
 }

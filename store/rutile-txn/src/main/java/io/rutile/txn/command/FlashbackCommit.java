@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
@@ -20,7 +21,7 @@ public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
     super("flashback_to_version_commit", request.getContext(), List.of());
     this.request = request;
     this.first = first;
-    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
+    this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
@@ -21,8 +22,8 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   FlashbackPrepare(PrepareFlashbackToVersionRequest request) {
     super("flashback_to_version_prewrite", request.getContext(), List.of());
     this.request = request;
-    this.start = KvScan.encodeBound(request.getStartKey().toByteArray());
-    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
+    this.start = KeyCodec.encodeBound(request.getStartKey().toByteArray());
+    this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
   }
 
   @Override

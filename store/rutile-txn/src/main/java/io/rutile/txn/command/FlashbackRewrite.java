@@ -1,5 +1,6 @@
 package io.rutile.txn.command;
 
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
@@ -42,8 +43,8 @@ public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> 
   private FlashbackRewrite(FlashbackToVersionRequest request, byte @Nullable [] from) {
     super("flashback_to_version", request.getContext(), List.of());
     this.request = request;
-    this.start = KvScan.encodeBound(request.getStartKey().toByteArray());
-    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
+    this.start = KeyCodec.encodeBound(request.getStartKey().toByteArray());
+    this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
     this.from = from;
   }
 

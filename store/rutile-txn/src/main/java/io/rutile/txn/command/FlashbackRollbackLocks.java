@@ -1,6 +1,7 @@
 package io.rutile.txn.command;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
@@ -31,14 +32,14 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   private final byte[] end;
 
   public FlashbackRollbackLocks(PrepareFlashbackToVersionRequest request) {
-    this(request, KvScan.encodeBound(request.getStartKey().toByteArray()));
+    this(request, KeyCodec.encodeBound(request.getStartKey().toByteArray()));
   }
 
   private FlashbackRollbackLocks(PrepareFlashbackToVersionRequest request, byte[] from) {
     super("flashback_to_version_rollback_lock", request.getContext(), List.of());
     this.request = request;
     this.from = from;
-    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
+    this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
   }
 
   /**

@@ -37,17 +37,12 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
 
   public KvScan(ScanRequest request) {
     this.request = request;
-    byte[] start = encodeBound(request.getStartKey().toByteArray());
-    byte[] end = encodeBound(request.getEndKey().toByteArray());
+    byte[] start = KeyCodec.encodeBound(request.getStartKey().toByteArray());
+    byte[] end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
     this.lower = request.getReverse() ? end : start;
     this.upper = request.getReverse() ? start : end;
     ReadSpec asked = ReadSpec.of(request.getVersion(), request.getContext(), false);
     this.spec = request.getSampleStep() == 0 ? asked : asked.withoutLockCheck();
-  }
-
-  /** An empty bound is no bound and has no encoded form. */
-  public static byte[] encodeBound(byte[] rawKey) {
-    return rawKey.length == 0 ? Bytes.EMPTY : KeyCodec.encode(rawKey);
   }
 
   @Override
@@ -125,7 +120,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
 
   /** A split at a raw key leaves an end that is no encoded key; the next one stands for it. */
   private static boolean isRegionEnd(byte[] bound, byte[] regionEnd) {
-    return Bytes.compare(bound, encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;
+    return Bytes.compare(bound, KeyCodec.encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;
   }
 
   private NewestRows open(ReadEnv env) {

@@ -34,8 +34,8 @@ public final class ScanLock implements ReadCommand<ScanLockResponse> {
 
   public ScanLock(ScanLockRequest request) {
     this.request = request;
-    this.start = KvScan.encodeBound(request.getStartKey().toByteArray());
-    this.end = KvScan.encodeBound(request.getEndKey().toByteArray());
+    this.start = KeyCodec.encodeBound(request.getStartKey().toByteArray());
+    this.end = KeyCodec.encodeBound(request.getEndKey().toByteArray());
   }
 
   @Override

@@ -1,6 +1,7 @@
 package io.rutile.txn.command;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.KeyRanges;
 import io.rutile.txn.mvcc.LockScanner;
@@ -19,8 +20,8 @@ record ScopedLocks(List<KeyRange> ranges) {
   LockScanner.Batch next(CommandEnv env, byte[] fromKey, Predicate<LockRecord> filter) {
     LockScanner.Batch batch = new LockScanner.Batch();
     for (KeyRange range : ranges) {
-      byte[] start = KvScan.encodeBound(range.getStartKey().toByteArray());
-      byte[] end = KvScan.encodeBound(range.getEndKey().toByteArray());
+      byte[] start = KeyCodec.encodeBound(range.getStartKey().toByteArray());
+      byte[] end = KeyCodec.encodeBound(range.getEndKey().toByteArray());
       byte[] from = Bytes.compare(start, fromKey) > 0 ? start : fromKey;
       if (!batch.isFull() && Bytes.inRange(from, start, end)) {
         LockScanner.scan(env.snapshot(), from, end, filter, batch, env.statistics());

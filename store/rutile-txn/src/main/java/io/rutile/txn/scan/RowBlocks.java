@@ -47,7 +47,7 @@ public final class RowBlocks implements BlockScanner {
   @Override
   public void begin(byte[] start, byte[] end) {
     closeRange();
-    byte[] upper = end.length == 0 ? Bytes.EMPTY : KeyCodec.encode(end);
+    byte[] upper = KeyCodec.encodeBound(end);
     ScanRange asked = new ScanRange(KeyCodec.encode(start), upper, keyOnly);
     range =
         backward

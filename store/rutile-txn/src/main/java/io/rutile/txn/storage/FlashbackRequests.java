@@ -3,6 +3,7 @@ package io.rutile.txn.storage;
 import com.google.protobuf.ByteString;
 import com.google.protobuf.Message;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.Async;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
@@ -15,7 +16,6 @@ import io.rutile.txn.command.Command;
 import io.rutile.txn.command.FlashbackEndCheck;
 import io.rutile.txn.command.FlashbackRewrite;
 import io.rutile.txn.command.FlashbackRollbackLocks;
-import io.rutile.txn.command.KvScan;
 import io.rutile.txn.error.TxnError;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.gc.RetentionGuard;
@@ -127,7 +127,9 @@ final class FlashbackRequests {
     }
     try {
       retention.check(
-          version, KvScan.encodeBound(start.toByteArray()), KvScan.encodeBound(end.toByteArray()));
+          version,
+          KeyCodec.encodeBound(start.toByteArray()),
+          KeyCodec.encodeBound(end.toByteArray()));
       return null;
     } catch (TxnException e) {
       return command.failure(e);
