@@ -3,17 +3,17 @@ package io.rutile.txn.command;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
-import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
-import io.rutile.region.RegionErrors;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.kvrpcpb.ScanLockResponse;
 import io.rutile.txn.command.action.FlashbackAction;
 import io.rutile.txn.error.TxnException;
 import java.util.List;
 
 /**
- * Answers {@code flashback_in_progress} while a flashback has a prepared range left in the region,
- * which must stay closed for it.
+ * Returns one lock if a flashback has any left in the region. Each prepared range keeps one until
+ * it is done, and the region must stay closed until then.
  */
-public final class FlashbackEndCheck extends Command<FlashbackToVersionResponse> {
+public final class FlashbackEndCheck extends Command<ScanLockResponse> {
   private final long startTs;
 
   public FlashbackEndCheck(FlashbackToVersionRequest request) {
@@ -27,20 +27,24 @@ public final class FlashbackEndCheck extends Command<FlashbackToVersionResponse>
   }
 
   @Override
-  public WriteResult<FlashbackToVersionResponse> process(CommandEnv env) {
-    if (FlashbackAction.lockedKey(env.snapshot(), Bytes.EMPTY, Bytes.EMPTY, startTs) != null) {
-      throw RegionErrors.flashbackInProgress(env.snapshot().regionId(), startTs);
+  public WriteResult<ScanLockResponse> process(CommandEnv env) {
+    byte[] key = FlashbackAction.lockedKey(env.snapshot(), Bytes.EMPTY, Bytes.EMPTY, startTs);
+    ScanLockResponse.Builder response = ScanLockResponse.newBuilder();
+    if (key != null) {
+      response.addLocksBuilder().setLockVersion(startTs);
     }
-    return WriteResult.of(FlashbackToVersionResponse.getDefaultInstance());
+    return WriteResult.of(response.build());
   }
 
   @Override
-  public FlashbackToVersionResponse failure(TxnException exception) {
-    return FlashbackToVersionResponse.newBuilder().setError(exception.error().text()).build();
+  public ScanLockResponse failure(TxnException exception) {
+    return ScanLockResponse.newBuilder()
+        .setError(KeyError.newBuilder().setAbort(exception.error().text()))
+        .build();
   }
 
   @Override
-  public FlashbackToVersionResponse regionError(Error error) {
-    return FlashbackToVersionResponse.newBuilder().setRegionError(error).build();
+  public ScanLockResponse regionError(Error error) {
+    return ScanLockResponse.newBuilder().setRegionError(error).build();
   }
 }

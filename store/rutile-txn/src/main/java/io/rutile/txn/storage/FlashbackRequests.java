@@ -9,6 +9,7 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
+import io.rutile.proto.kvrpcpb.ScanLockResponse;
 import io.rutile.region.RaftKv;
 import io.rutile.region.RegionContext;
 import io.rutile.region.RegionErrorException;
@@ -83,34 +84,38 @@ final class FlashbackRequests {
     if (refusal != null) {
       return CompletableFuture.completedFuture(refusal);
     }
+    return runner
+        .run(command)
+        .thenCompose(response ->
+            isOk(response)
+                ? runner
+                    .run(new FlashbackEndCheck(request))
+                    .thenCompose(left -> reopenIfLast(command, left))
+                : CompletableFuture.completedFuture(response));
+  }
+
+  /** Reopens the region, unless it has another prepared range, whose request will do so. */
+  private CompletionStage<FlashbackToVersionResponse> reopenIfLast(
+      FlashbackRewrite command, ScanLockResponse left) {
     CompletableFuture<FlashbackToVersionResponse> reply = new CompletableFuture<>();
-    Async.whenComplete(
-        runner
-            .run(command)
-            .thenCompose(response ->
-                isOk(response)
-                    ? runner.run(new FlashbackEndCheck(request))
-                    : CompletableFuture.completedFuture(response)),
-        (response, failure) -> {
-          if (response != null && response.getRegionError().hasFlashbackInProgress()) {
-            // This range is done, and the request for the last one will reopen the region.
-            reply.complete(FlashbackToVersionResponse.getDefaultInstance());
-            return;
-          }
-          if (response == null || !isOk(response)) {
-            settle(response, failure, reply);
-            return;
-          }
-          Async.whenComplete(
-              change(command, 0),
-              (changed, refused) -> {
-                if (refused == null) {
-                  reply.complete(response);
-                } else {
-                  refuse(command, refused, reply);
-                }
-              });
-        });
+    if (left.hasRegionError()) {
+      reply.complete(command.regionError(left.getRegionError()));
+    } else if (left.hasError()) {
+      reply.complete(
+          FlashbackToVersionResponse.newBuilder().setError(left.getError().getAbort()).build());
+    } else if (left.getLocksCount() > 0) {
+      reply.complete(FlashbackToVersionResponse.getDefaultInstance());
+    } else {
+      Async.whenComplete(
+          change(command, 0),
+          (changed, refused) -> {
+            if (refused == null) {
+              reply.complete(FlashbackToVersionResponse.getDefaultInstance());
+            } else {
+              refuse(command, refused, reply);
+            }
+          });
+    }
     return reply;
   }
 

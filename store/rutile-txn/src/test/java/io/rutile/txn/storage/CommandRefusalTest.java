@@ -17,6 +17,7 @@ import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import io.rutile.region.RegionErrors;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.testing.SingleEngineKv;
 import io.rutile.txn.testing.TestStorage;
@@ -152,6 +153,34 @@ class CommandRefusalTest {
             .build();
     assertThat(await(txn().flashbackToVersion(finish)).hasRegionError()).isFalse();
     assertThat(await(txn().commit(commitOf(start, commit))).hasRegionError()).isFalse();
+  }
+
+  @Test
+  void aFlashbackWhoseWriteIsRefusedDoesNotReportSuccess() {
+    long version = store.tso();
+    prewrite(version);
+    await(txn().commit(commitOf(version, store.tso())));
+    long startTs = store.tso();
+    var prepare =
+        PrepareFlashbackToVersionRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartTs(startTs)
+            .setVersion(version);
+    await(txn().prepareFlashbackToVersion(prepare.build()));
+    var finish =
+        FlashbackToVersionRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartTs(startTs)
+            .setCommitTs(store.tso())
+            .setVersion(version)
+            .build();
+
+    var refusal = RegionErrors.flashbackInProgress(SingleEngineKv.REGION_ID, startTs);
+    store.raftKv().failNextProposal(refusal);
+    assertThat(await(txn().flashbackToVersion(finish)).getRegionError()).isEqualTo(refusal.error());
+
+    assertThat(await(txn().flashbackToVersion(finish)).hasRegionError()).isFalse();
+    assertThat(prewrite(store.tso()).hasRegionError()).isFalse();
   }
 
   @Test
