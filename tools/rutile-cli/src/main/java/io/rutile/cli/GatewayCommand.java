@@ -1,5 +1,6 @@
 package io.rutile.cli;
 
+import io.rutile.base.file.TempDirectory;
 import io.rutile.base.log.LogConfig;
 import io.rutile.base.log.Logging;
 import io.rutile.cli.pdctl.TlsFlags;
@@ -57,6 +58,7 @@ final class GatewayCommand implements Callable<Integer> {
       parse("--advertise-addr", advertised);
     }
     var config = new Gateway.Config(parse("--addr", address), advertised, pd, tls.files());
+    TempDirectory.configureLibraries();
     Logging.start(LogConfig.defaults());
     DirectMemory.markServerProcess();
     return ForegroundProcess.run(process -> process.opened(Gateway.start(config)));
