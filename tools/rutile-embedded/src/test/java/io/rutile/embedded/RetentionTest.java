@@ -20,6 +20,8 @@ import io.rutile.proto.backup.BackupGrpc;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.Noop;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.coprocessor.Request;
+import io.rutile.proto.coprocessor.Response;
 import io.rutile.proto.kvrpcpb.FlushRequest;
 import io.rutile.proto.kvrpcpb.FlushResponse;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -28,6 +30,7 @@ import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
+import io.rutile.proto.tipb.ChecksumResponse;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;
@@ -45,6 +48,7 @@ import org.junit.jupiter.api.Test;
 @Tag("night")
 class RetentionTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final int CHECKSUM = 105;
 
   private Router router;
 
@@ -78,6 +82,12 @@ class RetentionTest {
           .contains("below the GC safe point");
       assertThat(flush(channels, cluster, abandoned).getErrors(0).getAbort())
           .contains("below the GC safe point");
+      assertThat(checksum(channels, cluster, abandoned).getOtherError())
+          .contains("below the GC safe point");
+      assertThat(
+              ChecksumResponse.parseFrom(checksum(channels, cluster, running).getData())
+                  .getTotalKvs())
+          .isOne();
       assertThat(backupErrors(channels, cluster, 0, abandoned))
           .anyMatch(error -> error.contains("below the GC safe point"));
       assertThat(backupErrors(channels, cluster, abandoned, running))
@@ -133,6 +143,17 @@ class RetentionTest {
                 .setMinCommitTs(startTs + 1)
                 .setGeneration(1)
                 .build());
+  }
+
+  private Response checksum(ChannelPool channels, RutileCluster cluster, long startTs) {
+    ByteString start = ByteString.copyFromUtf8("k");
+    Route route =
+        Futures.await(router.regions().locate(start.toByteArray(), router.backoff(PATIENCE)));
+    Request.Builder request =
+        Request.newBuilder().setContext(route.context()).setTp(CHECKSUM).setStartTs(startTs);
+    request.addRangesBuilder().setStart(start).setEnd(ByteString.copyFromUtf8("l"));
+    return TikvGrpc.newBlockingStub(channels.channel(cluster.storeAddresses().getFirst()))
+        .coprocessor(request.build());
   }
 
   private static List<String> backupErrors(
