@@ -19,7 +19,6 @@ import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.ScanResponse;
-import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
@@ -37,9 +36,8 @@ import java.util.function.Supplier;
  * @param flags those that select the regions
  * @param out takes the lines for the user
  */
-record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String> out) {
-  private static final Duration GC_HOLD = Duration.ofHours(24);
-
+record FlashbackRun(
+    Leaders leaders, FlashbackGcHold gc, long version, String flags, Consumer<String> out) {
   /**
    * @param selection the ranges of encoded keys, unless a flashback is resumed
    */
@@ -58,7 +56,13 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
     }
   }
 
-  /** Returns false, having dropped the job, if it has no closed region or can never finish. */
+  /**
+   * Whether this run resumes the job. A job with no closed region, or that GC has overtaken, is
+   * dropped.
+   *
+   * @throws TikvCtlException if this flashback has already finished, GC has overtaken the job, or
+   *     the job is another flashback that is unfinished
+   */
   private boolean resumes(FlashbackJob job, List<KeyRange> closed) {
     boolean same = job.version() == version && job.flags().equals(flags);
     if (closed.isEmpty()) {
@@ -69,7 +73,7 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
       }
       return false;
     }
-    if (tryHoldGc(job.version()) > job.version()) {
+    if (gc.tryHold(job.version()) > job.version()) {
       drop(job);
       throw new TikvCtlException(
           "GC has overtaken the unfinished "
@@ -91,7 +95,7 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
     try {
       new FlashbackLocks(leaders).resolve(ranges);
     } catch (RutileException e) {
-      setServiceSafePoint(version, Duration.ZERO);
+      gc.release(version);
       throw e;
     }
     return new FlashbackJob(version, flags, ranges, timestamp(), 0).save(leaders.pd(), null);
@@ -116,7 +120,7 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
   }
 
   private void drop(FlashbackJob job) {
-    setServiceSafePoint(job.version(), Duration.ZERO);
+    gc.release(job.version());
     job.delete(leaders.pd());
   }
 
@@ -175,7 +179,7 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
 
   /** A collected version looks like a row that did not exist, which a flashback would delete. */
   private void holdGc() {
-    long safePoint = tryHoldGc(version);
+    long safePoint = gc.tryHold(version);
     if (safePoint > version) {
       throw new TikvCtlException(
           "GC safe point "
@@ -184,24 +188,6 @@ record FlashbackRun(Leaders leaders, long version, String flags, Consumer<String
               + Timestamps.format(version)
               + "; choose a later time");
     }
-  }
-
-  /** Returns the safe point, which is above the timestamp if it is too late. */
-  private long tryHoldGc(long timestamp) {
-    // A client may advance the safe point without regard to service safe points.
-    long safePoint =
-        Math.max(
-            setServiceSafePoint(timestamp, GC_HOLD), PdClient.await(leaders.pd().getGcSafePoint()));
-    if (safePoint > timestamp) {
-      setServiceSafePoint(timestamp, Duration.ZERO);
-    }
-    return safePoint;
-  }
-
-  private long setServiceSafePoint(long timestamp, Duration ttl) {
-    String service = "rutile-flashback-" + timestamp;
-    return PdClient.await(
-        leaders.pd().updateServiceGcSafePoint(service, ttl.toSeconds(), timestamp));
   }
 
   private Optional<String> prepare(DebugClient store, Slice slice, long startTs) {

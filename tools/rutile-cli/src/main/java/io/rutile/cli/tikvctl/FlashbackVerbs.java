@@ -2,6 +2,7 @@ package io.rutile.cli.tikvctl;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
 import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.metapb.Region;
@@ -67,7 +68,8 @@ final class FlashbackVerbs {
       return ctl.withPd(pd ->
           ctl.withChannels(channels -> {
             Leaders leaders = new Leaders(pd, channels);
-            new FlashbackRun(leaders, version, flags(), ctl::print)
+            new FlashbackRun(
+                    leaders, new FlashbackGcHold(pd, Clock.system()), version, flags(), ctl::print)
                 .run(() -> ids == null ? span(leaders) : listed(pd, ids));
             return 0;
           }));
