@@ -1,0 +1,177 @@
+package io.rutile.verify.soak;
+
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.client.ClientOptions;
+import io.rutile.client.pd.PdException;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.verify.process.Loopback;
+import io.rutile.verify.soak.SoakCluster.Server;
+import io.rutile.verify.workload.Connections;
+import java.io.IOException;
+import java.io.UncheckedIOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import java.util.function.IntToDoubleFunction;
+import org.assertj.core.api.SoftAssertions;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+
+/**
+ * Runs {@link SteadyLoad} for {@code rutile.soak.minutes} (120). In the last quarter, no server may
+ * use over 20% more of any resource than in the second. Samples and logs stay in {@code
+ * target/soak-*}.
+ *
+ * <p>The name does not end in "Test", so only {@code -Dtest=Soak} selects it.
+ */
+class Soak {
+  private static final Duration DURATION =
+      Duration.ofMinutes(Long.getLong("rutile.soak.minutes", 120));
+  private static final Duration SAMPLE_INTERVAL = Duration.ofSeconds(5);
+  private static final Duration INSPECTION_INTERVAL =
+      DURATION.dividedBy(Math.clamp(DURATION.toMinutes(), 8, 40));
+  private static final double MAX_GROWTH = 1.2;
+
+  /**
+   * PD cuts its log and its region file at a few MiB each, which takes hours, so quarters differ.
+   */
+  private static final double MAX_PD_DISK_MIB = 16;
+
+  private static final String DRIVER = "driver";
+  private static final String OPERATIONS = "operations";
+  private static final String REGIONS = "regions";
+
+  private final SoftAssertions verdict = new SoftAssertions();
+
+  @Test
+  @Timeout(value = 31, unit = TimeUnit.DAYS)
+  void resourceUseDoesNotGrow() throws Exception {
+    Path directory = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "soak-");
+    System.out.println("soak: samples and logs are in " + directory);
+    try (SoakCluster cluster = new SoakCluster(directory)) {
+      cluster.start();
+      try (Connections connections = connect(cluster);
+          SteadyLoad load = new SteadyLoad(connections)) {
+        load.start();
+        judge(watch(directory, cluster, connections, load), cluster.servers());
+        load.finish();
+        verdict
+            .assertThat(load.failures())
+            .as("failed operations")
+            .isLessThan(load.operations() / 100);
+      }
+    }
+    verdict.assertAll();
+  }
+
+  private static Connections connect(SoakCluster cluster) {
+    try (Loopback http = new Loopback()) {
+      for (Server store : cluster.servers().stream().skip(1).toList()) {
+        await()
+            .atMost(Duration.ofMinutes(5))
+            .failFast(cluster::checkAlive)
+            .ignoreExceptions()
+            .untilAsserted(() ->
+                assertThat(http.fetch("GET", store.statusAddress(), "/ready").statusCode())
+                    .isEqualTo(200));
+      }
+    }
+    return new Connections(
+        List.of(cluster.pdEndpoint()),
+        ChannelOptions.DEFAULT,
+        ClientOptions.DEFAULT.withKeyspace("DEFAULT"));
+  }
+
+  private static Samples watch(
+      Path directory, SoakCluster cluster, Connections connections, SteadyLoad load)
+      throws IOException, InterruptedException {
+    Samples samples = new Samples(directory.resolve("samples.tsv"), DURATION);
+    Path details = Files.createDirectory(directory.resolve("details"));
+    long inspected = 0;
+    try (Loopback http = new Loopback()) {
+      while (samples.elapsed().compareTo(DURATION) < 0) {
+        cluster.checkAlive();
+        load.check();
+        long due = samples.elapsed().dividedBy(INSPECTION_INTERVAL);
+        samples.add(DRIVER, OPERATIONS, (double) load.operations());
+        samples.add(DRIVER, ServerProbe.CPU, ServerProbe.cpuMillis(ProcessHandle.current()));
+        try {
+          samples.add("pd", REGIONS, connections.regions().size());
+          for (Server server : cluster.servers()) {
+            ServerProbe probe = new ServerProbe(server, http, samples);
+            probe.sample();
+            if (due > inspected) {
+              probe.inspect(details);
+            }
+          }
+          inspected = due;
+        } catch (IOException | UncheckedIOException | PdException e) {
+          System.out.println("soak: missed a sample: " + e);
+        }
+        Thread.sleep(SAMPLE_INTERVAL);
+      }
+    }
+    return samples;
+  }
+
+  private void judge(Samples samples, List<Server> servers) {
+    IntToDoubleFunction rate = quarter -> samples.rate(DRIVER, OPERATIONS, quarter);
+    verdict
+        .assertThat(report("operations per second", rate))
+        .as("change in throughput")
+        .isBetween(0.95, 1.05);
+    // The driver's work is constant, so a change here comes from the machine.
+    var _ =
+        report(
+            "driver CPU ms per operation",
+            quarter ->
+                samples.rate(DRIVER, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
+    limit(REGIONS, quarter -> samples.mean("pd", REGIONS, quarter));
+    for (Server server : servers) {
+      String name = server.name();
+      limit(
+          name + " CPU ms per operation",
+          quarter -> samples.rate(name, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
+      for (String gauge : ServerProbe.GAUGES) {
+        limit(name + " " + gauge, quarter -> samples.mean(name, gauge, quarter));
+      }
+    }
+    List<String> stores = servers.stream().skip(1).map(Server::name).toList();
+    for (String store : stores) {
+      limit(
+          store + " " + ServerProbe.DISK,
+          quarter -> samples.mean(store, ServerProbe.DISK, quarter));
+    }
+    IntToDoubleFunction pdDisk = quarter -> samples.mean("pd", ServerProbe.DISK, quarter);
+    var _ = report("pd " + ServerProbe.DISK, pdDisk);
+    verdict.assertThat(pdDisk.applyAsDouble(4)).as("PD's disk use").isLessThan(MAX_PD_DISK_MIB);
+    for (String cycle : ServerProbe.CYCLES.keySet()) {
+      IntToDoubleFunction perMinute =
+          quarter ->
+              60 * stores.stream().mapToDouble(store -> samples.rate(store, cycle, quarter)).sum();
+      var _ = report(cycle + " per minute", perMinute);
+      verdict
+          .assertThat(perMinute.applyAsDouble(4))
+          .as("%s in the last quarter", cycle)
+          .isPositive();
+    }
+  }
+
+  private void limit(String what, IntToDoubleFunction byQuarter) {
+    verdict.assertThat(report(what, byQuarter)).as("growth of %s", what).isBetween(0.0, MAX_GROWTH);
+  }
+
+  /** Prints the last three quarters, and returns the ratio of the last to the second. */
+  private static double report(String what, IntToDoubleFunction byQuarter) {
+    double second = byQuarter.applyAsDouble(2);
+    double last = byQuarter.applyAsDouble(4);
+    System.out.printf(
+        "%-32s %10.2f %10.2f %10.2f %+6.0f%%%n",
+        what, second, byQuarter.applyAsDouble(3), last, 100 * (last / second - 1));
+    return last / second;
+  }
+}
