@@ -45,6 +45,7 @@ import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotSink;
 import java.util.ArrayList;
 import java.util.IdentityHashMap;
@@ -435,6 +436,11 @@ final class MultiRaftStore implements Store {
   public void onHeartbeat(Heartbeat heartbeat) {
     agents.onHeardFrom(heartbeat.getFromStoreId());
     store.liveness().onHeartbeat(heartbeat);
+  }
+
+  @Override
+  public SnapshotPace snapshotPace() {
+    return store.snapshotRegistry().pace();
   }
 
   @Override

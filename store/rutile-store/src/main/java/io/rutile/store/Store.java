@@ -18,6 +18,7 @@ import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.read.ReadProgress;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotSink;
 import java.util.List;
 import java.util.Optional;
@@ -68,6 +69,8 @@ public interface Store extends RaftKv, AutoCloseable {
    * @throws io.rutile.base.error.RutileException when the store refuses it, with the reason
    */
   SnapshotSink receiveSnapshot(RaftMessage head);
+
+  SnapshotPace snapshotPace();
 
   /** A liveness heartbeat from another store. May be dropped: the next one replaces it. */
   void onHeartbeat(Heartbeat heartbeat);

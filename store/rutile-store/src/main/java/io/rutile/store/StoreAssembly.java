@@ -1,6 +1,5 @@
 package io.rutile.store;
 
-import io.rutile.base.rate.RateLimiter;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Workers;
 import io.rutile.store.disk.DiskActivity;
@@ -25,7 +24,6 @@ import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.util.List;
-import java.util.Objects;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
@@ -47,11 +45,7 @@ public record StoreAssembly(
     long storeId = new StoreIdentity(options).establish();
     RegionDirectory directory = new RegionDirectory();
     AtomicReference<RaftstoreConfig> settings = new AtomicReference<>(options.config());
-    RateLimiter buildRate =
-        new RateLimiter(
-            () -> Objects.requireNonNull(settings.get()).snapshots().ioMaxBytesPerSecond(),
-            options.clock());
-    Workers workers = new Workers(options.config().pools().snapshotBuilders(), buildRate);
+    Workers workers = new Workers(options.config().pools().snapshotBuilders());
     StoreDisk disk = new StoreDisk(options.disk());
     DiskActivity activity =
         new DiskActivity(options.clock(), options.config().heartbeat().inspect());

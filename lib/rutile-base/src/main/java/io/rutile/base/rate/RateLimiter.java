@@ -27,6 +27,11 @@ public final class RateLimiter {
     this.clock = clock;
   }
 
+  /** The lower of two rates, either of which may be 0 for no limit. */
+  public static long stricter(long first, long second) {
+    return first == 0 || (second != 0 && second < first) ? second : first;
+  }
+
   /** Blocks until these bytes are paid for, or the thread is interrupted. */
   public void acquire(long bytes) {
     long nanos = reserve(bytes);

@@ -3,20 +3,27 @@ package io.rutile.server.node;
 import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.engine.api.KvEngine;
+import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.transport.GrpcRaftTransport;
 import io.rutile.txn.groups.BackgroundQuota;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.Set;
+import java.util.function.LongSupplier;
 
 /**
- * Holds compactions, outgoing snapshots, GC, backups and long reads to a {@link BackgroundBudget}.
- * Owned by its thread.
+ * Holds compactions, GC, backups and long reads to a {@link BackgroundBudget}, and outgoing
+ * snapshots to a {@link MoveBudget}. Owned by its thread.
  */
 final class BackgroundPacing {
   /** Requests whose latency says how the store is doing: they are short, and wait for no lock. */
   private static final Set<String> FOREGROUND =
       Set.of("kv_get", "kv_batch_get", "kv_prewrite", "kv_commit", "raw_get", "raw_put");
+
+  /**
+   * Compactions are not paced above this share of the debt at which flow control rejects writes.
+   */
+  private static final double MAX_DEBT_SHARE = 1 / 8.0;
 
   private final NodeContext context;
   private final Histogram durations;
@@ -24,7 +31,10 @@ final class BackgroundPacing {
   private final GrpcRaftTransport transport;
   private final BackgroundQuota quota;
   private final BackgroundBudget budget = new BackgroundBudget();
+  private final MoveBudget moves = new MoveBudget();
+  private final SnapshotPace snapshots;
   private final Gauge gauge;
+  private final Gauge snapshotGauge;
   private long[] countsBefore = {};
 
   /**
@@ -36,13 +46,19 @@ final class BackgroundPacing {
     this.engine = engine;
     this.transport = layers.transport();
     this.quota = layers.storage().resourceGroups().quota();
+    this.snapshots = layers.store().snapshotPace();
+    this.snapshotGauge =
+        context
+            .metrics()
+            .gauge(
+                "rutile_snapshot_budget_bytes",
+                "Bytes per second to which outgoing snapshots are held; 0 for no limit.");
     this.gauge =
         context
             .metrics()
             .gauge(
                 "rutile_background_budget_bytes",
-                "Bytes per second to which compactions and snapshots are each held;"
-                    + " 0 for no limit.");
+                "Bytes per second to which compactions are held; 0 for no limit.");
   }
 
   Repeating start() {
@@ -58,13 +74,26 @@ final class BackgroundPacing {
     long[] counts = lastSecond();
     long requests = Arrays.stream(counts).sum();
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
-    long rate =
-        budget.review(
-            requests, p99, context.live().current().storage().backgroundMinBytesPerSecond());
+    var config = context.live().current();
+    long min = config.storage().backgroundMinBytesPerSecond();
+    snapshots.setBudget(moves.review(requests, p99, snapshots.drainBuiltBytes(), min));
+    snapshotGauge.set(snapshots.budget());
+    transport.paceSnapshots(snapshots.budget());
+    long rate = budget.review(requests, p99, min);
     gauge.set(rate);
-    engine.paceCompactions(rate);
-    transport.paceSnapshots(rate);
+    engine.paceCompactions(
+        compactionRate(
+            rate,
+            () -> engine.basicStatistics().pendingCompactionBytes(),
+            config.flowControl().softPendingBytes()));
     quota.pace(BackgroundBudget.cpuShare(rate) * Runtime.getRuntime().availableProcessors());
+  }
+
+  static long compactionRate(long budget, LongSupplier pendingBytes, long softPendingBytes) {
+    return budget == BackgroundBudget.UNLIMITED
+            || pendingBytes.getAsLong() > MAX_DEBT_SHARE * softPendingBytes
+        ? BackgroundBudget.UNLIMITED
+        : budget;
   }
 
   private long[] lastSecond() {

@@ -35,6 +35,29 @@ class BackgroundBudgetTest {
   }
 
   @Test
+  void recurringSpikesDoNotPinTheBudgetToItsMinimum() {
+    after(60, 1000, QUIET);
+    for (int second = 0; second < 3600; second++) {
+      long rate = after(1, 1000, second % 10 == 0 ? 5 * QUIET : QUIET);
+      if (second > 600 && rate != BackgroundBudget.UNLIMITED) {
+        assertThat(rate).isGreaterThan(8 * MIN);
+      }
+    }
+    after(300, 1000, QUIET);
+
+    assertThat(after(2, 1000, 5 * QUIET)).as("once the debt is paid").isEqualTo(MIN);
+  }
+
+  @Test
+  void compactionsAreNotPacedIntoFlowControl() {
+    long soft = 192L << 30;
+
+    assertThat(BackgroundPacing.compactionRate(MIN, () -> soft / 100, soft)).isEqualTo(MIN);
+    assertThat(BackgroundPacing.compactionRate(MIN, () -> soft / 4, soft))
+        .isEqualTo(BackgroundBudget.UNLIMITED);
+  }
+
+  @Test
   void aColdStartIsNotTakenForTheNorm() {
     after(5, 1000, 100 * QUIET);
     after(30, 1000, QUIET);

@@ -1,6 +1,5 @@
 package io.rutile.store.agent;
 
-import io.rutile.base.rate.RateLimiter;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -39,17 +38,14 @@ public final class Workers {
 
   private final Pool background = new Pool("background", BACKGROUND);
   private final Pool builds;
-  private final RateLimiter buildRate;
   private final Pool installs = new Pool("snap-install", INSTALLERS);
   private final Pool fetches = new Pool("log-fetch", FETCHERS);
   private final Pool scans = new Pool("scan", SCANNERS);
 
   /**
    * @param builders how many snapshots are built at a time
-   * @param buildRate limits the bytes that they read together
    */
-  public Workers(int builders, RateLimiter buildRate) {
-    this.buildRate = buildRate;
+  public Workers(int builders) {
     this.builds = new Pool("snap-generator", builders);
   }
 
@@ -61,11 +57,6 @@ public final class Workers {
   /** Runs the building of a snapshot. */
   public void build(Runnable task) {
     builds.run(task);
-  }
-
-  /** Called by a build as it reads; blocks while builds are ahead of their rate. */
-  public void throttleBuild(long bytes) {
-    buildRate.acquire(bytes);
   }
 
   /** Runs the installation of a snapshot. */

@@ -6,6 +6,7 @@ import io.rutile.store.peer.PeerStart;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
+import io.rutile.store.snapshot.SnapshotPace;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,10 +32,11 @@ final class SnapshotBuilds {
   }
 
   private static @Nullable Snapshot build(StoreContext store, long regionId) {
+    SnapshotPace pace = store.snapshotRegistry().pace();
     try {
       return SnapshotBuilder.build(
           store.engine(),
-          store.workers()::throttleBuild,
+          bytes -> pace.throttle(bytes, store.config().snapshots().ioMaxBytesPerSecond()),
           store.snapshotRegistry().directory(),
           regionId,
           PeerStart::confStateOf);

@@ -8,12 +8,15 @@ import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
+import io.rutile.raft.tracker.ProgressState;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.FileSnapshotSource;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
+import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotRegistry;
 import java.util.ArrayList;
 import java.util.List;
@@ -34,6 +37,9 @@ final class PeerSnapshots {
   private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int UNANSWERED_MAX = 3;
 
+  /** The fewest voters that survive the loss of one. */
+  private static final int REDUNDANT_VOTERS = 3;
+
   /** Makes the peer go on from a snapshot that has replaced its data and its log. */
   @FunctionalInterface
   interface Restart {
@@ -47,6 +53,13 @@ final class PeerSnapshots {
   private long askedNanos;
   private int unanswered;
   private boolean building;
+
+  /** The receiver of the latest build. */
+  private long buildPeer;
+
+  /** The latest build is not that receiver's first. */
+  private boolean rebuilding;
+
   private @Nullable Snapshot built;
   private long builtNanos;
   private @Nullable Snapshot installing;
@@ -76,16 +89,56 @@ final class PeerSnapshots {
       }
       dropBuilt(ready);
     }
-    if (!building) {
+    if (building) {
+      pace().renewSlot(replica.regionId());
+      hurryIfUrgent();
+    } else {
       askForPlace(to);
     }
     throw new SnapshotTemporarilyUnavailableException(
         "a snapshot of region " + replica.regionId() + " is being generated");
   }
 
+  private SnapshotPace pace() {
+    return replica.store().snapshotRegistry().pace();
+  }
+
+  /**
+   * A second build is urgent too: at a low pace, a busy region's log could outrun every snapshot.
+   */
+  private void hurryIfUrgent() {
+    if (rebuilding || lacksRedundancy()) {
+      pace().onUrgentSnapshot();
+    }
+  }
+
+  /** Whether a snapshot of this region is part of a repair, not just of a move. */
+  private boolean lacksRedundancy() {
+    List<PeerProgress> voters =
+        replica.node().status().progress().stream().filter(peer -> !peer.learner()).toList();
+    return voters.size() < REDUNDANT_VOTERS || !voters.stream().allMatch(this::isReplicating);
+  }
+
+  private boolean isReplicating(PeerProgress voter) {
+    return voter.id() == replica.peerId()
+        || (voter.state() == ProgressState.REPLICATE
+            && voter.silentTicks() < replica.store().config().election().electionTicks()
+            && !isStoreDown(voter.id()));
+  }
+
+  /** A region that has just woken up has not counted the ticks of silence. */
+  private boolean isStoreDown(long peerId) {
+    io.rutile.proto.metapb.Peer peer = links.find(peerId);
+    return peer != null
+        && replica.store().liveness().view().downStores().contains(peer.getStoreId());
+  }
+
   private void askForPlace(long to) {
     long now = replica.host().turnNanos();
     if (askedPeer == to && now - askedNanos < ASK_AGAIN_NANOS) {
+      return;
+    }
+    if (!pace().tryAcquireSlot(replica.regionId()) && !lacksRedundancy()) {
       return;
     }
     io.rutile.proto.metapb.Peer receiver = links.find(to);
@@ -107,19 +160,25 @@ final class PeerSnapshots {
       return;
     }
     unanswered = 0;
-    if (passed && !building && built == null && replica.node().isLeader()) {
+    if (!passed) {
+      pace().releaseSlot(replica.regionId());
+    } else if (!building && built == null && replica.node().isLeader()) {
       build();
     }
   }
 
   private void build() {
+    rebuilding = buildPeer == askedPeer;
+    buildPeer = askedPeer;
     askedPeer = 0;
     building = true;
+    hurryIfUrgent();
     replica.buildSnapshot();
   }
 
   void onBuilt(@Nullable Snapshot snapshot) {
     building = false;
+    pace().releaseSlot(replica.regionId());
     dropUnsent();
     built = snapshot;
     builtNanos = replica.host().turnNanos();

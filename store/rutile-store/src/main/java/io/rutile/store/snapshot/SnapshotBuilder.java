@@ -37,7 +37,8 @@ public final class SnapshotBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
   private static final long VERSION = 2;
 
-  private static final long THROTTLE_BYTES = 1 << 20;
+  /** About a millisecond of work, so that a throttled builder holds a core only briefly. */
+  private static final long THROTTLE_BYTES = 64 << 10;
 
   private record Source(EngineSnapshot data, LongConsumer throttle) {}
 

@@ -27,6 +27,7 @@ public final class SnapshotRegistry {
   private volatile int maxSend;
   private final Clock clock;
   private final DataFiles files;
+  private final SnapshotPace pace;
   private final Set<String> incoming = new HashSet<>();
   private final Set<String> complete = new HashSet<>();
   private final Map<Long, Long> reservedUntil = new HashMap<>();
@@ -36,6 +37,7 @@ public final class SnapshotRegistry {
       DataFiles files, Path directory, int maxReceive, int maxSend, Clock clock) {
     this.files = files;
     this.clock = clock;
+    this.pace = new SnapshotPace(clock);
     this.directory = directory;
     this.maxReceive = maxReceive;
     this.maxSend = maxSend;
@@ -45,6 +47,10 @@ public final class SnapshotRegistry {
   public void setLimits(int receive, int send) {
     maxReceive = receive;
     maxSend = send;
+  }
+
+  public SnapshotPace pace() {
+    return pace;
   }
 
   public Path directory() {

@@ -82,9 +82,7 @@ public final class GrpcRaftTransport implements RaftTransport {
   }
 
   private long snapshotLimit() {
-    long limit = snapshotBytesPerSecond;
-    long pace = snapshotPace;
-    return limit == 0 || (pace != 0 && pace < limit) ? pace : limit;
+    return RateLimiter.stricter(snapshotBytesPerSecond, snapshotPace);
   }
 
   /** Sets the number of Raft connections to each store, before the first message is sent. */

@@ -4,7 +4,6 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.metric.MetricRegistry;
-import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.WriteBatch;
@@ -75,7 +74,7 @@ class StoreLoopTest {
   private final MemoryRaftLog log = new MemoryRaftLog();
   private final RegionDirectory regions = new RegionDirectory();
   private final Mailbox<LogCommand> logWriter = new Mailbox<>();
-  private final Workers workers = new Workers(1, new RateLimiter(() -> 0, clock));
+  private final Workers workers = new Workers(1);
 
   private StoreContext store() {
     RaftstoreConfig config = RaftstoreConfig.defaults();

@@ -1,0 +1,77 @@
+package io.rutile.server.node;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.function.IntToDoubleFunction;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+
+class MoveBudgetTest {
+  private static final long MIN = 8 << 20;
+  private static final long LIMIT = 100 << 20;
+  private static final double QUIET = 0.005;
+
+  private final MoveBudget budget = new MoveBudget();
+  private long rate;
+
+  @BeforeEach
+  void serveWithoutMoves() {
+    for (int second = 0; second < 60; second++) {
+      rate = budget.review(1000, QUIET, 0, MIN);
+    }
+  }
+
+  /** Moves as fast as allowed, and returns the mean rate. */
+  private long move(int seconds, IntToDoubleFunction p99) {
+    long total = 0;
+    for (int second = 0; second < seconds; second++) {
+      total += rate;
+      rate = Math.min(LIMIT, budget.review(1000, p99.applyAsDouble(second), rate, MIN));
+    }
+    return total / seconds;
+  }
+
+  @Test
+  void harmlessMovesReachTheLimitInSeconds() {
+    assertThat(rate).isEqualTo(MIN);
+    move(15, _ -> 1.5 * QUIET);
+
+    assertThat(rate).isEqualTo(LIMIT);
+  }
+
+  @Test
+  void movesStayBelowTheRateThatDoublesP99ForHours() {
+    long doubling = 40 << 20;
+    IntToDoubleFunction p99 = _ -> QUIET * (1 + rate / (double) doubling);
+    move(36_000, p99);
+
+    assertThat(move(600, p99)).isBetween(doubling * 2 / 3, doubling);
+  }
+
+  @Test
+  void unrelatedSpikesCostLittle() {
+    assertThat(move(600, second -> second % 10 == 0 ? 5 * QUIET : QUIET))
+        .isGreaterThan(LIMIT * 9 / 10);
+  }
+
+  @Test
+  void aHeavierForegroundLoadBecomesTheNorm() {
+    assertThat(move(240, _ -> 5 * QUIET)).isEqualTo(MIN);
+    move(120, _ -> 5 * QUIET);
+
+    assertThat(rate).isEqualTo(LIMIT);
+  }
+
+  @Test
+  void anIdleStoreIsNotLimitedButAStalledOneIs() {
+    for (int second = 0; second < 4; second++) {
+      assertThat(budget.review(0, 0, MIN, MIN)).isEqualTo(MIN);
+    }
+    assertThat(budget.review(0, 0, MIN, MIN)).isEqualTo(BackgroundBudget.UNLIMITED);
+  }
+
+  @Test
+  void noMinimumTurnsPacingOff() {
+    assertThat(budget.review(1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
+  }
+}

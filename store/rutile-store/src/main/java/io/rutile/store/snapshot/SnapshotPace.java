@@ -1,0 +1,109 @@
+package io.rutile.store.snapshot;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.base.rate.RateLimiter;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Throttles the building of snapshots, which is most of a move's CPU time: always to the configured
+ * limit, and to a lower budget while foreground requests need that.
+ *
+ * <p>All snapshots share the builders' queues, so an urgent one lifts the budget for all. Under a
+ * budget, only a few regions may queue. PD starts moves at the configured rate, and a long queue
+ * would fill with moves that PD has since given up.
+ *
+ * <p>Urgency and slots expire unless a waiting leader renews them, so a peer that goes away need
+ * not clean up. Thread-safe.
+ */
+public final class SnapshotPace {
+  private static final int SLOTS = 4;
+  private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
+
+  /** Long enough to send a snapshot once it is built. */
+  private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(30);
+
+  /** Without a budget, a builder saves up shorter waits than this. */
+  private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
+
+  private final Clock clock;
+  private final RateLimiter limiter;
+
+  /** By region ID. Guarded by {@code this}, like all below. */
+  private final Map<Long, Long> slotExpiries = new HashMap<>();
+
+  private long urgentUntilNanos;
+  private long budget;
+  private long rate;
+  private long builtBytes;
+
+  SnapshotPace(Clock clock) {
+    this.clock = clock;
+    this.limiter = new RateLimiter(() -> rate, clock);
+    this.urgentUntilNanos = clock.monotonicNanos();
+  }
+
+  /** Sets the budget; 0 for none. */
+  public synchronized void setBudget(long bytesPerSecond) {
+    budget = bytesPerSecond;
+  }
+
+  /** The budget in force, in bytes per second; 0 for none. */
+  public synchronized long budget() {
+    return clock.monotonicNanos() - urgentUntilNanos < 0 ? 0 : budget;
+  }
+
+  /** Lifts the budget for a while. */
+  public synchronized void onUrgentSnapshot() {
+    urgentUntilNanos = clock.monotonicNanos() + URGENT_NANOS;
+  }
+
+  /** Takes a region's slot in the builders' queues; false if it must ask again later. */
+  public synchronized boolean tryAcquireSlot(long regionId) {
+    long now = clock.monotonicNanos();
+    slotExpiries.values().removeIf(expiry -> now - expiry >= 0);
+    if (slotExpiries.size() >= SLOTS && !slotExpiries.containsKey(regionId) && budget() != 0) {
+      return false;
+    }
+    renewSlot(regionId);
+    return true;
+  }
+
+  /** Counts a build that is queued or running, even beyond the number of slots. */
+  public synchronized void renewSlot(long regionId) {
+    slotExpiries.put(regionId, clock.monotonicNanos() + SLOT_NANOS);
+  }
+
+  public synchronized void releaseSlot(long regionId) {
+    slotExpiries.remove(regionId);
+  }
+
+  /**
+   * Counts bytes that a builder has read, and blocks it while builds are ahead of their rate.
+   *
+   * @param limit the configured bytes per second; 0 for none
+   */
+  public void throttle(long bytes, long limit) {
+    long nanos = reserve(bytes, limit);
+    if (nanos > 0) {
+      clock.awaitMonotonic(clock.monotonicNanos() + nanos);
+    }
+  }
+
+  /** Reserves on credit, so that the time spent building counts toward the wait. */
+  synchronized long reserve(long bytes, long limit) {
+    long inForce = budget();
+    rate = RateLimiter.stricter(limit, inForce);
+    builtBytes += bytes;
+    long nanos = limiter.reserveOnCredit(bytes);
+    return inForce == 0 && nanos < MIN_WAIT_NANOS ? 0 : nanos;
+  }
+
+  /** The bytes that builders have read since the last call. */
+  public synchronized long drainBuiltBytes() {
+    long drained = builtBytes;
+    builtBytes = 0;
+    return drained;
+  }
+}

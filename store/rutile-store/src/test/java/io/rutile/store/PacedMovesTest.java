@@ -1,0 +1,107 @@
+package io.rutile.store;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.snapshot.SnapshotPace;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.stream.LongStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Which snapshots wait when a leader's store is busy with paced moves. */
+class PacedMovesTest {
+  private static final long BUDGET = 8 << 20;
+
+  private SimCluster cluster;
+  private SnapshotPace pace;
+
+  @BeforeEach
+  void startWithTwoVoters(@TempDir Path directory) {
+    cluster = new SimCluster(5, 4, RaftstoreConfig.defaults(), directory);
+    new SimClient(cluster).put("a", "1");
+    pace = cluster.store(0).snapshotPace();
+    addVoter(1);
+  }
+
+  @AfterEach
+  void stop() {
+    cluster.close();
+  }
+
+  private RegionHeartbeatRequest report() {
+    return ReplicationTest.where(cluster, "a");
+  }
+
+  private void add(int store, ConfChangeType change, PeerRole role) {
+    int before = report().getRegion().getPeersCount();
+    Peer peer =
+        Peer.newBuilder()
+            .setId(cluster.pd().allocId())
+            .setStoreId(cluster.storeId(store))
+            .setRole(role)
+            .build();
+    ReplicationTest.change(cluster, report().getRegion().getId(), change, peer);
+    assertThat(
+            cluster.runUntil(
+                () -> report().getRegion().getPeersCount() > before, 5 * SimClient.SECOND))
+        .isTrue();
+  }
+
+  private void addVoter(int store) {
+    add(store, ConfChangeType.AddNode, PeerRole.Voter);
+    assertThat(isCopiedWithin(store, 5)).isTrue();
+    cluster.runNanos(40 * SimClient.SECOND);
+  }
+
+  private void addLearnerBehindOtherMoves() {
+    pace.setBudget(BUDGET);
+    assertThat(pace.budget()).isEqualTo(BUDGET);
+    LongStream.range(1000, 1004).forEach(pace::renewSlot);
+    add(3, ConfChangeType.AddLearnerNode, PeerRole.Learner);
+  }
+
+  private boolean isCopiedWithin(int store, int seconds) {
+    return cluster.runUntil(
+        () ->
+            report().getPendingPeersList().stream()
+                .noneMatch(peer -> peer.getStoreId() == cluster.storeId(store)),
+        seconds * SimClient.SECOND);
+  }
+
+  @Test
+  void aMoveWaitsForASlotAndKeepsTheBudget() {
+    addVoter(2);
+    addLearnerBehindOtherMoves();
+
+    assertThat(isCopiedWithin(3, 8)).isFalse();
+    assertThat(isCopiedWithin(3, 8)).as("after the other slots have expired").isTrue();
+    assertThat(pace.budget()).isEqualTo(BUDGET);
+  }
+
+  @Test
+  void replacingADeadVoterLiftsTheBudget() {
+    addVoter(2);
+    cluster.crash(2);
+    cluster.runNanos(5 * SimClient.SECOND);
+    addLearnerBehindOtherMoves();
+
+    assertThat(isCopiedWithin(3, 3)).isTrue();
+    assertThat(pace.budget()).isZero();
+  }
+
+  @Test
+  void addingAMissingReplicaLiftsTheBudget() {
+    addLearnerBehindOtherMoves();
+
+    assertThat(isCopiedWithin(3, 3)).isTrue();
+    assertThat(pace.budget()).isZero();
+  }
+}

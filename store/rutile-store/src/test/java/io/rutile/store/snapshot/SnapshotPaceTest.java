@@ -1,0 +1,41 @@
+package io.rutile.store.snapshot;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.base.clock.ManualClock;
+import org.junit.jupiter.api.Test;
+
+class SnapshotPaceTest {
+  private static final long MIB = 1 << 20;
+
+  private final ManualClock clock = new ManualClock(0);
+  private final SnapshotPace pace = new SnapshotPace(clock);
+
+  /** The MiB per second of a builder that would manage 125 without a limit. */
+  private long buildRate(long limit) {
+    long end = clock.monotonicNanos() + 20_000_000_000L;
+    while (clock.monotonicNanos() < end) {
+      clock.advanceNanos(500_000 + pace.reserve(MIB / 16, limit));
+    }
+    return Math.round(pace.drainBuiltBytes() / 20.0 / MIB);
+  }
+
+  @Test
+  void buildsRunAtTheLowerOfLimitAndBudget() {
+    assertThat(buildRate(0)).isEqualTo(125);
+    assertThat(buildRate(100 * MIB)).isEqualTo(100);
+    pace.setBudget(8 * MIB);
+    assertThat(buildRate(100 * MIB)).isEqualTo(8);
+    assertThat(buildRate(0)).isEqualTo(8);
+    assertThat(buildRate(2 * MIB)).isEqualTo(2);
+  }
+
+  @Test
+  void urgencyLiftsTheBudgetForAWhileButNotTheLimit() {
+    pace.setBudget(8 * MIB);
+    pace.onUrgentSnapshot();
+    assertThat(buildRate(100 * MIB)).isEqualTo(100);
+    clock.advanceMillis(10_000);
+    assertThat(buildRate(100 * MIB)).isEqualTo(8);
+  }
+}
