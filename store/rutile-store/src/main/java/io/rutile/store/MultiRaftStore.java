@@ -594,6 +594,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public void close() {
+    snapshotPace().onUrgentSnapshot(); // Closing waits for the builders.
     agents.close();
   }
 }

@@ -65,6 +65,7 @@ class PacedMovesTest {
     pace.setBudget(BUDGET);
     assertThat(pace.budget()).isEqualTo(BUDGET);
     LongStream.range(1000, 1004).forEach(pace::renewSlot);
+    cluster.runNanos(SimClient.SECOND);
     add(3, ConfChangeType.AddLearnerNode, PeerRole.Learner);
   }
 
@@ -81,7 +82,7 @@ class PacedMovesTest {
     addVoter(2);
     addLearnerBehindOtherMoves();
 
-    assertThat(isCopiedWithin(3, 8)).isFalse();
+    assertThat(isCopiedWithin(3, 7)).isFalse();
     assertThat(isCopiedWithin(3, 8)).as("after the other slots have expired").isTrue();
     assertThat(pace.budget()).isEqualTo(BUDGET);
   }

@@ -3,6 +3,7 @@ package io.rutile.pd.service;
 import io.grpc.Status;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.cluster.RepairCopies;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.proto.pdpb.GetAllStoresRequest;
 import io.rutile.proto.pdpb.GetAllStoresResponse;
@@ -74,6 +75,7 @@ public final class StoreCalls {
             .setReplicationStatus(cluster.replicationMode().status())
             .setClusterVersion(cluster.version().toString())
             .setState(store.meta().getNodeState())
+            .setRepairing(RepairCopies.areInFlight(cluster.image(), cluster.placement().current()))
             .setReleased(cluster.recovery().release(request));
     RecoveryPlan plan = cluster.recovery().heard(request);
     return plan == null ? response.build() : response.setRecoveryPlan(plan).build();

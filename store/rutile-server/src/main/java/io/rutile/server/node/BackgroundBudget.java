@@ -18,16 +18,29 @@ final class BackgroundBudget {
   /** A budget that grows beyond this is lifted. */
   private static final long MAX_BYTES_PER_SECOND = 256L << 20;
 
+  /** Fewer requests in a second do not make a p99. */
+  static final int MIN_REQUESTS = 100;
+
+  /** A p99 below this is never worth slowing anything down for. */
+  private static final double GOOD_SECONDS = 0.004;
+
+  private static final double TOLERANCE = 2;
   private static final int CUT = 8;
   private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double GROWTH = 1.2;
+
+  /** Per second; it doubles the usual p99 in four minutes. */
+  private static final double DRIFT = 1.003;
+
+  /** Per second, for a usual p99 that is far too high, such as that of a cold start. */
+  private static final double FALL = 0.8;
 
   /** How much longer work may have been limited than not, before the least budget rises. */
   private static final int GRACE_SECONDS = 300;
 
   private static final double DOUBLING_SECONDS = 60;
 
-  private final UsualLatency usual = new UsualLatency();
+  private double usualSeconds;
   private long debtSeconds;
   private long bytesPerSecond = UNLIMITED;
 
@@ -37,13 +50,13 @@ final class BackgroundBudget {
    * @param minBytesPerSecond the least budget; 0 never limits
    */
   long review(long requests, double p99Seconds, long minBytesPerSecond) {
-    boolean measured = requests >= UsualLatency.MIN_REQUESTS;
+    boolean measured = requests >= MIN_REQUESTS;
     if (measured) {
-      usual.follow(p99Seconds);
+      follow(p99Seconds);
     }
     if (minBytesPerSecond == 0) {
       bytesPerSecond = UNLIMITED;
-    } else if (measured && usual.isSlow(p99Seconds)) {
+    } else if (measured && p99Seconds > tolerableP99(usualSeconds)) {
       long before = bytesPerSecond == UNLIMITED ? MAX_BYTES_PER_SECOND : bytesPerSecond;
       bytesPerSecond = Math.max(floor(minBytesPerSecond), before / CUT);
     } else {
@@ -53,6 +66,10 @@ final class BackgroundBudget {
     debtSeconds =
         Math.clamp(debtSeconds + (bytesPerSecond == UNLIMITED ? -1 : 1), 0, 2 * GRACE_SECONDS);
     return bytesPerSecond;
+  }
+
+  static double tolerableP99(double usualSeconds) {
+    return Math.max(GOOD_SECONDS, TOLERANCE * usualSeconds);
   }
 
   private long floor(long minBytesPerSecond) {
@@ -66,5 +83,15 @@ final class BackgroundBudget {
     return bytesPerSecond == UNLIMITED
         ? 0
         : Math.max(MIN_CPU_SHARE, bytesPerSecond / (double) MAX_BYTES_PER_SECOND);
+  }
+
+  private void follow(double p99Seconds) {
+    if (usualSeconds == 0) {
+      usualSeconds = p99Seconds;
+    } else if (p99Seconds > usualSeconds) {
+      usualSeconds *= DRIFT;
+    } else {
+      usualSeconds *= TOLERANCE * p99Seconds < usualSeconds ? FALL : 1 / DRIFT;
+    }
   }
 }

@@ -1,46 +1,83 @@
 package io.rutile.server.node;
 
+import java.util.ArrayDeque;
+import java.util.Deque;
+
 /**
  * How fast a store may build and send the snapshots of replica moves, judged once a second by the
  * p99 of foreground requests.
  *
- * <p>The budget starts at its minimum, grows while it is used, and halves when p99 exceeds twice
- * its quiet value. Unlike the work under a {@link BackgroundBudget}, moves can wait, so the latency
- * that they cause never becomes the norm: the quiet value comes only from seconds in which they ran
- * at about the minimum, or not at all.
+ * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
+ * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
+ * so the latency that they cause never becomes the norm. The quiet value is the median of the last
+ * seconds without moves, and moves all but pause once a minute to provide such seconds.
  *
  * <p>Owned by one thread.
  */
 final class MoveBudget {
   private static final double GROWTH = 1.2;
 
+  /** The share of the tolerable p99 at which the budget stops growing. */
+  private static final double GROWTH_END = 0.75;
+
+  /** Per second without moves; the next ones may meet a different load. */
+  private static final double DECAY = 0.95;
+
   /** A shorter gap in the requests may be a stall. */
   private static final int IDLE_SECONDS = 5;
 
-  private final UsualLatency quiet = new UsualLatency();
+  private static final int MOVING_SECONDS = 55;
+  private static final int PAUSE_SECONDS = 5;
+  private static final int QUIET_SAMPLES = 3 * PAUSE_SECONDS;
+
+  /** Keeps the streams alive. */
+  private static final long PAUSE_BYTES_PER_SECOND = 1 << 20;
+
+  private final Deque<Double> quietP99s = new ArrayDeque<>();
   private long bytesPerSecond;
   private long idleSeconds = IDLE_SECONDS;
+
+  /** The seconds of moves since the last pause; negative during one. */
+  private int movingSeconds = -PAUSE_SECONDS;
 
   /**
    * Takes the last second into account, and returns the budget.
    *
-   * @param minBytesPerSecond the least budget; 0 never limits
+   * @param minBytesPerSecond the least budget outside pauses; 0 never limits
    */
   long review(long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
-    idleSeconds = requests < UsualLatency.MIN_REQUESTS ? idleSeconds + 1 : 0;
+    idleSeconds = requests < BackgroundBudget.MIN_REQUESTS ? idleSeconds + 1 : 0;
     if (idleSeconds == 0) {
-      if (movedBytes < GROWTH * minBytesPerSecond) {
-        quiet.follow(p99Seconds);
-      }
-      if (movedBytes > 0 && quiet.isSlow(p99Seconds)) {
-        bytesPerSecond /= 2;
-      } else if (movedBytes > bytesPerSecond / 2) {
-        bytesPerSecond = (long) (bytesPerSecond * GROWTH);
-      }
+      measure(p99Seconds, movedBytes);
     }
-    bytesPerSecond = Math.max(minBytesPerSecond, bytesPerSecond);
-    return minBytesPerSecond == 0 || idleSeconds >= IDLE_SECONDS
-        ? BackgroundBudget.UNLIMITED
-        : bytesPerSecond;
+    if ((movedBytes > 0 || movingSeconds < 0) && ++movingSeconds == MOVING_SECONDS) {
+      movingSeconds = -PAUSE_SECONDS;
+    }
+    bytesPerSecond =
+        Math.max(
+            minBytesPerSecond, movedBytes > 0 ? bytesPerSecond : (long) (bytesPerSecond * DECAY));
+    if (minBytesPerSecond == 0 || idleSeconds >= IDLE_SECONDS) {
+      return BackgroundBudget.UNLIMITED;
+    }
+    return movingSeconds < 0 ? Math.min(minBytesPerSecond, PAUSE_BYTES_PER_SECOND) : bytesPerSecond;
+  }
+
+  private void measure(double p99Seconds, long movedBytes) {
+    // A repair does not pause, so the bytes decide. Each stream may be a chunk ahead.
+    if (movedBytes <= (movingSeconds < 0 ? 2 * PAUSE_BYTES_PER_SECOND : 0)) {
+      quietP99s.add(p99Seconds);
+      if (quietP99s.size() > QUIET_SAMPLES) {
+        quietP99s.remove();
+      }
+      return;
+    }
+    double quiet = quietP99s.stream().sorted().skip(quietP99s.size() / 2).findFirst().orElse(0.0);
+    double tolerable = BackgroundBudget.tolerableP99(quiet);
+    if (p99Seconds > tolerable) {
+      bytesPerSecond /= 2;
+    } else if (p99Seconds < GROWTH_END * tolerable) {
+      bytesPerSecond =
+          Math.max(bytesPerSecond, (long) (GROWTH * Math.min(bytesPerSecond, movedBytes)));
+    }
   }
 }

@@ -5,6 +5,8 @@ import static org.assertj.core.api.Assertions.assertThat;
 import java.util.function.IntToDoubleFunction;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class MoveBudgetTest {
   private static final long MIN = 8 << 20;
@@ -34,30 +36,43 @@ class MoveBudgetTest {
   @Test
   void harmlessMovesReachTheLimitInSeconds() {
     assertThat(rate).isEqualTo(MIN);
-    move(15, _ -> 1.5 * QUIET);
+    move(15, _ -> 1.3 * QUIET);
 
     assertThat(rate).isEqualTo(LIMIT);
   }
 
-  @Test
-  void movesStayBelowTheRateThatDoublesP99ForHours() {
-    long doubling = 40 << 20;
-    IntToDoubleFunction p99 = _ -> QUIET * (1 + rate / (double) doubling);
-    move(36_000, p99);
+  @ParameterizedTest
+  @ValueSource(longs = {9 << 20, 12 << 20, 40 << 20})
+  void movesStayBelowTheRateThatDoublesP99ForHours(long doubling) {
+    long mean =
+        move(
+            7_200,
+            _ -> {
+              assertThat(rate).isLessThan(doubling);
+              return QUIET * (1 + rate / (double) doubling);
+            });
 
-    assertThat(move(600, p99)).isBetween(doubling * 2 / 3, doubling);
+    assertThat(mean).isGreaterThan(doubling * 45 / 100);
+  }
+
+  @Test
+  void laterMovesStartSlowlyAgain() {
+    move(20, _ -> QUIET);
+    serveWithoutMoves();
+
+    assertThat(rate).isEqualTo(MIN);
   }
 
   @Test
   void unrelatedSpikesCostLittle() {
     assertThat(move(600, second -> second % 10 == 0 ? 5 * QUIET : QUIET))
-        .isGreaterThan(LIMIT * 9 / 10);
+        .isGreaterThan(LIMIT * 3 / 4);
   }
 
   @Test
   void aHeavierForegroundLoadBecomesTheNorm() {
-    assertThat(move(240, _ -> 5 * QUIET)).isEqualTo(MIN);
-    move(120, _ -> 5 * QUIET);
+    assertThat(move(50, _ -> 5 * QUIET)).isEqualTo(MIN);
+    move(100, _ -> 5 * QUIET);
 
     assertThat(rate).isEqualTo(LIMIT);
   }

@@ -169,6 +169,9 @@ public final class StoreReporter {
         store.pd().storeHeartbeat(request),
         response -> {
           sweep.onAnswer(request, response);
+          if (response.getRepairing()) {
+            store.snapshotRegistry().pace().onUrgentSnapshot();
+          }
           if (response.hasReplicationStatus()) {
             replicate.accept(response.getReplicationStatus());
           }

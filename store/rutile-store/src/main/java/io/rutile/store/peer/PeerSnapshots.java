@@ -36,6 +36,7 @@ import org.jspecify.annotations.Nullable;
 final class PeerSnapshots {
   private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int UNANSWERED_MAX = 3;
+  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
 
   /** The fewest voters that survive the loss of one. */
   private static final int REDUNDANT_VOTERS = 3;
@@ -54,11 +55,11 @@ final class PeerSnapshots {
   private int unanswered;
   private boolean building;
 
-  /** The receiver of the latest build. */
-  private long buildPeer;
+  private long builtFor;
+  private long builtIndex;
 
-  /** The latest build is not that receiver's first. */
-  private boolean rebuilding;
+  /** The log was truncated past a recent snapshot, and now another one is needed. */
+  private boolean outrun;
 
   private @Nullable Snapshot built;
   private long builtNanos;
@@ -93,6 +94,10 @@ final class PeerSnapshots {
       pace().renewSlot(replica.regionId());
       hurryIfUrgent();
     } else {
+      outrun =
+          to == builtFor
+              && truncatedIndex > builtIndex
+              && replica.host().turnNanos() - builtNanos < RECENT_NANOS;
       askForPlace(to);
     }
     throw new SnapshotTemporarilyUnavailableException(
@@ -103,16 +108,17 @@ final class PeerSnapshots {
     return replica.store().snapshotRegistry().pace();
   }
 
-  /**
-   * A second build is urgent too: at a low pace, a busy region's log could outrun every snapshot.
-   */
+  /** At a low pace, a busy region's log could outrun every snapshot. */
   private void hurryIfUrgent() {
-    if (rebuilding || lacksRedundancy()) {
+    if (outrun || lacksRedundancy()) {
       pace().onUrgentSnapshot();
     }
   }
 
-  /** Whether a snapshot of this region is part of a repair, not just of a move. */
+  /**
+   * Whether a snapshot of this region is part of a repair, not just of a move. PD knows of more
+   * cases, and tells the store.
+   */
   private boolean lacksRedundancy() {
     List<PeerProgress> voters =
         replica.node().status().progress().stream().filter(peer -> !peer.learner()).toList();
@@ -168,8 +174,7 @@ final class PeerSnapshots {
   }
 
   private void build() {
-    rebuilding = buildPeer == askedPeer;
-    buildPeer = askedPeer;
+    builtFor = askedPeer;
     askedPeer = 0;
     building = true;
     hurryIfUrgent();
@@ -181,6 +186,7 @@ final class PeerSnapshots {
     pace().releaseSlot(replica.regionId());
     dropUnsent();
     built = snapshot;
+    builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
     builtNanos = replica.host().turnNanos();
     if (snapshot != null && replica.node().isLeader()) {
       replica.node().ping(); // at the answer the node asks for the snapshot again
@@ -234,7 +240,8 @@ final class PeerSnapshots {
             replica.store().engine(),
             registry.directory(),
             key,
-            SnapshotFiles.dataOf(message.getSnapshot()));
+            SnapshotFiles.dataOf(message.getSnapshot()),
+            pace()::onSent);
     long regionId = replica.regionId();
     PeerHost host = replica.host();
     StoreContext store = replica.store();

@@ -10,6 +10,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.nio.file.Path;
 import java.util.ArrayDeque;
+import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -20,14 +21,18 @@ public final class FileSnapshotSource implements SnapshotSource {
   private final KvEngine engine;
   private final Path directory;
   private final String key;
+  private final LongConsumer onRead;
   private final ArrayDeque<Path> files = new ArrayDeque<>();
   private RaftSnapshotData data;
   private @Nullable InputStream open;
 
   /**
    * @param engine of the kind that wrote the files
+   * @param onRead is told the size of each chunk
    */
-  public FileSnapshotSource(KvEngine engine, Path directory, String key, RaftSnapshotData data) {
+  public FileSnapshotSource(
+      KvEngine engine, Path directory, String key, RaftSnapshotData data, LongConsumer onRead) {
+    this.onRead = onRead;
     this.engine = engine;
     this.directory = directory;
     this.key = key;
@@ -93,6 +98,7 @@ public final class FileSnapshotSource implements SnapshotSource {
         }
         byte[] chunk = in.readNBytes(maxBytes);
         if (chunk.length > 0) {
+          onRead.accept(chunk.length);
           return chunk;
         }
         in.close();

@@ -21,22 +21,31 @@ public final class SnapshotPace {
   private static final int SLOTS = 4;
   private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
-  /** Long enough to send a snapshot once it is built. */
+  /**
+   * Builds that end sooner form no backlog, and would leave their slots idle until the next Raft
+   * heartbeat.
+   */
+  private static final long QUICK_NANOS = TimeUnit.SECONDS.toNanos(1);
+
+  /** Spans a few store heartbeats, with which PD renews it. */
   private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
   /** Without a budget, a builder saves up shorter waits than this. */
   private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
+  private record Slot(long takenNanos, long renewedNanos) {}
+
   private final Clock clock;
   private final RateLimiter limiter;
 
   /** By region ID. Guarded by {@code this}, like all below. */
-  private final Map<Long, Long> slotExpiries = new HashMap<>();
+  private final Map<Long, Slot> slots = new HashMap<>();
 
   private long urgentUntilNanos;
   private long budget;
   private long rate;
   private long builtBytes;
+  private long sentBytes;
 
   SnapshotPace(Clock clock) {
     this.clock = clock;
@@ -62,8 +71,11 @@ public final class SnapshotPace {
   /** Takes a region's slot in the builders' queues; false if it must ask again later. */
   public synchronized boolean tryAcquireSlot(long regionId) {
     long now = clock.monotonicNanos();
-    slotExpiries.values().removeIf(expiry -> now - expiry >= 0);
-    if (slotExpiries.size() >= SLOTS && !slotExpiries.containsKey(regionId) && budget() != 0) {
+    slots.values().removeIf(slot -> now - slot.renewedNanos() >= SLOT_NANOS);
+    boolean backlogged =
+        slots.size() >= SLOTS
+            && slots.values().stream().anyMatch(slot -> now - slot.takenNanos() >= QUICK_NANOS);
+    if (backlogged && !slots.containsKey(regionId) && budget() != 0) {
       return false;
     }
     renewSlot(regionId);
@@ -72,11 +84,12 @@ public final class SnapshotPace {
 
   /** Counts a build that is queued or running, even beyond the number of slots. */
   public synchronized void renewSlot(long regionId) {
-    slotExpiries.put(regionId, clock.monotonicNanos() + SLOT_NANOS);
+    long now = clock.monotonicNanos();
+    slots.compute(regionId, (_, held) -> new Slot(held == null ? now : held.takenNanos(), now));
   }
 
   public synchronized void releaseSlot(long regionId) {
-    slotExpiries.remove(regionId);
+    slots.remove(regionId);
   }
 
   /**
@@ -100,10 +113,15 @@ public final class SnapshotPace {
     return inForce == 0 && nanos < MIN_WAIT_NANOS ? 0 : nanos;
   }
 
-  /** The bytes that builders have read since the last call. */
-  public synchronized long drainBuiltBytes() {
-    long drained = builtBytes;
+  public synchronized void onSent(long bytes) {
+    sentBytes += bytes;
+  }
+
+  /** The bytes that were built or sent since the last call, whichever are more. */
+  public synchronized long drainMovedBytes() {
+    long drained = Math.max(builtBytes, sentBytes);
     builtBytes = 0;
+    sentBytes = 0;
     return drained;
   }
 }

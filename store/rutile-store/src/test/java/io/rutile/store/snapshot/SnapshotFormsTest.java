@@ -69,7 +69,7 @@ class SnapshotFormsTest {
 
   private FileSnapshotSource source(Snapshot snapshot) {
     return new FileSnapshotSource(
-        sender, sent, SnapshotRegistry.keyOf(5, snapshot), SnapshotFiles.dataOf(snapshot));
+        sender, sent, SnapshotRegistry.keyOf(5, snapshot), SnapshotFiles.dataOf(snapshot), _ -> {});
   }
 
   private void receive(Snapshot snapshot, SnapshotSource source) {

@@ -17,7 +17,7 @@ class SnapshotPaceTest {
     while (clock.monotonicNanos() < end) {
       clock.advanceNanos(500_000 + pace.reserve(MIB / 16, limit));
     }
-    return Math.round(pace.drainBuiltBytes() / 20.0 / MIB);
+    return Math.round(pace.drainMovedBytes() / 20.0 / MIB);
   }
 
   @Test
@@ -28,6 +28,20 @@ class SnapshotPaceTest {
     assertThat(buildRate(100 * MIB)).isEqualTo(8);
     assertThat(buildRate(0)).isEqualTo(8);
     assertThat(buildRate(2 * MIB)).isEqualTo(2);
+  }
+
+  @Test
+  void onlyABacklogOfSlowBuildsHoldsRegionsBack() {
+    pace.setBudget(8 * MIB);
+    for (long region = 1; region <= 5; region++) {
+      assertThat(pace.tryAcquireSlot(region)).isTrue();
+    }
+    clock.advanceMillis(1_000);
+    pace.releaseSlot(1);
+    assertThat(pace.tryAcquireSlot(6)).isFalse();
+    pace.releaseSlot(2);
+    assertThat(pace.tryAcquireSlot(6)).isTrue();
+    assertThat(pace.tryAcquireSlot(7)).isFalse();
   }
 
   @Test

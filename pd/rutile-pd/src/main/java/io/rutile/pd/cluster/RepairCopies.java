@@ -1,0 +1,57 @@
+package io.rutile.pd.cluster;
+
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.LongTree;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.schedule.placement.PlacementRule;
+import io.rutile.pd.schedule.placement.RuleRole;
+import io.rutile.pd.schedule.placement.RuleSet;
+import io.rutile.proto.metapb.Peer;
+
+/**
+ * Tells whether a new peer is waiting for the data of a region that lacks redundancy. Stores then
+ * stop pacing all snapshots, because a repair also queues behind the moves of other senders: at the
+ * receiver, and for PD's limits.
+ */
+public final class RepairCopies {
+  /** Well above max-pending-peer-count. A store with more is catching up, and gets no new peers. */
+  private static final int MAX_PENDING_PER_STORE = 256;
+
+  private RepairCopies() {}
+
+  public static boolean areInFlight(ClusterImage image, RuleSet placement) {
+    var replication = image.config().replication();
+    RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
+    return image.liveStores().stream()
+        .anyMatch(
+            store -> !store.isDisconnected(image.nowNanos()) && receivesOne(store, image, rules));
+  }
+
+  private static boolean receivesOne(StoreInfo store, ClusterImage image, RuleSet rules) {
+    LongTree<Boolean> pending = image.regions().onStore(store.id()).pending();
+    for (int rank = 0; rank < Math.min(pending.size(), MAX_PENDING_PER_STORE); rank++) {
+      RegionInfo region = image.regions().region(pending.keyAt(rank));
+      Peer peer = region == null ? null : region.peerOnStore(store.id());
+      if (region != null
+          && peer != null
+          && RegionInfo.isLearner(peer)
+          && lacksVoters(region, image, rules)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static boolean lacksVoters(RegionInfo region, ClusterImage image, RuleSet rules) {
+    long sound =
+        region.voters().stream()
+            .filter(voter -> !image.isLost(region, voter) && !image.isDamaged(region, voter))
+            .count();
+    return sound
+        < rules.of(region).stream()
+            .filter(rule -> rule.role() != RuleRole.LEARNER)
+            .mapToInt(PlacementRule::count)
+            .sum();
+  }
+}
