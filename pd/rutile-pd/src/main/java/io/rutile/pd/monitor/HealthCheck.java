@@ -31,6 +31,9 @@ final class HealthCheck {
   /** The region map and the GC state are large, so they are read only this often. */
   private static final int SURVEY_TICKS = 4;
 
+  /** A larger map is read less often. A change in the outages is still surveyed at once. */
+  private static final int REGIONS_PER_TICK = 25_000;
+
   /** For stores that report no vitals: what TiKV's default flush interval explains. */
   private static final long LOG_LAG_LIMIT_MILLIS = 385_000;
 
@@ -47,6 +50,7 @@ final class HealthCheck {
   private Map<Long, StoreWatch> stores = Map.of();
   private List<Finding> gcFindings = List.of();
   private long ticks;
+  private long surveyedTick;
   private volatile @Nullable RegionSurvey survey;
   private volatile Diagnosis diagnosis;
 
@@ -87,7 +91,7 @@ final class HealthCheck {
       ClusterImage image = session.cluster().image();
       regions = image.regions().size();
       findings.addAll(checkStores(image, conditions));
-      findings.addAll(checkRegions(image, outages(conditions), due));
+      findings.addAll(checkRegions(image, outages(conditions)));
       findings.addAll(
           SchedulingFindings.of(
               session.cluster().scheduling().stalls(), session.cluster().storeProgress().all()));
@@ -181,12 +185,14 @@ final class HealthCheck {
     return new RegionSurvey.Outages(lost, leaderless);
   }
 
-  private List<Finding> checkRegions(
-      ClusterImage image, RegionSurvey.Outages outages, boolean due) {
+  private List<Finding> checkRegions(ClusterImage image, RegionSurvey.Outages outages) {
+    boolean due =
+        ticks - surveyedTick >= Math.max(SURVEY_TICKS, image.regions().size() / REGIONS_PER_TICK);
     RegionSurvey latest = survey;
     if (due || latest == null || !latest.outages().equals(outages)) {
       latest = new RegionSurvey(image, session.cluster().placement().current(), outages);
       survey = latest;
+      surveyedTick = ticks;
     }
     return latest.findings();
   }
