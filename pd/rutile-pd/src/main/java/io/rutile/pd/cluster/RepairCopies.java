@@ -24,8 +24,14 @@ public final class RepairCopies {
     var replication = image.config().replication();
     RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
     return image.liveStores().stream()
-        .anyMatch(
-            store -> !store.isDisconnected(image.nowNanos()) && receivesOne(store, image, rules));
+        .anyMatch(store -> canReceive(store, image) && receivesOne(store, image, rules));
+  }
+
+  private static boolean canReceive(StoreInfo store, ClusterImage image) {
+    var constraints = store.constraints();
+    return !store.isTiFlash()
+        && !store.isDisconnected(image.nowNanos())
+        && (constraints == null || !constraints.refusesSnapshots());
   }
 
   private static boolean receivesOne(StoreInfo store, ClusterImage image, RuleSet rules) {

@@ -76,7 +76,8 @@ final class BackgroundPacing {
     double p99 = percentile(durations.bounds(), counts, 0.99 * requests);
     var config = context.live().current();
     long min = config.storage().backgroundMinBytesPerSecond();
-    snapshots.setBudget(moves.review(requests, p99, snapshots.drainMovedBytes(), min));
+    long epochSecond = context.clock().wallMillis() / 1000;
+    snapshots.setBudget(moves.review(epochSecond, requests, p99, snapshots.drainMovedBytes(), min));
     snapshotGauge.set(snapshots.budget());
     transport.paceSnapshots(snapshots.budget());
     long rate = budget.review(requests, p99, min);

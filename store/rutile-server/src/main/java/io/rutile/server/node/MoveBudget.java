@@ -9,8 +9,9 @@ import java.util.Deque;
  *
  * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
  * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
- * so the latency that they cause never becomes the norm. The quiet value is the median of the last
- * seconds without moves, and moves all but pause once a minute to provide such seconds.
+ * so the latency that they cause never becomes the norm. The quiet value is measured at the start
+ * of every minute, when moves all but pause. That goes by the wall clock, because a store would
+ * otherwise take the moves of other stores for quiet.
  *
  * <p>Owned by one thread.
  */
@@ -26,9 +27,14 @@ final class MoveBudget {
   /** A shorter gap in the requests may be a stall. */
   private static final int IDLE_SECONDS = 5;
 
-  private static final int MOVING_SECONDS = 55;
+  private static final int PERIOD_SECONDS = 60;
   private static final int PAUSE_SECONDS = 5;
-  private static final int QUIET_SAMPLES = 3 * PAUSE_SECONDS;
+
+  /** By then, every store has been pausing for a whole second. */
+  private static final int FIRST_QUIET_SECOND = 2;
+
+  /** Those of three pauses. */
+  private static final int QUIET_SAMPLES = 12;
 
   /** Keeps the streams alive. */
   private static final long PAUSE_BYTES_PER_SECOND = 1 << 20;
@@ -37,21 +43,24 @@ final class MoveBudget {
   private long bytesPerSecond;
   private long idleSeconds = IDLE_SECONDS;
 
-  /** The seconds of moves since the last pause; negative during one. */
-  private int movingSeconds = -PAUSE_SECONDS;
-
   /**
    * Takes the last second into account, and returns the budget.
    *
    * @param minBytesPerSecond the least budget outside pauses; 0 never limits
    */
-  long review(long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
+  long review(
+      long epochSecond, long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
     idleSeconds = requests < BackgroundBudget.MIN_REQUESTS ? idleSeconds + 1 : 0;
+    long second = epochSecond % PERIOD_SECONDS;
     if (idleSeconds == 0) {
-      measure(p99Seconds, movedBytes);
-    }
-    if ((movedBytes > 0 || movingSeconds < 0) && ++movingSeconds == MOVING_SECONDS) {
-      movingSeconds = -PAUSE_SECONDS;
+      // A repair does not pause. A stream that does may still be a chunk ahead.
+      if (second >= FIRST_QUIET_SECOND
+          && second <= PAUSE_SECONDS
+          && movedBytes <= 2 * PAUSE_BYTES_PER_SECOND) {
+        recordQuiet(p99Seconds);
+      } else if (movedBytes > 0) {
+        adjust(p99Seconds, movedBytes);
+      }
     }
     bytesPerSecond =
         Math.max(
@@ -59,18 +68,19 @@ final class MoveBudget {
     if (minBytesPerSecond == 0 || idleSeconds >= IDLE_SECONDS) {
       return BackgroundBudget.UNLIMITED;
     }
-    return movingSeconds < 0 ? Math.min(minBytesPerSecond, PAUSE_BYTES_PER_SECOND) : bytesPerSecond;
+    return second < PAUSE_SECONDS
+        ? Math.min(minBytesPerSecond, PAUSE_BYTES_PER_SECOND)
+        : bytesPerSecond;
   }
 
-  private void measure(double p99Seconds, long movedBytes) {
-    // A repair does not pause, so the bytes decide. Each stream may be a chunk ahead.
-    if (movedBytes <= (movingSeconds < 0 ? 2 * PAUSE_BYTES_PER_SECOND : 0)) {
-      quietP99s.add(p99Seconds);
-      if (quietP99s.size() > QUIET_SAMPLES) {
-        quietP99s.remove();
-      }
-      return;
+  private void recordQuiet(double p99Seconds) {
+    quietP99s.add(p99Seconds);
+    if (quietP99s.size() > QUIET_SAMPLES) {
+      quietP99s.remove();
     }
+  }
+
+  private void adjust(double p99Seconds, long movedBytes) {
     double quiet = quietP99s.stream().sorted().skip(quietP99s.size() / 2).findFirst().orElse(0.0);
     double tolerable = BackgroundBudget.tolerableP99(quiet);
     if (p99Seconds > tolerable) {

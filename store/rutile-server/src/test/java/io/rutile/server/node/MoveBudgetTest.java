@@ -2,6 +2,7 @@ package io.rutile.server.node;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import java.util.Arrays;
 import java.util.function.IntToDoubleFunction;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -15,11 +16,12 @@ class MoveBudgetTest {
 
   private final MoveBudget budget = new MoveBudget();
   private long rate;
+  private long now = 10;
 
   @BeforeEach
   void serveWithoutMoves() {
     for (int second = 0; second < 60; second++) {
-      rate = budget.review(1000, QUIET, 0, MIN);
+      rate = budget.review(now++, 1000, QUIET, 0, MIN);
     }
   }
 
@@ -28,7 +30,7 @@ class MoveBudgetTest {
     long total = 0;
     for (int second = 0; second < seconds; second++) {
       total += rate;
-      rate = Math.min(LIMIT, budget.review(1000, p99.applyAsDouble(second), rate, MIN));
+      rate = Math.min(LIMIT, budget.review(now++, 1000, p99.applyAsDouble(second), rate, MIN));
     }
     return total / seconds;
   }
@@ -56,6 +58,20 @@ class MoveBudgetTest {
   }
 
   @Test
+  void sendersThatShareABottleneckDoNotTakeEachOtherForQuiet() {
+    MoveBudget[] senders = {new MoveBudget(), new MoveBudget(), new MoveBudget()};
+    long[] rates = new long[senders.length];
+    for (int second = 0; second < 3_600; second++) {
+      double p99 = QUIET * (1 + Arrays.stream(rates).sum() / (double) LIMIT);
+      assertThat(p99).isLessThan(2 * QUIET);
+      for (int i = 0; i < senders.length && second >= 17 * i; i++) {
+        rates[i] = senders[i].review(second, 1000, p99, rates[i], MIN);
+      }
+    }
+    assertThat(Arrays.stream(rates).sum()).isGreaterThan(LIMIT / 2);
+  }
+
+  @Test
   void laterMovesStartSlowlyAgain() {
     move(20, _ -> QUIET);
     serveWithoutMoves();
@@ -80,13 +96,13 @@ class MoveBudgetTest {
   @Test
   void anIdleStoreIsNotLimitedButAStalledOneIs() {
     for (int second = 0; second < 4; second++) {
-      assertThat(budget.review(0, 0, MIN, MIN)).isEqualTo(MIN);
+      assertThat(budget.review(now++, 0, 0, MIN, MIN)).isEqualTo(MIN);
     }
-    assertThat(budget.review(0, 0, MIN, MIN)).isEqualTo(BackgroundBudget.UNLIMITED);
+    assertThat(budget.review(now++, 0, 0, MIN, MIN)).isEqualTo(BackgroundBudget.UNLIMITED);
   }
 
   @Test
   void noMinimumTurnsPacingOff() {
-    assertThat(budget.review(1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
+    assertThat(budget.review(now++, 1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
   }
 }

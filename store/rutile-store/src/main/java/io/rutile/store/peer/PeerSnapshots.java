@@ -144,7 +144,7 @@ final class PeerSnapshots {
     if (askedPeer == to && now - askedNanos < ASK_AGAIN_NANOS) {
       return;
     }
-    if (!pace().tryAcquireSlot(replica.regionId()) && !lacksRedundancy()) {
+    if (!pace().tryAcquireSlot(replica.regionId()) && !outrun && !lacksRedundancy()) {
       return;
     }
     io.rutile.proto.metapb.Peer receiver = links.find(to);

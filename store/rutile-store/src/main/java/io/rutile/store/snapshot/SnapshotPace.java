@@ -19,6 +19,10 @@ import java.util.concurrent.TimeUnit;
  */
 public final class SnapshotPace {
   private static final int SLOTS = 4;
+
+  /** While all builds may still turn out quick. */
+  private static final int BURST_SLOTS = 16;
+
   private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
 
   /**
@@ -72,10 +76,10 @@ public final class SnapshotPace {
   public synchronized boolean tryAcquireSlot(long regionId) {
     long now = clock.monotonicNanos();
     slots.values().removeIf(slot -> now - slot.renewedNanos() >= SLOT_NANOS);
-    boolean backlogged =
-        slots.size() >= SLOTS
-            && slots.values().stream().anyMatch(slot -> now - slot.takenNanos() >= QUICK_NANOS);
-    if (backlogged && !slots.containsKey(regionId) && budget() != 0) {
+    boolean slow = slots.values().stream().anyMatch(slot -> now - slot.takenNanos() >= QUICK_NANOS);
+    if (slots.size() >= (slow ? SLOTS : BURST_SLOTS)
+        && !slots.containsKey(regionId)
+        && budget() != 0) {
       return false;
     }
     renewSlot(regionId);

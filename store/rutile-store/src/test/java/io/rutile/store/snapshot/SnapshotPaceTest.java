@@ -3,6 +3,7 @@ package io.rutile.store.snapshot;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.clock.ManualClock;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 
 class SnapshotPaceTest {
@@ -33,15 +34,14 @@ class SnapshotPaceTest {
   @Test
   void onlyABacklogOfSlowBuildsHoldsRegionsBack() {
     pace.setBudget(8 * MIB);
-    for (long region = 1; region <= 5; region++) {
+    for (long region = 1; region <= 16; region++) {
       assertThat(pace.tryAcquireSlot(region)).isTrue();
     }
+    assertThat(pace.tryAcquireSlot(17)).isFalse();
     clock.advanceMillis(1_000);
-    pace.releaseSlot(1);
-    assertThat(pace.tryAcquireSlot(6)).isFalse();
-    pace.releaseSlot(2);
-    assertThat(pace.tryAcquireSlot(6)).isTrue();
-    assertThat(pace.tryAcquireSlot(7)).isFalse();
+    LongStream.rangeClosed(1, 13).forEach(pace::releaseSlot);
+    assertThat(pace.tryAcquireSlot(17)).isTrue();
+    assertThat(pace.tryAcquireSlot(18)).isFalse();
   }
 
   @Test
