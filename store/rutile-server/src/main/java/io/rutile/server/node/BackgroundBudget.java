@@ -19,7 +19,7 @@ final class BackgroundBudget {
   private static final long MAX_BYTES_PER_SECOND = 256L << 20;
 
   /** Fewer requests in a second do not make a p99. */
-  static final int MIN_REQUESTS = 100;
+  private static final int MIN_REQUESTS = 100;
 
   /** A p99 below this is never worth slowing anything down for. */
   private static final double GOOD_SECONDS = 0.004;

@@ -24,6 +24,11 @@ final class MoveBudget {
   /** Per second without moves; the next ones may meet a different load. */
   private static final double DECAY = 0.95;
 
+  /**
+   * Per second. It is low because moves that slow the clients down also thin out their requests.
+   */
+  private static final int MIN_REQUESTS = 20;
+
   /** A shorter gap in the requests may be a stall. */
   private static final int IDLE_SECONDS = 5;
 
@@ -50,7 +55,7 @@ final class MoveBudget {
    */
   long review(
       long epochSecond, long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
-    idleSeconds = requests < BackgroundBudget.MIN_REQUESTS ? idleSeconds + 1 : 0;
+    idleSeconds = requests < MIN_REQUESTS ? idleSeconds + 1 : 0;
     long second = epochSecond % PERIOD_SECONDS;
     if (idleSeconds == 0) {
       // A repair does not pause. A stream that does may still be a chunk ahead.

@@ -102,6 +102,13 @@ class MoveBudgetTest {
   }
 
   @Test
+  void clientsThatHaveSlowedDownStillCount() {
+    for (int second = 0; second < 30; second++) {
+      assertThat(budget.review(now++, 30, 50 * QUIET, MIN, MIN)).isEqualTo(MIN);
+    }
+  }
+
+  @Test
   void noMinimumTurnsPacingOff() {
     assertThat(budget.review(now++, 1000, 5 * QUIET, MIN, 0)).isEqualTo(BackgroundBudget.UNLIMITED);
   }
