@@ -28,8 +28,7 @@ import org.rocksdb.Snapshot;
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors that may wait, in each pool. */
-  private static final int IDLE_MAX =
-      Threshold.of(Math.clamp(Runtime.getRuntime().availableProcessors() / 2, 4, 32));
+  private static final int IDLE_MAX = Threshold.of(4);
 
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;
