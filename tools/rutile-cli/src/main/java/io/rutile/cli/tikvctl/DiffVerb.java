@@ -118,7 +118,11 @@ final class DiffVerb implements Callable<Integer> {
     Keys(StoreView store, Region region) {
       this.store = store;
       this.from = DataKeys.of(region.getStartKey().toByteArray());
-      this.end = DataKeys.endOf(region.getEndKey().toByteArray());
+      // A running store accepts only data keys as bounds, which the end of all data is not.
+      this.end =
+          region.getEndKey().isEmpty()
+              ? Bytes.EMPTY
+              : DataKeys.of(region.getEndKey().toByteArray());
     }
 
     @Nullable Entry peek() {

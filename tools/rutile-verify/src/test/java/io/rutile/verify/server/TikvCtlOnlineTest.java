@@ -100,6 +100,15 @@ class TikvCtlOnlineTest {
   }
 
   @Test
+  void theLastRegionCanBeCompared() {
+    try (OneNode.Client client = node.client()) {
+      String last = Long.toString(client.context(new byte[] {(byte) 0xFF}).getRegionId());
+      assertThat(Ctl.done(atHost("diff", "-r", last, "--to-host", node.store.address())))
+          .isEqualTo("no difference\n");
+    }
+  }
+
+  @Test
   void entriesAndPropertiesOfARegionArePrinted() {
     String id = Long.toString(region);
     Matcher last =
