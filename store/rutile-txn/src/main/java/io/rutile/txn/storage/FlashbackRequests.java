@@ -27,7 +27,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * The two requests of a flashback. Preparing it puts the region into a state of its own, which
  * keeps everybody else out, before locks are rolled back; finishing it leaves that state when the
- * old values stand and are committed. Both may be repeated.
+ * old values stand and are committed. Both may be repeated. A caller prepares all its ranges of a
+ * region before it finishes any.
  *
  * <p>Safe for use by any thread.
  */
@@ -156,15 +157,14 @@ final class FlashbackRequests {
   }
 
   private static <R> void forward(CompletionStage<R> stage, CompletableFuture<R> reply) {
-    Async.whenComplete(stage, (response, failure) -> settle(response, failure, reply));
-  }
-
-  private static <R> void settle(
-      @Nullable R response, @Nullable Throwable failure, CompletableFuture<R> reply) {
-    if (failure != null) {
-      reply.completeExceptionally(failure);
-    } else {
-      reply.complete(response);
-    }
+    Async.whenComplete(
+        stage,
+        (response, failure) -> {
+          if (failure != null) {
+            reply.completeExceptionally(failure);
+          } else {
+            reply.complete(response);
+          }
+        });
   }
 }

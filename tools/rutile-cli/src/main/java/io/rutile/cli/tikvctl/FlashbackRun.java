@@ -191,6 +191,7 @@ record FlashbackRun(
   }
 
   private Optional<String> prepare(DebugClient store, Slice slice, long startTs) {
+    holdGc();
     PrepareFlashbackToVersionRequest request =
         PrepareFlashbackToVersionRequest.newBuilder()
             .setContext(slice.context())
