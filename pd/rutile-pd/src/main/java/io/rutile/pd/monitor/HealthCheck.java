@@ -31,7 +31,10 @@ final class HealthCheck {
   /** The region map and the GC state are large, so they are read only this often. */
   private static final int SURVEY_TICKS = 4;
 
-  /** A larger map is read less often. A change in the outages is still surveyed at once. */
+  /**
+   * A larger map is read less often while it is healthy. A change in the outages is still surveyed
+   * at once.
+   */
   private static final int REGIONS_PER_TICK = 25_000;
 
   /** For stores that report no vitals: what TiKV's default flush interval explains. */
@@ -186,9 +189,10 @@ final class HealthCheck {
   }
 
   private List<Finding> checkRegions(ClusterImage image, RegionSurvey.Outages outages) {
-    boolean due =
-        ticks - surveyedTick >= Math.max(SURVEY_TICKS, image.regions().size() / REGIONS_PER_TICK);
     RegionSurvey latest = survey;
+    boolean healthy = latest != null && latest.findings().isEmpty();
+    int interval = healthy ? image.regions().size() / REGIONS_PER_TICK : 0;
+    boolean due = ticks - surveyedTick >= Math.max(SURVEY_TICKS, interval);
     if (due || latest == null || !latest.outages().equals(outages)) {
       latest = new RegionSurvey(image, session.cluster().placement().current(), outages);
       survey = latest;
