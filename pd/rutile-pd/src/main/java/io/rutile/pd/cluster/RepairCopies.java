@@ -28,10 +28,10 @@ public final class RepairCopies {
   }
 
   private static boolean canReceive(StoreInfo store, ClusterImage image) {
-    var constraints = store.constraints();
+
     return !store.isTiFlash()
         && !store.isDisconnected(image.nowNanos())
-        && (constraints == null || !constraints.refusesSnapshots());
+        && !store.refusesSnapshots();
   }
 
   private static boolean receivesOne(StoreInfo store, ClusterImage image, RuleSet rules) {

@@ -9,9 +9,9 @@ import java.util.Deque;
  *
  * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
  * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
- * so the latency that they cause never becomes the norm. The quiet value is measured at the start
- * of every minute, when moves all but pause. That goes by the wall clock, because a store would
- * otherwise take the moves of other stores for quiet.
+ * so the latency that they cause never becomes the norm. The quiet value is measured about once a
+ * minute, when moves all but pause. That goes by the wall clock, because a store would otherwise
+ * take the moves of other stores for quiet.
  *
  * <p>Owned by one thread.
  */
@@ -32,7 +32,9 @@ final class MoveBudget {
   /** A shorter gap in the requests may be a stall. */
   private static final int IDLE_SECONDS = 5;
 
-  private static final int PERIOD_SECONDS = 60;
+  /** Out of step with jobs that run every minute. */
+  private static final int PERIOD_SECONDS = 61;
+
   private static final int PAUSE_SECONDS = 5;
 
   /** By then, every store has been pausing for a whole second. */

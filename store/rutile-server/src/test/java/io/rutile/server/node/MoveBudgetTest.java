@@ -20,7 +20,7 @@ class MoveBudgetTest {
 
   @BeforeEach
   void serveWithoutMoves() {
-    for (int second = 0; second < 60; second++) {
+    for (int second = 0; second < 61; second++) {
       rate = budget.review(now++, 1000, QUIET, 0, MIN);
     }
   }
@@ -61,7 +61,7 @@ class MoveBudgetTest {
   void sendersThatShareABottleneckDoNotTakeEachOtherForQuiet() {
     MoveBudget[] senders = {new MoveBudget(), new MoveBudget(), new MoveBudget()};
     long[] rates = new long[senders.length];
-    for (int second = 0; second < 3_600; second++) {
+    for (int second = 0; second < 61 * 60; second++) {
       double p99 = QUIET * (1 + Arrays.stream(rates).sum() / (double) LIMIT);
       assertThat(p99).isLessThan(2 * QUIET);
       for (int i = 0; i < senders.length && second >= 17 * i; i++) {
