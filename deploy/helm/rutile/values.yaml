@@ -58,10 +58,10 @@ pd:
   replicas: 3
   storage: 10Gi
   storageClass: ""
-  # The heap and the caches are sized from the memory limit.
+  # The heap may grow to a quarter of the memory limit. Allow 4Gi per 250,000 regions, and request half of it or more.
   resources:
     requests: {cpu: 500m, memory: 2Gi}
-    limits: {memory: 2Gi}
+    limits: {memory: 4Gi}
   nodeSelector: {}
   tolerations: []
   # For example RUTILE_JAVA_OPTS, as a list of name and value.
