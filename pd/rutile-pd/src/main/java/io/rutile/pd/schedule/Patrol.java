@@ -16,7 +16,7 @@ import java.util.function.Predicate;
 final class Patrol {
   private static final int QUIET_ROUND_INTERVALS = 10;
 
-  private static final int MIN_SLICE = 128;
+  static final int MIN_SLICE = 128;
 
   /** A round has about this many slices at most. */
   private static final int MAX_SLICES = 1000;

@@ -16,6 +16,7 @@ import io.rutile.pd.schedule.hot.HotBuckets;
 import io.rutile.pd.schedule.hot.HotPeers;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorController;
+import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.pd.schedule.plan.Planning;
@@ -32,6 +33,7 @@ import java.util.LinkedHashMap;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.SequencedSet;
 import java.util.Set;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
@@ -57,6 +59,8 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Regions waiting to be checked out of turn; more are left to the patrol. */
   private static final int MAX_URGENT = 4096;
 
+  private static final int BACKLOG_CHECKS_PER_TICK = 32;
+
   private static final double PREPARED_SHARE = 0.8;
   private static final long PREPARE_NANOS = 300_000_000_000L;
 
@@ -78,6 +82,13 @@ public final class SchedulingCoordinator implements Coordinator {
   private final Patrol patrol;
   private final Stalls stalls;
   private final Set<Long> urgent = new LinkedHashSet<>();
+
+  /**
+   * Small regions that wait for {@code merge-schedule-limit}. Those of a dropped table are
+   * adjacent, so the patrol alone would pass them all at once, and start only a few merges in each
+   * round.
+   */
+  private final SequencedSet<Long> mergeBacklog = new LinkedHashSet<>();
 
   /** Why each store's corrupt replicas are kept, as last logged. */
   private final Map<Long, String> repairObstacles = new HashMap<>();
@@ -324,6 +335,7 @@ public final class SchedulingCoordinator implements Coordinator {
     }
     Planning planning = planning(image);
     checkUrgent(planning);
+    checkMergeBacklog(planning);
     long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
     patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
@@ -387,6 +399,31 @@ public final class SchedulingCoordinator implements Coordinator {
     urgent.clear();
   }
 
+  private void checkMergeBacklog(Planning planning) {
+    for (int i = 0;
+        i < BACKLOG_CHECKS_PER_TICK && !mergeBacklog.isEmpty() && mayMerge(planning);
+        i++) {
+      RegionInfo region = planning.image().regions().region(mergeBacklog.removeFirst());
+      if (region != null) {
+        check(planning, region);
+      }
+    }
+  }
+
+  private boolean mayMerge(Planning planning) {
+    return operators.isAllowed(OperatorKind.MERGE, planning.schedule());
+  }
+
+  private Proposal checkMerge(Planning planning, RegionInfo region) {
+    if (!MergeChecker.isSmall(planning.schedule(), region) || mayMerge(planning)) {
+      return mergeChecker.check(planning, region);
+    }
+    if (mergeBacklog.size() < MAX_URGENT) {
+      mergeBacklog.add(region.id());
+    }
+    return Proposal.nothing("merge-schedule-limit is reached");
+  }
+
   /** Whether a checker proposed something. */
   private boolean check(Planning planning, RegionInfo region) {
     if (operators.operator(region.id()) != null || region.leader() == null) {
@@ -423,7 +460,7 @@ public final class SchedulingCoordinator implements Coordinator {
       case MERGE ->
           planning.labels().denies(region, RegionLabels.SCHEDULE)
               ? Proposal.nothing("a region label denies scheduling")
-              : mergeChecker.check(planning, region);
+              : checkMerge(planning, region);
     };
   }
 

@@ -63,8 +63,7 @@ public final class MergeChecker {
     if (splitNanos.containsKey(region.id())) {
       return Proposal.nothing("region was split recently");
     }
-    if (region.sizeMib() > config.maxMergeRegionSize()
-        || region.flow().keys() > config.effectiveMaxMergeRegionKeys()) {
+    if (!isSmall(config, region)) {
       return Proposal.nothing("region is too large to merge");
     }
     if (!RegionMerge.isSound(planning, region)) {
@@ -78,6 +77,11 @@ public final class MergeChecker {
       return Proposal.nothing("no adjacent region is a valid merge target");
     }
     return RegionMerge.merge(planning, "merge-region", OperatorKind.MERGE, region, target);
+  }
+
+  public static boolean isSmall(ScheduleConfig config, RegionInfo region) {
+    return region.sizeMib() <= config.maxMergeRegionSize()
+        && region.flow().keys() <= config.effectiveMaxMergeRegionKeys();
   }
 
   /** Whether a store might split the merged region. An empty region adds nothing to the other. */

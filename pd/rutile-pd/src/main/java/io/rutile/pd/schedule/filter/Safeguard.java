@@ -24,11 +24,19 @@ public final class Safeguard {
   private final Planning planning;
   private final RegionInfo region;
   private final @Nullable RegionFit fit;
+  private final List<StoreInfo> stores;
+  private final boolean replicated;
 
   private Safeguard(Planning planning, RegionInfo region) {
     this.planning = planning;
     this.region = region;
     this.fit = planning.byRules() ? planning.fit(region) : null;
+    this.stores = Locations.storesOf(planning.image(), region, 0);
+    this.replicated =
+        fit == null
+            ? region.voters().size() == planning.image().config().replication().maxReplicas()
+                && region.learners().isEmpty()
+            : fit.isSatisfied();
   }
 
   public static Safeguard of(Planning planning, RegionInfo region) {
@@ -37,10 +45,7 @@ public final class Safeguard {
 
   /** Whether the region has exactly the peers it should have. */
   public boolean isReplicated() {
-    return fit == null
-        ? region.voters().size() == planning.image().config().replication().maxReplicas()
-            && region.learners().isEmpty()
-        : fit.isSatisfied();
+    return replicated;
   }
 
   /** Whether the peer on {@code from} may as well be on {@code target}. */
@@ -63,6 +68,9 @@ public final class Safeguard {
   }
 
   private boolean keepsFit(RegionFit now, long from, StoreInfo target) {
+    if (losesIsolation(now, from, target)) {
+      return false;
+    }
     List<Peer> peers = new ArrayList<>(region.peers().size());
     for (Peer peer : region.peers()) {
       peers.add(
@@ -70,6 +78,24 @@ public final class Safeguard {
     }
     long leader = region.leaderStoreId() == from ? target.id() : region.leaderStoreId();
     return changed(peers, leader).compareTo(now) >= 0;
+  }
+
+  /** Rules out most targets without a new fit, in the usual case of one satisfied rule. */
+  private boolean losesIsolation(RegionFit now, long from, StoreInfo target) {
+    if (now.ruleFits().size() != 1 || !replicated) {
+      return false;
+    }
+    List<String> labels = now.ruleFits().getFirst().rule().locationLabels();
+    double gain = 0;
+    for (StoreInfo source : stores) {
+      if (source.id() == from) {
+        gain =
+            Locations.distinctScore(labels, stores, target)
+                - Locations.distance(labels, source, target)
+                - Locations.distinctScore(labels, stores, source);
+      }
+    }
+    return gain < 0;
   }
 
   private RegionFit changed(List<Peer> peers, long leaderStore) {

@@ -1,11 +1,13 @@
 package io.rutile.pd.schedule.schedulers;
 
 import io.rutile.pd.core.ClusterImage;
-import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreScores;
 import io.rutile.pd.schedule.operator.Influence;
 import io.rutile.pd.schedule.plan.Planning;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
 
 /**
  * When a move is worth it: only if, with everything under way done and a tolerance given to the
@@ -43,18 +45,25 @@ final class Balance {
   }
 
   /**
-   * Whatever is under way at either store, in or out, counts against the move: else a store that is
-   * just being filled would look like one to empty.
+   * A leader moves if its store's score as a source exceeds the other's as a target. Transfers in
+   * flight at either store, in or out, count against the move. Otherwise a store that is being
+   * filled would look like one to empty.
    */
-  static boolean movesLeader(
-      Planning planning, Influence influence, StoreInfo source, StoreInfo target) {
-    ClusterImage image = planning.image();
+  static double leaderSourceScore(
+      ClusterImage image, Influence influence, StoreInfo store, long tolerance) {
+    return leaderScoreWith(
+        image, store, -Math.abs(leaderInfluence(image, store, influence)) - tolerance);
+  }
+
+  static double leaderTargetScore(
+      ClusterImage image, Influence influence, StoreInfo store, long tolerance) {
+    return leaderScoreWith(
+        image, store, Math.abs(leaderInfluence(image, store, influence)) + tolerance);
+  }
+
+  static long leaderTolerance(Planning planning) {
     boolean bySize = planning.schedule().leaderSchedulePolicy().equals("size");
-    long tolerance = bySize ? sizeTolerance(planning) : countTolerance(planning);
-    long out = Math.abs(leaderInfluence(image, source, influence));
-    long in = Math.abs(leaderInfluence(image, target, influence));
-    return leaderScoreWith(image, source, -out - tolerance)
-        > leaderScoreWith(image, target, in + tolerance);
+    return bySize ? sizeTolerance(planning) : countTolerance(planning);
   }
 
   private static long countTolerance(Planning planning) {
@@ -62,7 +71,8 @@ final class Balance {
     return configured > 0 ? (long) Math.max(1, configured) : LEADER_TOLERANCE;
   }
 
-  private static long sizeTolerance(Planning planning) {
+  /** In MiB. */
+  static long sizeTolerance(Planning planning) {
     ClusterImage image = planning.image();
     double ratio = planning.schedule().tolerantSizeRatio();
     if (ratio == 0) {
@@ -75,10 +85,19 @@ final class Balance {
     return (long) (ratio * Math.max(1, image.regions().averageSizeMib()));
   }
 
-  /** Score with everything under way done; what stores are sorted by. */
-  static double regionScore(ClusterImage image, StoreInfo store, Influence influence) {
-    return regionScoreWith(
-        image, store, influence.of(store.id()).regionSizeMib(), freeBytes(image, store));
+  /** A store with its region score once the running operators finish. */
+  record Ranked(StoreInfo store, double freeBytes, double score) {}
+
+  static List<Ranked> emptiestFirst(ClusterImage image, Influence influence) {
+    List<StoreInfo> stores = image.liveStores();
+    List<Ranked> ranked = new ArrayList<>(stores.size());
+    for (StoreInfo store : stores) {
+      double free = freeBytes(stores, store);
+      long incoming = influence.of(store.id()).regionSizeMib();
+      ranked.add(new Ranked(store, free, regionScoreWith(image, store, incoming, free)));
+    }
+    ranked.sort(Comparator.comparingDouble(Ranked::score));
+    return ranked;
   }
 
   private static double regionScoreWith(
@@ -93,9 +112,9 @@ final class Balance {
    * regions would otherwise chase every compaction, and never settle among stores that share a
    * disk.
    */
-  private static double freeBytes(ClusterImage image, StoreInfo store) {
+  private static double freeBytes(List<StoreInfo> stores, StoreInfo store) {
     double own = store.freeSpace().meanBytes();
-    for (StoreInfo other : image.liveStores()) {
+    for (StoreInfo other : stores) {
       if (Math.abs(other.freeSpace().meanBytes() - own) <= noiseBytes(store, other)) {
         return other.freeSpace().meanBytes();
       }
@@ -107,23 +126,20 @@ final class Balance {
     return FREE_SPACE_NOISE * Math.min(one.stats().getCapacity(), other.stats().getCapacity());
   }
 
-  /** By how much a move of the region must improve the balance, in MiB. */
-  static long regionTolerance(Planning planning, RegionInfo region) {
-    return Math.max(region.sizeMib(), sizeTolerance(planning));
-  }
-
-  /** As {@link #movesLeader}; moves in flight count several times, since they take long. */
+  /** As for leaders, but moves in flight count several times, since they take long. */
   static boolean movesRegion(
       ClusterImage image,
       Influence influence,
       RecentMoves recent,
-      StoreInfo source,
-      StoreInfo target,
+      Ranked from,
+      Ranked to,
       long tolerance) {
+    StoreInfo source = from.store;
+    StoreInfo target = to.store;
     long out = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
     long in = Math.abs(influence.of(target.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
-    double sourceFree = freeBytes(image, source);
-    double targetFree = freeBytes(image, target);
+    double sourceFree = from.freeBytes;
+    double targetFree = to.freeBytes;
     if (sourceFree != targetFree) {
       // Hysteresis: moves by size stop at one times the noise, and moves by space start beyond two.
       sourceFree += 2 * noiseBytes(source, target);

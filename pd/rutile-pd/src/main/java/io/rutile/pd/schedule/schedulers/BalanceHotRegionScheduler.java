@@ -21,7 +21,6 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
-import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -96,11 +95,23 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     }
   }
 
-  /** A move that may be worth it; the lower the ratio, the more. */
+  /**
+   * A possible move. Its ratio is the target's load afterwards over the source's now; lower is
+   * better.
+   */
   private record Candidate(Operator operator, HotPeer peer, long target, double ratio) {}
 
   /** A store that stands out in the first or second dimension of a burden. */
   private record Overload(Burden burden, int dimension, long store) {}
+
+  /** What the candidates for one dimension of a burden have in common. */
+  private record Search(
+      Burden burden,
+      Dimension first,
+      Dimension second,
+      Map<Long, Load> loads,
+      List<Long> coolestFirst,
+      double secondMean) {}
 
   private final HotSettings settings;
   private final Map<Overload, Long> overloadedSince = new HashMap<>();
@@ -216,10 +227,26 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     noteOverloads(burden, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
+    List<Long> coolestFirst = new ArrayList<>(loads.keySet());
+    coolestFirst.sort(Comparator.comparingDouble(store -> loadOf(loads, store).of(first)));
+    Dimension second = dimensions(burden).get(1 - dimension);
+    Search search = new Search(burden, first, second, loads, coolestFirst, mean(loads, second));
+    long now = planning.image().nowNanos();
     for (long source : sources) {
+      Overload overload = new Overload(burden, dimension, source);
+      boolean lasting = now - overloadedSince.getOrDefault(overload, now) >= OVERLOAD_NANOS;
+      if (!lasting && loadOf(loads, source).of(first) < mean * URGENT_RATIO) {
+        continue;
+      }
       Candidate best = null;
       for (HotPeer peer : movable(planning, burden, source, first)) {
-        Candidate candidate = bestTarget(planning, burden, dimension, loads, peer);
+        Candidate candidate =
+            bestTarget(
+                planning,
+                search,
+                peer,
+                lasting,
+                best == null ? settings.greatDecRatio() : best.ratio);
         if (candidate != null && (best == null || candidate.ratio < best.ratio)) {
           best = candidate;
         }
@@ -274,32 +301,34 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   private @Nullable Candidate bestTarget(
-      Planning planning, Burden burden, int dimension, Map<Long, Load> loads, HotPeer peer) {
+      Planning planning, Search search, HotPeer peer, boolean lasting, double maxRatio) {
     RegionInfo region = planning.image().regions().region(peer.regionId());
-    if (region == null || !Safeguard.of(planning, region).isReplicated()) {
+    Dimension first = search.first;
+    double least =
+        Math.max(search.burden.kind.threshold().of(first), settings.leastRates().of(first));
+    if (region == null || peer.load().of(first) < least) {
       return null;
     }
-    List<Long> targets = new ArrayList<>(loads.keySet());
-    long now = planning.image().nowNanos();
-    Overload source = new Overload(burden, dimension, peer.storeId());
-    Dimension first = dimensions(burden).get(dimension);
-    double sourceLoad = loadOf(loads, peer.storeId()).of(first);
-    boolean lasting = now - overloadedSince.getOrDefault(source, now) >= OVERLOAD_NANOS;
-    if (!lasting && sourceLoad < mean(loads, first) * URGENT_RATIO) {
-      return null;
-    }
-    if (!lasting || isLukewarm(planning, peer, first, sourceLoad)) {
-      targets.removeIf(store -> region.peerOnStore(store) == null);
-    }
-    targets.sort(
-        Comparator.comparingDouble(
-            store -> loadOf(loads, store).of(dimensions(burden).get(dimension))));
-    for (long target : targets) {
-      double ratio = ratio(burden, dimension, loads, peer, target);
-      if (ratio > settings.greatDecRatio()) {
+    double sourceLoad = loadOf(search.loads, peer.storeId()).of(first);
+    boolean mayCopy =
+        lasting
+            && search.burden != Burden.WRITE_LEADER
+            && !isLukewarm(planning, peer, first, sourceLoad);
+    Safeguard safeguard = null;
+    for (long target : search.coolestFirst) {
+      double ratio = (loadOf(search.loads, target).of(first) + peer.load().of(first)) / sourceLoad;
+      if (ratio > maxRatio) {
+        return null;
+      }
+      if (target == peer.storeId()
+          || (!mayCopy && region.peerOnStore(target) == null)
+          || overloadsSecond(search, peer, target)) {
         continue;
       }
-      Operator operator = move(planning, burden, region, peer, target);
+      if (safeguard == null) {
+        safeguard = Safeguard.of(planning, region);
+      }
+      Operator operator = move(planning, search.burden, region, safeguard, peer, target);
       if (operator != null) {
         return new Candidate(operator, peer, target, ratio);
       }
@@ -317,44 +346,34 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return peer.load().of(dimension) * regions < storeLoad * LUKEWARM_RATIO;
   }
 
-  /**
-   * The target's load afterwards by the source's now; infinite when the move is out of question.
-   */
-  private double ratio(
-      Burden burden, int dimension, Map<Long, Load> loads, HotPeer peer, long target) {
-    if (target == peer.storeId()) {
-      return Double.POSITIVE_INFINITY;
-    }
-    Dimension first = dimensions(burden).get(dimension);
-    Dimension second = dimensions(burden).get(1 - dimension);
-    double least = Math.max(burden.kind.threshold().of(first), settings.leastRates().of(first));
-    if (peer.load().of(first) < least) {
-      return Double.POSITIVE_INFINITY;
-    }
-    Load after = loadOf(loads, target).plus(peer.load());
-    Load before = loadOf(loads, peer.storeId());
+  private boolean overloadsSecond(Search search, HotPeer peer, long target) {
+    double moved = peer.load().of(search.second);
     double allowed =
-        Math.max(before.of(second), mean(loads, second) * settings.dstToleranceRatio());
-    if (after.of(second) > allowed && peer.load().of(second) > 0) {
-      return Double.POSITIVE_INFINITY;
-    }
-    return after.of(first) / before.of(first);
+        Math.max(
+            loadOf(search.loads, peer.storeId()).of(search.second),
+            search.secondMean * settings.dstToleranceRatio());
+    return moved > 0 && loadOf(search.loads, target).of(search.second) + moved > allowed;
   }
 
   private static @Nullable Operator move(
-      Planning planning, Burden burden, RegionInfo region, HotPeer peer, long targetId) {
+      Planning planning,
+      Burden burden,
+      RegionInfo region,
+      Safeguard safeguard,
+      HotPeer peer,
+      long targetId) {
     StoreInfo target = planning.image().store(targetId);
-    if (target == null) {
+    if (target == null || !safeguard.isReplicated()) {
       return null;
     }
-    String description = "hot-" + burden.kind.name().toLowerCase(Locale.ROOT);
+    String description = burden == Burden.READ ? "hot-read" : "hot-write";
     Peer present = region.peerOnStore(targetId);
     if (burden.byLeaders && present != null) {
       boolean possible =
           !RegionInfo.isLearner(present)
               && !planning.keeping().contains(peer.storeId())
               && StoreFilters.leaderTarget(planning, target) == null
-              && Safeguard.of(planning, region).admitsLeader(targetId);
+              && safeguard.admitsLeader(targetId);
       return possible
           ? planning
               .plan("transfer-" + description + "-leader", OperatorKind.HOT_REGION, region)
@@ -363,17 +382,16 @@ public final class BalanceHotRegionScheduler implements Scheduler {
           : null;
     }
     boolean possible =
-        burden != Burden.WRITE_LEADER
-            && region.sizeMib() <= planning.schedule().maxMovableHotPeerSize()
-            && StoreFilters.peerTarget(planning, target) == null
-            && Safeguard.of(planning, region).admits(peer.storeId(), target);
+        region.sizeMib() <= planning.schedule().maxMovableHotPeerSize()
+            && safeguard.admits(peer.storeId(), target)
+            && StoreFilters.peerTarget(planning, target) == null;
     if (!possible) {
       return null;
     }
     OperatorBuilder builder =
         planning
             .plan("move-" + description + "-peer", OperatorKind.HOT_REGION, region)
-            .mayLead(Safeguard.of(planning, region)::admitsLeader)
+            .mayLead(safeguard::admitsLeader)
             .remove(peer.storeId());
     if (peer.learner()) {
       return builder.addLearner(targetId).build();

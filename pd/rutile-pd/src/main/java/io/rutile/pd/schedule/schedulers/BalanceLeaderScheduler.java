@@ -32,6 +32,8 @@ public final class BalanceLeaderScheduler implements Scheduler {
   private static final int DEFAULT_BATCH = 4;
   private static final int MAX_BATCH = 10;
 
+  private record Source(StoreInfo store, double score) {}
+
   private final KeyRanges ranges;
   private final int batch;
 
@@ -85,15 +87,25 @@ public final class BalanceLeaderScheduler implements Scheduler {
 
   private @Nullable Operator next(Planning planning, Influence influence, List<Operator> before) {
     ClusterImage image = planning.image();
-    List<StoreInfo> sources = new ArrayList<>(image.liveStores());
-    sources.removeIf(store -> StoreFilters.leaderSource(planning, store) != null);
-    sources.sort(
-        Comparator.comparingDouble(
-                (StoreInfo store) -> Balance.leaderScore(image, store, influence))
-            .reversed());
-    for (StoreInfo source : sources) {
+    long tolerance = Balance.leaderTolerance(planning);
+    List<StoreInfo> stores = image.liveStores();
+    double lowest = Double.MAX_VALUE;
+    for (StoreInfo store : stores) {
+      if (StoreFilters.leaderTarget(planning, store) == null) {
+        lowest = Math.min(lowest, Balance.leaderTargetScore(image, influence, store, tolerance));
+      }
+    }
+    List<Source> sources = new ArrayList<>();
+    for (StoreInfo store : stores) {
+      if (StoreFilters.leaderSource(planning, store) == null
+          && Balance.leaderSourceScore(image, influence, store, tolerance) > lowest) {
+        sources.add(new Source(store, Balance.leaderScore(image, store, influence)));
+      }
+    }
+    sources.sort(Comparator.comparingDouble(Source::score).reversed());
+    for (Source source : sources) {
       for (int i = 0; i < TRIES; i++) {
-        Operator operator = transferOut(planning, influence, source);
+        Operator operator = transferOut(planning, influence, source.store, tolerance);
         if (operator != null
             && before.stream().noneMatch(other -> other.regionId() == operator.regionId())) {
           return operator;
@@ -103,7 +115,8 @@ public final class BalanceLeaderScheduler implements Scheduler {
     return null;
   }
 
-  private @Nullable Operator transferOut(Planning planning, Influence influence, StoreInfo source) {
+  private @Nullable Operator transferOut(
+      Planning planning, Influence influence, StoreInfo source, long tolerance) {
     ClusterImage image = planning.image();
     RegionInfo region =
         RandomRegion.of(planning, ranges, image.regions().onStore(source.id()).leaders());
@@ -113,16 +126,17 @@ public final class BalanceLeaderScheduler implements Scheduler {
         || planning.labels().denies(region, RegionLabels.SCHEDULE)) {
       return null;
     }
-    Safeguard safeguard = Safeguard.of(planning, region);
+    double sourceScore = Balance.leaderSourceScore(image, influence, source, tolerance);
     StoreInfo best = null;
     for (Peer peer : region.voters()) {
       StoreInfo store = image.store(peer.getStoreId());
       if (store == null
           || store.id() == source.id()
+          || Balance.leaderTargetScore(image, influence, store, tolerance) >= sourceScore
           || region.isPending(peer.getId())
           || region.isDown(peer.getId())
           || !planning.mayLead(region, store.id())
-          || !safeguard.admitsLeader(store.id())
+          || !Safeguard.of(planning, region).admitsLeader(store.id())
           || (planning.isHot(region) && !keepsLoadEven(planning, influence, region, store))) {
         continue;
       }
@@ -132,7 +146,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
         best = store;
       }
     }
-    if (best == null || !Balance.movesLeader(planning, influence, source, best)) {
+    if (best == null) {
       return null;
     }
     return planning.plan("balance-leader", OperatorKind.LEADER, region).leader(best.id()).build();

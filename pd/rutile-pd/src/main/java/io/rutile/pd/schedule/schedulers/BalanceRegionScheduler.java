@@ -14,9 +14,9 @@ import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.pd.schedule.plan.StoreFilters;
+import io.rutile.pd.schedule.schedulers.Balance.Ranked;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
-import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -32,7 +32,10 @@ import org.jspecify.annotations.Nullable;
 public final class BalanceRegionScheduler implements Scheduler {
   public static final String NAME = "balance-region-scheduler";
 
+  /** Regions drawn from each source. A large cluster draws fewer, to bound the cost of a round. */
   private static final int TRIES = 10;
+
+  private static final int TRIES_PER_ROUND = 100;
 
   /** How many times the usual tolerance a difference has to exceed to move a region again. */
   private static final int AGAIN = 3;
@@ -72,16 +75,19 @@ public final class BalanceRegionScheduler implements Scheduler {
     ClusterImage image = planning.image();
     recent.expire(image.nowNanos());
     Influence influence = planning.operators().influence(image);
-    List<StoreInfo> stores = new ArrayList<>(image.liveStores());
-    stores.sort(Comparator.comparingDouble(store -> Balance.regionScore(image, store, influence)));
-    for (StoreInfo source : stores.reversed()) {
-      if (StoreFilters.peerSource(planning, source) != null) {
+    List<Ranked> stores = Balance.emptiestFirst(image, influence);
+    List<Ranked> targets = new ArrayList<>(stores);
+    targets.removeIf(target -> StoreFilters.peerTarget(planning, target.store()) != null);
+    long tolerance = Balance.sizeTolerance(planning);
+    for (Ranked source : stores.reversed()) {
+      targets.removeIf(target -> target.score() >= source.score());
+      if (StoreFilters.peerSource(planning, source.store()) != null || targets.isEmpty()) {
         continue;
       }
-      for (int i = 0; i < TRIES; i++) {
-        RegionInfo region = pick(planning, source);
+      for (int i = 0; i < Math.clamp(TRIES_PER_ROUND / stores.size(), 1, TRIES); i++) {
+        RegionInfo region = pick(planning, source.store());
         Operator operator =
-            region == null ? null : move(planning, influence, stores, source, region);
+            region == null ? null : move(planning, influence, targets, source, region, tolerance);
         if (operator != null) {
           return Proposal.of(operator);
         }
@@ -116,24 +122,26 @@ public final class BalanceRegionScheduler implements Scheduler {
   private @Nullable Operator move(
       Planning planning,
       Influence influence,
-      List<StoreInfo> emptiestFirst,
-      StoreInfo source,
-      RegionInfo region) {
+      List<Ranked> emptiestFirst,
+      Ranked from,
+      RegionInfo region,
+      long leastTolerance) {
+    StoreInfo source = from.store();
     Safeguard safeguard = Safeguard.of(planning, region);
     Peer peer = region.peerOnStore(source.id());
     long tolerance =
-        Balance.regionTolerance(planning, region)
+        Math.max(region.sizeMib(), leastTolerance)
             * (recent.justMoved(region.id(), planning.image().nowNanos()) ? AGAIN : 1);
-    for (StoreInfo target : emptiestFirst) {
+    for (Ranked to : emptiestFirst) {
+      StoreInfo target = to.store();
       boolean possible =
-          StoreFilters.peerTarget(planning, target) == null
-              && safeguard.admits(source.id(), target)
+          safeguard.admits(source.id(), target)
               && (!planning.isHot(region)
                   || planning.hot().moveKeepsBalance(region.id(), source.id(), target.id()));
       if (!possible || peer == null) {
         continue;
       }
-      if (!Balance.movesRegion(planning.image(), influence, recent, source, target, tolerance)) {
+      if (!Balance.movesRegion(planning.image(), influence, recent, from, to, tolerance)) {
         return null;
       }
       OperatorBuilder builder = planning.plan("balance-region", OperatorKind.REGION, region);
