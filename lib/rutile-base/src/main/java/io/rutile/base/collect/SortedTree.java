@@ -1,6 +1,7 @@
 package io.rutile.base.collect;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.Numbers;
 import java.util.Arrays;
 import java.util.function.BiConsumer;
 import java.util.function.Predicate;
@@ -52,6 +53,19 @@ public final class SortedTree<V> {
   public @Nullable V get(byte[] key) {
     Node<V> node = node(key);
     return node == null ? null : node.value;
+  }
+
+  /** A faster lookup for a tree whose keys are all big-endian longs. */
+  public @Nullable V get(long key) {
+    Node<V> node = root;
+    while (node != null) {
+      int order = Long.compareUnsigned(key, Numbers.getLong(node.key, 0));
+      if (order == 0) {
+        return node.value;
+      }
+      node = order < 0 ? node.left : node.right;
+    }
+    return null;
   }
 
   private @Nullable Node<V> node(byte[] key) {

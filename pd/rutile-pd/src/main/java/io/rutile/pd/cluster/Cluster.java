@@ -495,7 +495,7 @@ public final class Cluster implements AutoCloseable {
     regionCapacity.check(image().regions().size(), meta.heapBytes());
     stores.advanceStates();
     schedulers.remember(clock.wallMillis());
-    storeProgress.update(image());
+    storeProgress.update(image(), scheduling.rebalancedMib());
     labeler.expire();
     minResolvedTs.persist(image());
     recovery.tick();

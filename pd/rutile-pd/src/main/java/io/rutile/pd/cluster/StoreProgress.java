@@ -13,9 +13,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How far new stores are on the way to their share, and leaving ones on the way to nothing. The
- * speed is that of the last ten minutes, so that one large region more or less does not change the
- * outlook. A store that has arrived is no longer listed.
+ * The progress of stores that are being filled, rebalanced, removed or repaired. The speed is that
+ * of the last ten minutes, so that one large region more or less does not change the outlook. A
+ * store that has arrived is no longer listed.
  *
  * <p>{@link #update} is called by the housekeeping thread alone; all else reads what it published.
  */
@@ -34,7 +34,9 @@ public final class StoreProgress {
     PREPARING("preparing"),
     REMOVING("removing"),
     /** Its replicas are being replaced because it is down. TiKV's PD has no such action. */
-    REPAIRING("repairing");
+    REPAIRING("repairing"),
+    /** It receives replicas in a rebalance. TiKV's PD has no such action. */
+    BALANCING("balancing");
 
     private final String label;
 
@@ -60,7 +62,7 @@ public final class StoreProgress {
    * What is known of a store on its way.
    *
    * @param sizeMib what it holds now
-   * @param shareMib what a new store is to hold
+   * @param shareMib what a receiving store is to hold
    */
   record Journey(long storeId, Action action, double sizeMib, double shareMib) {}
 
@@ -70,22 +72,28 @@ public final class StoreProgress {
   private static final class Track {
     private final Action action;
     private final Deque<Sample> samples = new ArrayDeque<>();
+    private final double startMib;
     private double totalMib;
 
     Track(Journey first) {
       this.action = first.action;
-      this.totalMib = action == Action.PREPARING ? first.shareMib : first.sizeMib;
+      this.startMib = first.sizeMib;
     }
 
     Progress advance(Journey now, long nowNanos) {
-      if (action == Action.PREPARING) {
-        totalMib = Math.max(totalMib, now.shareMib);
-      }
-      if (action != Action.PREPARING && now.sizeMib > totalMib) {
-        // Regions grow, and a new PD leader learns their sizes only as they report.
-        totalMib = now.sizeMib;
-      }
-      double moved = action == Action.PREPARING ? now.sizeMib : totalMib - now.sizeMib;
+      totalMib =
+          switch (action) {
+            case PREPARING -> Math.max(totalMib, now.shareMib);
+            case BALANCING -> Math.max(0, now.shareMib - startMib);
+            // Regions grow, and a new PD leader learns their sizes only as they report.
+            case REMOVING, REPAIRING -> Math.max(totalMib, now.sizeMib);
+          };
+      double moved =
+          switch (action) {
+            case PREPARING -> now.sizeMib;
+            case BALANCING -> now.sizeMib - startMib;
+            case REMOVING, REPAIRING -> totalMib - now.sizeMib;
+          };
       double done = Math.clamp(moved, 0, totalMib);
       if (samples.isEmpty() || nowNanos - samples.getLast().nanos >= SAMPLE_NANOS) {
         samples.addLast(new Sample(nowNanos, done));
@@ -106,8 +114,10 @@ public final class StoreProgress {
     }
   }
 
-  /** Looks at all stores. */
-  void update(ClusterImage image) {
+  /**
+   * @param rebalancedMib the expected final size of each store that a rebalance is filling
+   */
+  public void update(ClusterImage image, Map<Long, Double> rebalancedMib) {
     List<Journey> journeys = new ArrayList<>();
     double share = StoreRegistry.shareMib(image);
     for (StoreInfo store : image.liveStores()) {
@@ -117,6 +127,9 @@ public final class StoreProgress {
         Action action =
             store.isRemoving() ? Action.REMOVING : repairing ? Action.REPAIRING : Action.PREPARING;
         journeys.add(new Journey(store.id(), action, size, share));
+      } else if (rebalancedMib.containsKey(store.id())) {
+        journeys.add(
+            new Journey(store.id(), Action.BALANCING, size, rebalancedMib.get(store.id())));
       }
     }
     update(journeys, image.nowNanos());

@@ -26,7 +26,7 @@ public final class LongTree<V> {
   }
 
   public @Nullable V get(long key) {
-    return tree.get(Numbers.longBytes(key));
+    return tree.get(key);
   }
 
   public LongTree<V> put(long key, V value) {

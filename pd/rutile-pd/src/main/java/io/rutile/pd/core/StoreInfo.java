@@ -120,8 +120,9 @@ public record StoreInfo(
 
   /** The label's value, empty when the store does not have it. */
   public String label(String key) {
-    for (StoreLabel label : meta.getLabelsList()) {
-      if (label.getKey().equalsIgnoreCase(key)) {
+    for (int i = 0; i < meta.getLabelsCount(); i++) {
+      StoreLabel label = meta.getLabels(i);
+      if (label.getKey().equals(key) || label.getKey().equalsIgnoreCase(key)) {
         return label.getValue();
       }
     }

@@ -1,11 +1,13 @@
 package io.rutile.pd.monitor;
 
 import io.rutile.base.text.Texts;
+import io.rutile.pd.cluster.StoreProgress.Action;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.monitor.Finding.Kind;
 import io.rutile.pd.monitor.Finding.Severity;
 import io.rutile.pd.schedule.Stalls.Stall;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
@@ -19,10 +21,16 @@ final class SchedulingFindings {
     stalls.forEach(stall -> findings.add(stalled(stall)));
     progress.forEach((storeId, one) -> {
       if (one.mibPerSecond() > 0
+          && one.action() != Action.BALANCING
           && stalls.stream().noneMatch(stall -> stall.storeId() == storeId)) {
         findings.add(moving(storeId, one));
       }
     });
+    // A rebalance may involve every store, so its slowest receiver stands for all.
+    progress.values().stream()
+        .filter(one -> one.action() == Action.BALANCING && one.mibPerSecond() > 0)
+        .max(Comparator.comparingDouble(Progress::leftSeconds))
+        .ifPresent(slowest -> findings.add(moving(0, slowest)));
     return findings;
   }
 
@@ -46,17 +54,17 @@ final class SchedulingFindings {
   private static Finding moving(long storeId, Progress progress) {
     String work =
         switch (progress.action()) {
-          case PREPARING -> "is being filled";
-          case REMOVING -> "is being removed";
-          case REPAIRING -> "is having its replicas replaced";
+          case PREPARING -> "Store " + storeId + " is being filled";
+          case REMOVING -> "Store " + storeId + " is being removed";
+          case REPAIRING -> "Store " + storeId + " is having its replicas replaced";
+          case BALANCING -> "Replicas are being rebalanced";
         };
     return Finding.of(
         Kind.DATA_MOVING,
         Severity.NOTICE,
         storeId,
         Texts.format(
-            "Store %d %s: %d%% done, about %s left",
-            storeId,
+            "%s: %d%% done, about %s left",
             work,
             (int) (progress.done() * 100),
             Words.duration((long) (progress.leftSeconds() * 1000))),

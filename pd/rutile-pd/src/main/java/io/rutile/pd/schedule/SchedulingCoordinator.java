@@ -81,6 +81,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private long startNanos;
   private final Patrol patrol;
   private final Stalls stalls;
+  private final RebalanceForecast rebalance;
   private final Set<Long> urgent = new LinkedHashSet<>();
 
   /**
@@ -122,6 +123,7 @@ public final class SchedulingCoordinator implements Coordinator {
     this.nowNanos = startNanos;
     this.patrol = new Patrol(startNanos);
     this.stalls = new Stalls(this, startNanos);
+    this.rebalance = new RebalanceForecast(startNanos);
     this.mergeChecker = new MergeChecker(startNanos);
   }
 
@@ -167,6 +169,11 @@ public final class SchedulingCoordinator implements Coordinator {
   /** Any thread. */
   public List<Stalls.Stall> stalls() {
     return stalls.current();
+  }
+
+  /** The expected final size of each store that a rebalance is filling. Any thread. */
+  public Map<Long, Double> rebalancedMib() {
+    return rebalance.finalMib();
   }
 
   public HotPeers hot() {
@@ -330,6 +337,7 @@ public final class SchedulingCoordinator implements Coordinator {
     hot.tick(nowNanos);
     mergeChecker.tick(image);
     stalls.tick(image);
+    rebalance.tick(image, operators);
     if (isHalted(image) || !isPrepared(image)) {
       return;
     }

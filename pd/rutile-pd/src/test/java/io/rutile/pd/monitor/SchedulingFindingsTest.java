@@ -22,6 +22,20 @@ class SchedulingFindingsTest {
   }
 
   @Test
+  void aRebalanceShowsItsSlowestReceiver() {
+    Map<Long, Progress> receivers =
+        Map.of(
+            1L,
+            new Progress(Action.BALANCING, 0.9, 100, 60),
+            2L,
+            new Progress(Action.BALANCING, 0.25, 100, 720));
+
+    assertThat(SchedulingFindings.of(List.of(), receivers))
+        .extracting(Finding::summary)
+        .containsExactly("Replicas are being rebalanced: 25% done, about 12 min left");
+  }
+
+  @Test
   void aStalledOneShowsItsObstacleInstead() {
     assertThat(SchedulingFindings.of(List.of(new Stall(Work.REMOVAL, 4, "no room")), REMOVING))
         .singleElement()

@@ -76,7 +76,7 @@ final class StoreVerbs {
         .add(
             "store progress",
             "",
-            "show the progress and time left of stores being filled, removed or repaired",
+            "show the progress and time left of stores being filled, rebalanced, removed or repaired",
             (pd, a) -> pd.get(STORES + "/progress?all"))
         .add(
             "store remove-tombstone",

@@ -43,6 +43,9 @@ public final class RuleChecker {
     if (region.leader() == null) {
       return Proposal.nothing("region has no leader");
     }
+    if (isInPlace(planning, region)) {
+      return Proposal.nothing("region satisfies its rule");
+    }
     RuleChecker checker = new RuleChecker(planning, region);
     if (checker.fit.ruleFits().isEmpty()) {
       return Proposal.nothing("region spans a placement rule boundary");
@@ -52,6 +55,26 @@ public final class RuleChecker {
       proposal = proposal.or(() -> checker.checkRule(ruleFit));
     }
     return proposal;
+  }
+
+  /** Spares the patrol a fit in the usual case: one rule for voters, with nothing to improve. */
+  private static boolean isInPlace(Planning planning, RegionInfo region) {
+    List<PlacementRule> rules = planning.rules().of(region);
+    if (rules.size() != 1 || !region.isHealthy()) {
+      return false;
+    }
+    PlacementRule rule = rules.getFirst();
+    if (rule.role() != RuleRole.VOTER || rule.count() != region.peers().size()) {
+      return false;
+    }
+    for (Peer peer : region.peers()) {
+      StoreInfo store = planning.image().store(peer.getStoreId());
+      if (store == null || !store.isUp() || RegionInfo.isLearner(peer) || !rule.admits(store)) {
+        return false;
+      }
+    }
+    return rule.locationLabels().isEmpty()
+        || Locations.isSpreadOut(rule.locationLabels(), planning.image(), region);
   }
 
   /** Only the step that adds a missing peer, for some of the region's rules. */

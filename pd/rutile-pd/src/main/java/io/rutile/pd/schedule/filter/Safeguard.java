@@ -24,19 +24,34 @@ public final class Safeguard {
   private final Planning planning;
   private final RegionInfo region;
   private final @Nullable RegionFit fit;
-  private final List<StoreInfo> stores;
+
   private final boolean replicated;
+
+  /** The widest location label, if the region satisfies a single rule. */
+  private String zoneLabel = "";
+
+  /** Each peer's value of that label, if they all differ. */
+  private final List<String> zones = new ArrayList<>();
 
   private Safeguard(Planning planning, RegionInfo region) {
     this.planning = planning;
     this.region = region;
     this.fit = planning.byRules() ? planning.fit(region) : null;
-    this.stores = Locations.storesOf(planning.image(), region, 0);
+
     this.replicated =
         fit == null
             ? region.voters().size() == planning.image().config().replication().maxReplicas()
                 && region.learners().isEmpty()
             : fit.isSatisfied();
+    if (fit != null && replicated && fit.ruleFits().size() == 1) {
+      List<String> labels = fit.ruleFits().getFirst().rule().locationLabels();
+      if (!labels.isEmpty() && Locations.isSpreadOut(labels, planning.image(), region)) {
+        zoneLabel = labels.getFirst();
+        for (StoreInfo store : Locations.storesOf(planning.image(), region, 0)) {
+          zones.add(store.label(zoneLabel));
+        }
+      }
+    }
   }
 
   public static Safeguard of(Planning planning, RegionInfo region) {
@@ -68,7 +83,7 @@ public final class Safeguard {
   }
 
   private boolean keepsFit(RegionFit now, long from, StoreInfo target) {
-    if (losesIsolation(now, from, target)) {
+    if (losesIsolation(from, target)) {
       return false;
     }
     List<Peer> peers = new ArrayList<>(region.peers().size());
@@ -80,22 +95,18 @@ public final class Safeguard {
     return changed(peers, leader).compareTo(now) >= 0;
   }
 
-  /** Rules out most targets without a new fit, in the usual case of one satisfied rule. */
-  private boolean losesIsolation(RegionFit now, long from, StoreInfo target) {
-    if (now.ruleFits().size() != 1 || !replicated) {
+  /** Rules out most targets without a new fit: they share a zone with another peer. */
+  private boolean losesIsolation(long from, StoreInfo target) {
+    if (zones.isEmpty()) {
       return false;
     }
-    List<String> labels = now.ruleFits().getFirst().rule().locationLabels();
-    double gain = 0;
-    for (StoreInfo source : stores) {
-      if (source.id() == from) {
-        gain =
-            Locations.distinctScore(labels, stores, target)
-                - Locations.distance(labels, source, target)
-                - Locations.distinctScore(labels, stores, source);
+    String zone = target.label(zoneLabel);
+    for (int i = 0; i < zones.size(); i++) {
+      if (zones.get(i).equals(zone) && region.peers().get(i).getStoreId() != from) {
+        return true;
       }
     }
-    return gain < 0;
+    return false;
   }
 
   private RegionFit changed(List<Peer> peers, long leaderStore) {

@@ -399,12 +399,17 @@ public final class HotPeers {
    * @param leadersOnly whether only those that lead count
    */
   public Load carried(HotKind kind, long storeId, boolean leadersOnly) {
-    Load sum = Load.NONE;
+    double bytes = 0;
+    double keys = 0;
+    double queries = 0;
     for (Entry entry : table(kind).byStore.getOrDefault(storeId, Map.of()).values()) {
       if (!leadersOnly || entry.peer.leader()) {
-        sum = sum.plus(entry.peer.load());
+        Load load = entry.peer.load();
+        bytes += load.bytes();
+        keys += load.keys();
+        queries += load.queries();
       }
     }
-    return sum;
+    return new Load(bytes, keys, queries);
   }
 }

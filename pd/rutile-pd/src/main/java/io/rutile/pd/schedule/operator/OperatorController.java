@@ -76,6 +76,12 @@ public final class OperatorController {
     return List.copyOf(records.values());
   }
 
+  /** Whether no operator has run for this long, which must be under ten minutes. */
+  public boolean isIdleFor(long nanos, long nowNanos) {
+    return running.isEmpty()
+        && (records.isEmpty() || nowNanos - records.lastEntry().getValue().endNanos() >= nanos);
+  }
+
   public int count(OperatorKind kind) {
     int count = 0;
     for (Operator operator : running.values()) {

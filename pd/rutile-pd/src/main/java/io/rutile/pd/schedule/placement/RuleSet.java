@@ -32,6 +32,9 @@ public final class RuleSet {
   private final Map<PlacementRule.Key, PlacementRule> byKey = new HashMap<>();
   private final RangeIndex<PlacementRule> index;
 
+  /** The rules of every region, or null if they differ by key range. */
+  private final @Nullable List<PlacementRule> uniform;
+
   /** Without a check, for rules that passed it when they were stored. */
   RuleSet(Collection<PlacementRule> all, Map<String, RuleGroup> groups) {
     this.groups = new TreeMap<>(groups);
@@ -41,6 +44,7 @@ public final class RuleSet {
     rules.forEach(rule -> byKey.put(rule.key(), rule));
     this.index =
         new RangeIndex<>(rules, rule -> List.of(new KeyRange(rule.startKey(), rule.endKey())));
+    this.uniform = index.segmentCount() == 1 ? inForce(index.at(Bytes.EMPTY)) : null;
   }
 
   /**
@@ -159,7 +163,7 @@ public final class RuleSet {
 
   /** Rules for a region; none while it reaches over a boundary of rules. */
   public List<PlacementRule> of(RegionInfo region) {
-    return inForce(index.around(region.startKey(), region.endKey()));
+    return uniform != null ? uniform : inForce(index.around(region.startKey(), region.endKey()));
   }
 
   /** Boundaries of rules strictly between two keys; an empty end is unbounded. */

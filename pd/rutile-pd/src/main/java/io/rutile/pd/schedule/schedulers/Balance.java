@@ -1,7 +1,9 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.StoreRegions;
 import io.rutile.pd.core.StoreScores;
 import io.rutile.pd.schedule.operator.Influence;
 import io.rutile.pd.schedule.plan.Planning;
@@ -86,7 +88,7 @@ final class Balance {
   }
 
   /** A store with its region score once the running operators finish. */
-  record Ranked(StoreInfo store, double freeBytes, double score) {}
+  record Ranked(StoreInfo store, StoreRegions held, double freeBytes, double score) {}
 
   static List<Ranked> emptiestFirst(ClusterImage image, Influence influence) {
     List<StoreInfo> stores = image.liveStores();
@@ -94,16 +96,13 @@ final class Balance {
     for (StoreInfo store : stores) {
       double free = freeBytes(stores, store);
       long incoming = influence.of(store.id()).regionSizeMib();
-      ranked.add(new Ranked(store, free, regionScoreWith(image, store, incoming, free)));
+      StoreRegions held = image.regions().onStore(store.id());
+      double score =
+          StoreScores.regionScore(store, held, image.config().schedule(), incoming, free);
+      ranked.add(new Ranked(store, held, free, score));
     }
     ranked.sort(Comparator.comparingDouble(Ranked::score));
     return ranked;
-  }
-
-  private static double regionScoreWith(
-      ClusterImage image, StoreInfo store, long deltaMib, double freeBytes) {
-    return StoreScores.regionScore(
-        store, image.regions().onStore(store.id()), image.config().schedule(), deltaMib, freeBytes);
   }
 
   /**
@@ -128,12 +127,15 @@ final class Balance {
 
   /** As for leaders, but moves in flight count several times, since they take long. */
   static boolean movesRegion(
-      ClusterImage image,
       Influence influence,
       RecentMoves recent,
+      ScheduleConfig config,
       Ranked from,
       Ranked to,
       long tolerance) {
+    if (from.score <= to.score) {
+      return false;
+    }
     StoreInfo source = from.store;
     StoreInfo target = to.store;
     long out = Math.abs(influence.of(source.id()).regionSizeMib()) * INFLUENCE_AMPLIFICATION;
@@ -143,19 +145,17 @@ final class Balance {
     if (sourceFree != targetFree) {
       // Hysteresis: moves by size stop at one times the noise, and moves by space start beyond two.
       sourceFree += 2 * noiseBytes(source, target);
-      sourceFree +=
-          diskBytes(image, source, tolerance + Math.max(0, -recent.gainedMib(source.id())));
-      targetFree -=
-          diskBytes(image, source, tolerance + Math.max(0, recent.gainedMib(target.id())));
+      sourceFree += diskBytes(from, tolerance + Math.max(0, -recent.gainedMib(source.id())));
+      targetFree -= diskBytes(from, tolerance + Math.max(0, recent.gainedMib(target.id())));
     }
-    return regionScoreWith(image, source, -out - tolerance, sourceFree)
-        > regionScoreWith(image, target, in + tolerance, targetFree);
+    return StoreScores.regionScore(source, from.held, config, -out - tolerance, sourceFree)
+        > StoreScores.regionScore(target, to.held, config, in + tolerance, targetFree);
   }
 
   /** The disk space that regions of this size take, at the store's compression ratio. */
-  private static double diskBytes(ClusterImage image, StoreInfo store, long sizeMib) {
-    double held = image.regions().onStore(store.id()).regionSizeMib() * MIB;
-    long used = store.stats().getUsedSize();
+  private static double diskBytes(Ranked ranked, long sizeMib) {
+    double held = ranked.held.regionSizeMib() * MIB;
+    long used = ranked.store.stats().getUsedSize();
     return sizeMib * MIB * (used > 0 && used < held ? used / held : 1);
   }
 }

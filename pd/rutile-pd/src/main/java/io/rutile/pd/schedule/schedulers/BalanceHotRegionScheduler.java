@@ -33,8 +33,9 @@ import org.jspecify.annotations.Nullable;
  * first the second decides.
  *
  * <p>The noise of an even load would keep regions moving forever, so a store must stand out for
- * five minutes, as in PD. Only leaders, which cost no snapshot, move at once off a store that is
- * far above the mean.
+ * five minutes, as in PD. Only leaders, which cost no snapshot, move sooner off a store that is far
+ * above the mean. Once the cluster has settled, the thresholds are stricter, or noise would sooner
+ * or later carry a store across the one where balancing stopped.
  *
  * <p>A move shows in the stores' reports only some reports later. Until then it is added to them
  * here, and the region is left alone.
@@ -52,8 +53,27 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private static final long OVERLOAD_NANOS = 300 * NANOS;
 
+  /** Leaves time to act on an overload that the last operator caused. */
+  private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_ECHO_NANOS;
+
+  private static final double SETTLED_MARGIN = 0.05;
+
+  /**
+   * After a search in vain, a store waits for this fraction of the time that it has been
+   * overloaded. The stores of a smaller zone stay overloaded forever, and searching all their peers
+   * is costly.
+   */
+  private static final int RETRY_DIVISOR = 20;
+
+  private static final long MAX_RETRY_NANOS = 120 * NANOS;
+
   /** A store with this multiple of the mean load sheds leaders without waiting. */
   private static final double URGENT_RATIO = 1.5;
+
+  /** With this multiple, it sheds leaders after standing out for a minute. */
+  private static final double HIGH_RATIO = 1.2;
+
+  private static final long HIGH_NANOS = 60 * NANOS;
 
   /** A peer with less than this share of its store's mean load per region stays there. */
   private static final double LUKEWARM_RATIO = 0.9;
@@ -115,6 +135,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private final HotSettings settings;
   private final Map<Overload, Long> overloadedSince = new HashMap<>();
+  private final Map<Overload, Long> retryAtNanos = new HashMap<>();
   private final Map<Long, Pending> pending = new HashMap<>();
 
   BalanceHotRegionScheduler(Map<String, ?> settings) {
@@ -150,6 +171,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   @Override
   public Proposal propose(Planning planning) {
+    retryAtNanos.values().removeIf(at -> planning.image().nowNanos() - at >= 0);
     pending.values().removeIf(move -> move.isOver(planning));
     if (!planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
       return Proposal.nothing("hot-region-schedule-limit is reached");
@@ -232,30 +254,48 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     Dimension second = dimensions(burden).get(1 - dimension);
     Search search = new Search(burden, first, second, loads, coolestFirst, mean(loads, second));
     long now = planning.image().nowNanos();
+    double margin = planning.operators().isIdleFor(SETTLED_NANOS, now) ? SETTLED_MARGIN : 0;
     for (long source : sources) {
       Overload overload = new Overload(burden, dimension, source);
-      boolean lasting = now - overloadedSince.getOrDefault(overload, now) >= OVERLOAD_NANOS;
-      if (!lasting && loadOf(loads, source).of(first) < mean * URGENT_RATIO) {
+      long overloadNanos = now - overloadedSince.getOrDefault(overload, now);
+      boolean lasting = overloadNanos >= OVERLOAD_NANOS;
+      double early = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
+      double least = lasting ? settings.srcToleranceRatio() + margin : early;
+      if (loadOf(loads, source).of(first) < mean * least || retryAtNanos.containsKey(overload)) {
         continue;
       }
-      Candidate best = null;
-      for (HotPeer peer : movable(planning, burden, source, first)) {
-        Candidate candidate =
-            bestTarget(
-                planning,
-                search,
-                peer,
-                lasting,
-                best == null ? settings.greatDecRatio() : best.ratio);
-        if (candidate != null && (best == null || candidate.ratio < best.ratio)) {
-          best = candidate;
-        }
-      }
+      Candidate best =
+          bestMove(planning, search, source, lasting, settings.greatDecRatio() - margin);
       if (best != null) {
         return best;
       }
+      if (lasting) {
+        retryAtNanos.put(overload, now + Math.min(MAX_RETRY_NANOS, overloadNanos / RETRY_DIVISOR));
+      }
     }
     return null;
+  }
+
+  /** A follower is preferred, because moving a leader also shifts reads to a third store. */
+  private @Nullable Candidate bestMove(
+      Planning planning, Search search, long source, boolean lasting, double maxRatio) {
+    if (!lasting && !search.burden.byLeaders) {
+      return null;
+    }
+    List<HotPeer> peers = movable(planning, search.burden, source, search.first);
+    peers.sort(Comparator.comparing(HotPeer::leader));
+    Candidate best = null;
+    for (HotPeer peer : peers) {
+      if (best != null && peer.leader() && !best.peer.leader()) {
+        break;
+      }
+      Candidate candidate =
+          bestTarget(planning, search, peer, lasting, best == null ? maxRatio : best.ratio);
+      if (candidate != null && (best == null || candidate.ratio < best.ratio)) {
+        best = candidate;
+      }
+    }
+    return best;
   }
 
   private void noteOverloads(Burden burden, int dimension, List<Long> stores, long nowNanos) {

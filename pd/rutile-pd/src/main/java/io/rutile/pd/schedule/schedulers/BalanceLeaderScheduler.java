@@ -28,6 +28,10 @@ public final class BalanceLeaderScheduler implements Scheduler {
   static final String NAME = "balance-leader-scheduler";
 
   private static final int TRIES = 10;
+
+  /** Beside a new store, every other one is a source, and few of their leaders can go there. */
+  private static final int TRIES_IN_ALL = 100;
+
   private static final String BATCH = "batch";
   private static final int DEFAULT_BATCH = 4;
   private static final int MAX_BATCH = 10;
@@ -104,7 +108,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
     }
     sources.sort(Comparator.comparingDouble(Source::score).reversed());
     for (Source source : sources) {
-      for (int i = 0; i < TRIES; i++) {
+      for (int i = 0; i < Math.clamp(TRIES_IN_ALL / sources.size(), 1, TRIES); i++) {
         Operator operator = transferOut(planning, influence, source.store, tolerance);
         if (operator != null
             && before.stream().noneMatch(other -> other.regionId() == operator.regionId())) {

@@ -17,6 +17,7 @@ import io.rutile.pd.schedule.plan.StoreFilters;
 import io.rutile.pd.schedule.schedulers.Balance.Ranked;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
@@ -32,16 +33,22 @@ import org.jspecify.annotations.Nullable;
 public final class BalanceRegionScheduler implements Scheduler {
   public static final String NAME = "balance-region-scheduler";
 
-  /** Regions drawn from each source. A large cluster draws fewer, to bound the cost of a round. */
-  private static final int TRIES = 10;
+  /** The description of its operators. */
+  public static final String MOVE = "balance-region";
 
-  private static final int TRIES_PER_ROUND = 100;
+  private static final int MAX_TRIES = 10;
 
   /** How many times the usual tolerance a difference has to exceed to move a region again. */
   private static final int AGAIN = 3;
 
   private final KeyRanges ranges;
   private final RecentMoves recent = new RecentMoves();
+
+  /**
+   * How many regions to draw from a source whose last draws could not move. The stores of a smaller
+   * zone stay fuller than the others forever, and would otherwise take most of each round.
+   */
+  private final Map<Long, Integer> tries = new HashMap<>();
 
   /** For all keys. */
   BalanceRegionScheduler() {
@@ -80,18 +87,37 @@ public final class BalanceRegionScheduler implements Scheduler {
     targets.removeIf(target -> StoreFilters.peerTarget(planning, target.store()) != null);
     long tolerance = Balance.sizeTolerance(planning);
     for (Ranked source : stores.reversed()) {
-      targets.removeIf(target -> target.score() >= source.score());
-      if (StoreFilters.peerSource(planning, source.store()) != null || targets.isEmpty()) {
+      if (StoreFilters.peerSource(planning, source.store()) != null) {
         continue;
       }
-      for (int i = 0; i < Math.clamp(TRIES_PER_ROUND / stores.size(), 1, TRIES); i++) {
+      int worthwhile = targets.size();
+      while (worthwhile > 0
+          && !Balance.movesRegion(
+              influence,
+              recent,
+              planning.schedule(),
+              source,
+              targets.get(worthwhile - 1),
+              tolerance)) {
+        worthwhile--;
+      }
+      if (worthwhile == 0) {
+        continue;
+      }
+      int draws = tries.getOrDefault(source.store().id(), MAX_TRIES);
+      for (int i = 0; i < draws; i++) {
         RegionInfo region = pick(planning, source.store());
         Operator operator =
-            region == null ? null : move(planning, influence, targets, source, region, tolerance);
+            region == null
+                ? null
+                : move(
+                    planning, influence, targets.subList(0, worthwhile), source, region, tolerance);
         if (operator != null) {
+          tries.remove(source.store().id());
           return Proposal.of(operator);
         }
       }
+      tries.put(source.store().id(), Math.max(1, draws - 1));
     }
     return Proposal.nothing("regions are balanced");
   }
@@ -141,10 +167,10 @@ public final class BalanceRegionScheduler implements Scheduler {
       if (!possible || peer == null) {
         continue;
       }
-      if (!Balance.movesRegion(planning.image(), influence, recent, from, to, tolerance)) {
+      if (!Balance.movesRegion(influence, recent, planning.schedule(), from, to, tolerance)) {
         return null;
       }
-      OperatorBuilder builder = planning.plan("balance-region", OperatorKind.REGION, region);
+      OperatorBuilder builder = planning.plan(MOVE, OperatorKind.REGION, region);
       Operator operator =
           (RegionInfo.isLearner(peer)
                   ? builder.addLearner(target.id())

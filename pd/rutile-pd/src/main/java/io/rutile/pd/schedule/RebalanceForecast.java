@@ -1,0 +1,99 @@
+package io.rutile.pd.schedule;
+
+import io.rutile.pd.core.ClusterImage;
+import io.rutile.pd.core.StoreInfo;
+import io.rutile.pd.core.StoreRegions;
+import io.rutile.pd.core.StoreScores;
+import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.operator.OperatorController;
+import io.rutile.pd.schedule.operator.OperatorStep;
+import io.rutile.pd.schedule.schedulers.BalanceRegionScheduler;
+import io.rutile.proto.pdpb.OperatorStatus;
+import java.util.HashMap;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Estimates how much data the receivers of a rebalance will end up with, to show its progress. No
+ * decision depends on it. Stores that have recently exchanged replicas are expected to reach equal
+ * scores, so the estimate follows zones and placement rules without knowing them.
+ *
+ * <p>Owned by: the cluster loop. Any thread may read {@link #finalMib}.
+ */
+final class RebalanceForecast {
+  private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(10);
+  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(2);
+
+  /** Less than this is not worth showing. */
+  private static final long LEAST_MIB = 1024;
+
+  private long sampledNanos;
+  private volatile Map<Long, Double> finalMib = Map.of();
+
+  RebalanceForecast(long nowNanos) {
+    this.sampledNanos = nowNanos;
+  }
+
+  Map<Long, Double> finalMib() {
+    return finalMib;
+  }
+
+  void tick(ClusterImage image, OperatorController operators) {
+    if (image.nowNanos() - sampledNanos < SAMPLE_NANOS) {
+      return;
+    }
+    sampledNanos = image.nowNanos();
+    Map<Long, Set<Long>> groups = new HashMap<>();
+    Set<Long> receivers = new HashSet<>();
+    for (Operator move : operators.ended().reversed()) {
+      if (sampledNanos - move.endNanos() > RECENT_NANOS) {
+        break;
+      }
+      if (move.status() == OperatorStatus.SUCCESS
+          && move.description().equals(BalanceRegionScheduler.MOVE)
+          && move.steps().getFirst() instanceof OperatorStep.AddLearner add
+          && move.steps().getLast() instanceof OperatorStep.RemovePeer remove) {
+        receivers.add(add.store());
+        join(groups, add.store(), remove.store());
+      }
+    }
+    Map<Long, Double> sizes = new HashMap<>();
+    groups.values().stream().distinct().forEach(group -> level(image, group, sizes));
+    sizes.keySet().retainAll(receivers);
+    finalMib = sizes;
+  }
+
+  private static void join(Map<Long, Set<Long>> groups, long one, long other) {
+    Set<Long> group = groups.computeIfAbsent(one, _ -> new HashSet<>(Set.of(one)));
+    if (!group.contains(other)) {
+      group.addAll(groups.getOrDefault(other, Set.of(other)));
+      group.forEach(store -> groups.put(store, group));
+    }
+  }
+
+  private static void level(ClusterImage image, Set<Long> group, Map<Long, Double> sizes) {
+    List<StoreInfo> stores =
+        image.liveStores().stream().filter(store -> group.contains(store.id())).toList();
+    double score =
+        stores.stream()
+                .mapToDouble(store -> image.regions().onStore(store.id()).regionSizeMib())
+                .sum()
+            / stores.stream().mapToDouble(store -> mibPerScore(image, store)).sum();
+    for (StoreInfo store : stores) {
+      double size = score * mibPerScore(image, store);
+      if (size - image.regions().onStore(store.id()).regionSizeMib() >= LEAST_MIB) {
+        sizes.put(store.id(), size);
+      }
+    }
+  }
+
+  /** With one more MiB, so that an empty store has a score. */
+  private static double mibPerScore(ClusterImage image, StoreInfo store) {
+    StoreRegions held = image.regions().onStore(store.id());
+    return (held.regionSizeMib() + 1)
+        / StoreScores.regionScore(store, held, image.config().schedule(), 1);
+  }
+}
