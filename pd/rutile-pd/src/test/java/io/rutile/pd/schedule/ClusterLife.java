@@ -28,8 +28,16 @@ final class ClusterLife {
   private static final int MINUTE = 60;
   private static final int DAY = 86_400;
 
-  /** Longer than the hot region scheduler waits before it acts. */
-  private static final int QUIET_SECONDS = 7 * MINUTE;
+  /** Longer than PD takes to see the effect of a move on free space. */
+  private static final int QUIET_SECONDS = 11 * MINUTE;
+
+  /** From an order to the report of its outcome, unless it needs a snapshot. */
+  private static final int STEP_MILLIS = 40;
+
+  /**
+   * The longest round of the patrol. A real PD needs 10 s, which would be most of the run's CPU.
+   */
+  private static final int PATROL_SECONDS = 7 * MINUTE;
 
   private static final String EVICT = "evict-leader-scheduler";
 
@@ -49,6 +57,7 @@ final class ClusterLife {
   final LifeGoals goals;
   private final PdSim sim;
   private final Random random;
+  private final int idleTickMillis;
 
   /** The stores in service. */
   private final List<Long> stores = new ArrayList<>();
@@ -57,6 +66,7 @@ final class ClusterLife {
   private final Map<Long, Long> foreignBytes = new HashMap<>();
 
   private long lastStore;
+  private long busySecond;
 
   ClusterLife(long seed, int storeCount, int regionCount) {
     random = new Random(seed);
@@ -67,12 +77,17 @@ final class ClusterLife {
     sim.heartbeatSeconds = MINUTE;
     sim.skipsIdleReports = true;
     sim.peerDownAfter = Duration.ofMinutes(10);
-    sim.ticksPerSecond = storeCount < 20 ? 1 : 5;
-    sim.quietTickSeconds = regionCount < 2000 ? 10 : 1;
+    sim.ticksPerSecond = 1000 / STEP_MILLIS;
+    sim.reportsEveryTick = true;
+    idleTickMillis = Math.min(10_000, PATROL_SECONDS * 1000 * Patrol.MIN_SLICE / regionCount);
+    sim.idleTickMillis = idleTickMillis;
     sim.trafficNoise = () -> 0.9 + 0.2 * random.nextDouble();
     sim.capacityBytes = Math.max(1L << 40, 2000 * MIB * regionCount / storeCount);
     sim.freeBytes =
-        id -> Math.max(0, sim.capacityBytes - sim.store(id).regionBytes - foreignBytes.get(id));
+        id ->
+            Math.max(
+                0,
+                sim.store(id).capacityBytes() - sim.store(id).regionBytes - foreignBytes.get(id));
     while (stores.size() < storeCount) {
       addStore();
     }
@@ -91,6 +106,7 @@ final class ClusterLife {
   private long addStore() {
     long id = ++lastStore;
     sim.addStore(id, "zone", "z" + zone(id));
+    sim.store(id).diskScale = random.nextInt(4) == 0 ? 1.5 : 1;
     foreignBytes.put(id, random.nextLong(sim.capacityBytes / 20));
     stores.add(id);
     return id;
@@ -109,37 +125,52 @@ final class ClusterLife {
         placed[(zone + id) % ZONES] = deck.removeLast();
       }
       sim.addRegions(1, id, placed);
-      sim.replicas.resize(id, random.nextLong(192, 380) * MIB);
+      sim.replicas.resize(id, random.nextLong(290, 380) * MIB);
     }
   }
 
-  void live(List<Event> kinds) {
-    List<Event> events = new ArrayList<>(kinds);
+  void live() {
+    List<Event> events = new ArrayList<>(List.of(Event.values()));
     Collections.shuffle(events, random);
     run(MINUTE);
+    settle();
     for (Event event : events) {
       sim.skipSeconds(3 * DAY);
-      settle();
+      goals.record(Goal.SETTLED_ORDERS, ordersInTenMinutes());
       goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
+      busySecond = sim.second();
       happen(event);
       settle();
       goals.checkSettled();
     }
+    if (!goals.misses.isEmpty()) {
+      throw new AssertionError(String.join("\n", goals.misses));
+    }
+  }
+
+  private int ordersInTenMinutes() {
+    int before = sim.orders;
+    run(10 * MINUTE);
+    return sim.orders - before;
   }
 
   private void happen(Event event) {
     switch (event) {
-      case GROWTH -> resizeTable(bytes -> bytes * 3 / 2);
+      case GROWTH -> {
+        resizeTable(bytes -> bytes * 3 / 2);
+        rebalance();
+      }
       case HOT_SPOT -> {
         long zone = random.nextInt(ZONES);
         moveTraffic(id -> zone(sim.leaders.get(id)) == zone);
         rebalance();
       }
-      case DROPPED_TABLE -> resizeTable(_ -> 0);
+      case DROPPED_TABLE -> {
+        resizeTable(_ -> 0);
+        rebalance();
+      }
       case ROLLING_RESTART -> {
-        for (long zone = 0; zone < ZONES; zone++) {
-          restart(any(storesIn(zone)));
-        }
+        stores.subList(0, 2 * ZONES).forEach(this::restart);
         rebalance();
       }
       case FULL_DISK -> fillDisk();
@@ -160,15 +191,13 @@ final class ClusterLife {
       case SCALE_OUT -> scaleOut();
       case SCALE_IN -> {
         long store = spareStore();
-        sim.setOffline(store);
         stores.remove(store);
+        beginBlockedRemoval(store);
         empty(store, Goal.REMOVAL_TIME);
       }
       case PD_FAILOVER -> {
-        int before = sim.orders;
         sim.failOver();
-        run(10 * MINUTE);
-        goals.record(Goal.ORDERS_AFTER_FAILOVER, sim.orders - before);
+        goals.record(Goal.ORDERS_AFTER_FAILOVER, ordersInTenMinutes());
       }
     }
   }
@@ -182,9 +211,9 @@ final class ClusterLife {
     return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
 
-  /** A table is a run of a twentieth of the regions. */
+  /** A table is a run of a twentieth of the regions, and of 2,000 at most. */
   private void resizeTable(LongUnaryOperator change) {
-    int count = sim.regions.size() / 20;
+    int count = Math.min(2000, sim.regions.size() / 20);
     int first = random.nextInt(sim.regions.size() - count);
     for (int i = first; i < first + count; i++) {
       long id = sim.image().regions().tree().at(i).id();
@@ -229,6 +258,26 @@ final class ClusterLife {
     run(MINUTE);
     restart(any(storesIn((zone(full) + 1) % ZONES)));
     sim.freeBytes = free;
+    rebalance();
+  }
+
+  /** The stores that could take the replicas are busy, until PD has said so. */
+  private void beginBlockedRemoval(long store) {
+    sim.busy.addAll(storesIn(zone(store)));
+    run(MINUTE);
+    sim.setOffline(store);
+    goals.expectsStall = true;
+    long began = sim.second();
+    runUntil(
+        "PD names the obstacle",
+        10 * MINUTE,
+        () ->
+            sim.scheduling.stalls().stream()
+                .anyMatch(stall ->
+                    stall.storeId() == store && stall.obstacle().endsWith("store is busy")));
+    goals.record(Goal.MINUTES_TO_FINDING, (double) (sim.second() - began) / MINUTE);
+    sim.busy.clear();
+    stores.forEach(sim::reportStore);
   }
 
   private void rebalance() {
@@ -242,10 +291,13 @@ final class ClusterLife {
         (double) bytes / storesIn(zone(store)).size() / sim.store(store).snapshotBytesPerSecond();
     long copied = sim.replicas.copiedBytes;
     long began = sim.second();
+    // The patrol finds this work, so its pace matters here.
+    sim.idleTickMillis = Math.min(500, idleTickMillis / 7);
     runUntil(
         "store " + store + " is empty",
         (long) (10 * least),
         () -> sim.store(store).regionCount == 0);
+    sim.idleTickMillis = idleTickMillis;
     goals.recordTime(time, sim.second() - began, least, bytes);
     sim.setState(store, StoreState.Tombstone);
     sim.dead.add(store);
@@ -259,9 +311,10 @@ final class ClusterLife {
     long copied = sim.replicas.copiedBytes;
     SimStore store = sim.store(addStore());
     List<Long> sizes = new ArrayList<>();
-    BooleanSupplier quiet = quiet();
-    runUntil(
-        "the new store is filled", DAY, () -> sizes.add(store.regionBytes) && quiet.getAsBoolean());
+    sim.idleTickMillis = 1000;
+
+    runUntil("the new store is filled", DAY, () -> sizes.add(store.regionBytes) && isQuiet());
+    sim.idleTickMillis = idleTickMillis;
     long bytes = store.regionBytes * 9 / 10;
     goals.recordTime(
         Goal.FILL_TIME,
@@ -274,18 +327,11 @@ final class ClusterLife {
   }
 
   private void settle() {
-    runUntil("the cluster settles", DAY, quiet());
+    runUntil("the cluster settles", DAY, this::isQuiet);
   }
 
-  private BooleanSupplier quiet() {
-    long[] last = {sim.orders, sim.second()};
-    return () -> {
-      if (sim.orders != last[0] || !sim.scheduling.operators().all().isEmpty()) {
-        last[0] = sim.orders;
-        last[1] = sim.second();
-      }
-      return sim.second() - last[1] >= QUIET_SECONDS;
-    };
+  private boolean isQuiet() {
+    return sim.second() - busySecond >= QUIET_SECONDS;
   }
 
   private void runUntil(String what, long maxSeconds, BooleanSupplier done) {
@@ -301,7 +347,11 @@ final class ClusterLife {
 
   private void run(int seconds) {
     for (int second = 0; second < seconds; second++) {
+      int orders = sim.orders;
       sim.runSeconds(1);
+      if (sim.orders != orders || !sim.scheduling.operators().all().isEmpty()) {
+        busySecond = sim.second();
+      }
       if (sim.second() % MINUTE == 0) {
         goals.everyMinute();
       }

@@ -9,7 +9,6 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.MutantLoader;
 import io.rutile.base.testing.FirstSeed;
-import io.rutile.pd.schedule.ClusterLife.Event;
 import java.io.IOException;
 import java.io.InputStream;
 import java.lang.classfile.CodeBuilder;
@@ -22,7 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * An ordinary event of a {@link ClusterLife} exposes each of these faults of release 0.4.0 when it
+ * The ordinary month of a {@link ClusterLife} exposes each of these faults of release 0.4.0 when it
  * is put back.
  */
 @Tag("night")
@@ -34,7 +33,6 @@ class ClusterLifeMutantTest {
   @Test
   void fifteenReplicasAMinute() {
     assertNoticed(
-        Event.SCALE_IN,
         "(?s).*REMOVAL_TIME.*",
         new Mutant(
             "a fixed limit",
@@ -46,7 +44,6 @@ class ClusterLifeMutantTest {
   @Test
   void evictionToTheFirstVoterOnly() {
     assertNoticed(
-        Event.FULL_DISK,
         "(?s).*full disk: (STALLS|waited .* until the leaders have left).*",
         new Mutant(
             "no refusals are known", PD + "core.StoreInfo", "refusesLeaders", returnBoolean(false)),
@@ -65,7 +62,6 @@ class ClusterLifeMutantTest {
   @Test
   void aFirstReportThatBeginsIn1970() {
     assertNoticed(
-        Event.HOT_SPOT,
         "(?s).*UNSEEN_LOAD.*",
         new Mutant(
             "no interval begins", REPORTER, "onLeading", dropAssignment("lastReportSeconds")),
@@ -90,8 +86,7 @@ class ClusterLifeMutantTest {
   @Test
   void anEmptyRegionReportsNoSize() {
     assertNoticed(
-        Event.DROPPED_TABLE,
-        "(?s).*WRONG_SIZES.*",
+        "(?s).*EMPTY_REGIONS.*",
         new Mutant(
             "zero bytes",
             REPORTER,
@@ -100,27 +95,24 @@ class ClusterLifeMutantTest {
   }
 
   /** A fault may depend on which stores an event hits, so it gets several lives. */
-  private static void assertNoticed(Event event, String message, Mutant... mutants) {
+  private static void assertNoticed(String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
               Class<?> life = new Loader(List.of(mutants)).loadClass(ClusterLife.class.getName());
               Constructor<?> constructor =
                   life.getDeclaredConstructor(long.class, int.class, int.class);
-              Method live = life.getDeclaredMethod("live", List.class);
-              Object kind =
-                  life.getClassLoader()
-                      .loadClass(Event.class.getName())
-                      .getEnumConstants()[event.ordinal()];
+              Method live = life.getDeclaredMethod("live");
               constructor.setAccessible(true);
               live.setAccessible(true);
               for (long seed = FirstSeed.get(); seed < FirstSeed.get() + 20; seed++) {
                 live.invoke(
-                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS),
-                    List.of(kind));
+                    constructor.newInstance(seed, ClusterLifeTest.STORES, ClusterLifeTest.REGIONS));
               }
             })
         .cause()
         .isInstanceOf(AssertionError.class)
+        .satisfies(
+            found -> System.out.println("RESULT " + mutants[0].name() + ": " + found.getMessage()))
         .hasMessageMatching(message);
   }
 

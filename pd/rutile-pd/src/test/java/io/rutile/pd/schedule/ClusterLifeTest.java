@@ -1,20 +1,18 @@
 package io.rutile.pd.schedule;
 
 import io.rutile.base.testing.SeedRange;
-import io.rutile.pd.schedule.ClusterLife.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
-import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
  * A month of a cluster meets its {@link LifeGoals}. {@code -Drutile.stores} and {@code
- * -Drutile.regions} set its size. The chart of the last seed is written to {@code
- * target/cluster-life.svg}.
+ * -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each is drawn in
+ * {@code target/cluster-life-SEED.svg}.
  */
 @Tag("night")
 class ClusterLifeTest {
@@ -25,30 +23,25 @@ class ClusterLifeTest {
   void aClusterLooksAfterItself() {
     int stores = Integer.getInteger("rutile.stores", STORES);
     int regions = Integer.getInteger("rutile.regions", REGIONS);
-    if (Long.getLong("rutile.night.seconds", 1) == 0) {
-      // A whole month takes minutes, which CI does not have.
-      live(1, stores, regions, List.of(Event.DROPPED_TABLE, Event.SCALE_IN, Event.PD_FAILOVER));
-    } else {
-      SeedRange.nightly(1, Duration.ZERO)
-          .forEach(seed -> live(seed, stores, regions, List.of(Event.values())));
-    }
+    SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ZERO)
+        .forEach(seed -> live(seed, stores, regions));
   }
 
-  private static void live(long seed, int stores, int regions, List<Event> events) {
+  private static void live(long seed, int stores, int regions) {
     ClusterLife life = new ClusterLife(seed, stores, regions);
     try {
-      life.live(events);
+      life.live();
     } finally {
       System.out.printf(
           "RESULT ClusterLife stores=%d regions=%d seed=%d %s%n",
           stores, regions, seed, life.goals);
-      draw(life.goals.chart);
+      draw(life.goals.chart, seed);
     }
   }
 
-  private static void draw(LifeChart chart) {
+  private static void draw(LifeChart chart, long seed) {
     try {
-      Files.writeString(Path.of("target", "cluster-life.svg"), chart.svg());
+      Files.writeString(Path.of("target", "cluster-life-" + seed + ".svg"), chart.svg());
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }

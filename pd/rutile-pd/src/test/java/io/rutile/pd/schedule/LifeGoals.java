@@ -1,10 +1,9 @@
 package io.rutile.pd.schedule;
 
-import static org.assertj.core.api.Assertions.assertThat;
-
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.pd.schedule.hot.HotPeer;
+import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
 import java.util.EnumMap;
@@ -12,10 +11,11 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
 
-/** Measures a {@link ClusterLife}, and fails as soon as it misses a goal. */
+/** Measures a {@link ClusterLife}, and collects the goals that it misses. */
 final class LifeGoals {
   /** Each has the highest value that passes. */
   enum Goal {
@@ -25,6 +25,8 @@ final class LifeGoals {
     FILL_TIME(1.5),
     /** A multiple of what the event needs. */
     BYTES_MOVED(1.2),
+    /** These two count the orders of ten minutes in which nothing changes. */
+    SETTLED_ORDERS(0),
     ORDERS_AFTER_FAILOVER(0),
     /** These three compare the busiest store with the mean, ten minutes after a change. */
     LEADERS(1.1),
@@ -36,7 +38,9 @@ final class LifeGoals {
     EMPTY_REGIONS(0),
     /** Steadily written regions of which PD sees less than half the load. */
     UNSEEN_LOAD(0),
-    /** Work that PD reports as stalled. */
+    /** From blocked work to a finding that names the obstacle. */
+    MINUTES_TO_FINDING(5),
+    /** Other work that PD reports as stalled. */
     STALLS(0);
 
     private final double limit;
@@ -50,6 +54,11 @@ final class LifeGoals {
   private static final int STEADY_MINUTES = 6;
 
   final LifeChart chart = new LifeChart();
+  final List<String> misses = new ArrayList<>();
+
+  /** Holds until the next stall has come and gone. */
+  boolean expectsStall;
+
   private final PdSim sim;
   private final List<Long> stores;
   private final Map<Goal, Double> worst = new EnumMap<>(Goal.class);
@@ -82,8 +91,21 @@ final class LifeGoals {
 
   void record(Goal goal, double value) {
     worst.merge(goal, value, Math::max);
+    if (value > goal.limit) {
+      misses.add(
+          String.format(
+              Locale.ROOT,
+              "%s: %s is %.2f, with the recent operators %s",
+              event,
+              goal,
+              value,
+              recentOperators()));
+    }
+  }
 
-    assertThat(value).as("%s: %s", event, goal).isLessThanOrEqualTo(goal.limit);
+  private Map<String, Long> recentOperators() {
+    return sim.scheduling.operators().ended().stream()
+        .collect(Collectors.groupingBy(Operator::description, TreeMap::new, Collectors.counting()));
   }
 
   void recordTime(Goal goal, long seconds, double leastSeconds, long bytes) {
@@ -94,7 +116,8 @@ final class LifeGoals {
   void everyMinute() {
     steadyMinutes = sim.second() - lastSecond > 60 ? 0 : steadyMinutes + 1;
     lastSecond = sim.second();
-    record(Goal.STALLS, sim.scheduling.stalls().size());
+    expectsStall &= !sim.busy.isEmpty() || !sim.scheduling.stalls().isEmpty();
+    record(Goal.STALLS, expectsStall ? 0 : sim.scheduling.stalls().size());
     if (steadyMinutes > STEADY_MINUTES) {
       record(Goal.UNSEEN_LOAD, sim.traffic.keySet().stream().filter(this::isUnseen).count());
     }

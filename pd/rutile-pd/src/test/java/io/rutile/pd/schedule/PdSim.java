@@ -8,15 +8,18 @@ import io.rutile.pd.cluster.ClusterLoop;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.NoRegionStorage;
+import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.heartbeat.HeartbeatStreams;
 import io.rutile.pd.heartbeat.OrderSink;
 import io.rutile.pd.schedule.operator.OperatorController;
 import io.rutile.pd.schedule.operator.OperatorJournal;
+import io.rutile.pd.schedule.operator.OperatorStep;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
 import io.rutile.pd.sync.RegionReplica;
+import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.metapb.NodeState;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
@@ -25,11 +28,13 @@ import io.rutile.proto.metapb.Store;
 import io.rutile.proto.metapb.StoreLabel;
 import io.rutile.proto.metapb.StoreState;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.pdpb.StoreStats;
 import java.math.BigInteger;
 import java.time.Duration;
 import java.util.Arrays;
 import java.util.HashMap;
 import java.util.HashSet;
+import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Set;
@@ -50,7 +55,6 @@ final class PdSim {
   private static final long GIB = 1L << 30;
   private static final long NANOS = 1_000_000_000L;
   private static final int REPORT_SECONDS = 10;
-  private static final int DOZE_AFTER_SECONDS = 20;
 
   final ManualClock clock = new ManualClock(1_700_000_000_000L);
   ClusterLoop loop;
@@ -74,7 +78,7 @@ final class PdSim {
     }
   }
 
-  final Map<Long, Traffic> traffic = new TreeMap<>();
+  final Map<Long, Traffic> traffic = new LinkedHashMap<>();
 
   /** Scales each traffic report; a real load varies from one report to the next. */
   DoubleSupplier trafficNoise = () -> 1;
@@ -123,8 +127,11 @@ final class PdSim {
   /** A real PD has 100, so its patrol and schedulers are faster. */
   int ticksPerSecond = 5;
 
-  /** While PD gives no orders, it runs only once in this many seconds. */
-  int quietTickSeconds = 1;
+  /** Whether a region reports an order's outcome at the next tick, rather than the next second. */
+  boolean reportsEveryTick;
+
+  /** PD's ticks are left out for this long unless leaders are moving. */
+  int idleTickMillis;
 
   /** Size of every region that has none of its own. */
   long regionMib = 96;
@@ -132,15 +139,17 @@ final class PdSim {
   /** Peers that were added in this run and removed again. */
   int pingPongs;
 
+  /** Sees every region heartbeat. */
+  Consumer<RegionHeartbeatRequest> onReport = _ -> {};
+
   RuleSet rules;
   RegionLabels labels = RegionLabels.EMPTY;
   private final AtomicLong ids = new AtomicLong(1_000_000);
   private final Map<Long, SimStore> stores = new TreeMap<>();
   private final Set<Long> offline = new HashSet<>();
-  private final SimOrders obeying = new SimOrders(this);
+  final SimOrders obeying = new SimOrders(this);
   private final RegionReplica storage = new RegionReplica(new NoRegionStorage());
   private final SplittableRandom random;
-  private long busySecond;
 
   /** As if a peer lagged too far behind. */
   boolean mergesStall;
@@ -162,7 +171,6 @@ final class PdSim {
     loop = new ClusterLoop(clock, config, streams, storage);
     OrderSink sink =
         order -> {
-          busySecond = second();
           obeying.obey(order);
           return true;
         };
@@ -179,7 +187,40 @@ final class PdSim {
             () -> rules,
             () -> labels,
             clock.monotonicNanos());
-    loop.coordinator(scheduling);
+    loop.coordinator(new SparseTicks());
+  }
+
+  /** Passes on every report, but only the ticks that are due. */
+  private final class SparseTicks implements Coordinator {
+    private long tickedMillis;
+    private boolean movesLeaders;
+
+    @Override
+    public void onRegion(ClusterImage image, RegionInfo region) {
+      scheduling.onRegion(image, region);
+    }
+
+    @Override
+    public void onBuckets(Buckets buckets) {
+      scheduling.onBuckets(buckets);
+    }
+
+    @Override
+    public void onStore(ClusterImage image, StoreStats stats) {
+      scheduling.onStore(image, stats);
+    }
+
+    @Override
+    public void onTick(ClusterImage image) {
+      if (movesLeaders || clock.wallMillis() - tickedMillis >= idleTickMillis) {
+        tickedMillis = clock.wallMillis();
+        scheduling.onTick(image);
+        movesLeaders =
+            scheduling.operators().all().stream()
+                .anyMatch(
+                    operator -> operator.steps().getLast() instanceof OperatorStep.MoveLeader);
+      }
+    }
   }
 
   /** A new PD leader inherits the regions, and the stores find it over the next half minute. */
@@ -291,9 +332,12 @@ final class PdSim {
       noticeDeaths();
       obeying.finishMerges();
       replicas.copy();
-      replicas.serve();
+      if (second() % REPORT_SECONDS == 0) {
+        replicas.serve();
+      }
       for (SimStore store : stores.values()) {
         if (store.connectsAtSecond == second()) {
+          replicas.serve();
           replicas.reportAllOf(store.id);
         }
         if (store.connectsAtSecond == second() || second() % REPORT_SECONDS == 0) {
@@ -303,11 +347,11 @@ final class PdSim {
       if (second() % heartbeatSeconds == 0) {
         replicas.heartbeat();
       }
-      replicas.reportChanged();
-      boolean dozes =
-          second() - busySecond > DOZE_AFTER_SECONDS && second() % quietTickSeconds != 0;
       for (int tick = 0; tick < ticksPerSecond; tick++) {
-        while (!dozes && loop.turn()) {
+        if (tick == 0 || reportsEveryTick) {
+          replicas.reportChanged();
+        }
+        while (loop.turn()) {
           // One turn takes only a batch of the reports.
         }
         clock.advanceMillis(1000 / ticksPerSecond);
@@ -318,6 +362,7 @@ final class PdSim {
   /** Skips quiet time. Stores report before PD can miss them. */
   void skipSeconds(long seconds) {
     clock.advanceMillis(seconds * 1000);
+    replicas.serve();
     stores.keySet().forEach(this::reportStore);
     loop.turn();
   }
@@ -342,6 +387,7 @@ final class PdSim {
 
   void send(RegionHeartbeatRequest report) {
     if (isConnected(report.getLeader().getStoreId())) {
+      onReport.accept(report);
       loop.offer(new ClusterCommand.RegionReport(report, order -> true, () -> {}));
     }
   }

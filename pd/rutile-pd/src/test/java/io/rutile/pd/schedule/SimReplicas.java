@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule;
 
+import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
@@ -21,6 +22,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeSet;
+import java.util.stream.Collectors;
 
 /**
  * The regions' side of a {@link PdSim}: sizes, traffic, elections and snapshots. Each leader builds
@@ -42,8 +44,8 @@ final class SimReplicas {
     /** Its next report still has the size from before, or none. */
     private boolean unmeasured;
 
-    /** Whether its next periodic report would differ from the last one. */
-    private boolean hasNews;
+    /** Its counters include the requests up to this time. */
+    private long servedSecond;
 
     private Leader(long store, long term, RegionHandle handle, RegionReporter reporter) {
       this.store = store;
@@ -58,12 +60,13 @@ final class SimReplicas {
     private final long regionId;
     private final Peer peer;
     private long leftBytes;
-    private int seconds;
+    private int leftSeconds;
 
     private Copy(long regionId, Peer peer, long bytes) {
       this.regionId = regionId;
       this.peer = peer;
       this.leftBytes = bytes;
+      this.leftSeconds = bytes == 0 ? 1 : LEAST_COPY_SECONDS;
     }
   }
 
@@ -81,6 +84,14 @@ final class SimReplicas {
   private final Map<Long, Double> noise = new HashMap<>();
   private final Set<Long> changed = new TreeSet<>();
 
+  /** Regions whose next periodic report would differ from the last one. */
+  private final Set<Long> news = new TreeSet<>();
+
+  /** The stores whose peers counted as down at the last periodic reports. */
+  private Set<Long> down = Set.of();
+
+  private long servedSecond;
+
   SimReplicas(PdSim sim, long seed) {
     this.sim = sim;
     this.random = new SplittableRandom(seed);
@@ -93,10 +104,7 @@ final class SimReplicas {
   /** Gives the region a size of its own, which splits and merges then respect. */
   void resize(long regionId, long bytes) {
     sizes.put(regionId, bytes);
-    Leader leader = leaders.get(regionId);
-    if (leader != null) {
-      leader.hasNews = true;
-    }
+    news.add(regionId);
   }
 
   void onChanged(long regionId) {
@@ -146,7 +154,7 @@ final class SimReplicas {
       received.merge(to.id, bytes, Long::sum);
       copy.leftBytes -= bytes;
       copiedBytes += bytes;
-      if (++copy.seconds >= LEAST_COPY_SECONDS && copy.leftBytes == 0) {
+      if (--copy.leftSeconds <= 0 && copy.leftBytes == 0) {
         copies.remove(copy.peer.getId());
         changed.add(copy.regionId);
       }
@@ -159,32 +167,39 @@ final class SimReplicas {
         && region.getPeersList().stream().anyMatch(peer -> peer.getId() == copy.peer.getId());
   }
 
-  /** A second of requests. */
+  /** Counts the requests since the last call. */
   void serve() {
-    if (sim.second() % NOISE_SECONDS == 0) {
-      noise.clear();
+    sim.traffic.keySet().forEach(this::serve);
+    servedSecond = sim.second();
+    noise.clear();
+  }
+
+  private void serve(long id) {
+    Leader leader = leaders.get(id);
+    PdSim.Traffic mean = sim.traffic.get(id);
+    if (mean == null || leader == null || sim.dead.contains(leader.store)) {
+      return;
     }
-    sim.traffic.forEach((id, mean) -> {
-      Leader leader = leaders.get(id);
-      if (leader == null || sim.dead.contains(leader.store)) {
-        return;
+    long seconds = sim.second() - Math.max(servedSecond, leader.servedSecond);
+    leader.servedSecond = sim.second();
+    // Noise averages out over skipped time.
+    double factor =
+        seconds > NOISE_SECONDS
+            ? 1
+            : noise.computeIfAbsent(id, _ -> sim.trafficNoise.getAsDouble());
+    PdSim.Traffic load = mean.times(seconds * factor);
+    for (RegionLoad counters : List.of(leader.handle.load(), sim.store(leader.store).loadOf(id))) {
+      counters.onGets(load.gets(), load.keysRead(), load.bytesRead());
+    }
+    leader.handle.load().onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
+    for (Peer peer : counted.get(id).region.getPeersList()) {
+      if (!sim.dead.contains(peer.getStoreId())) {
+        long requests = peer.getStoreId() == leader.store ? load.keysWritten() : 0;
+        sim.store(peer.getStoreId())
+            .loadOf(id)
+            .onWritten(requests, load.keysWritten(), load.bytesWritten());
       }
-      PdSim.Traffic load =
-          mean.times(noise.computeIfAbsent(id, _ -> sim.trafficNoise.getAsDouble()));
-      for (RegionLoad counters :
-          List.of(leader.handle.load(), sim.store(leader.store).loadOf(id))) {
-        counters.onGets(load.gets(), load.keysRead(), load.bytesRead());
-      }
-      leader.handle.load().onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
-      for (Peer peer : sim.regions.get(id).getPeersList()) {
-        if (!sim.dead.contains(peer.getStoreId())) {
-          sim.store(peer.getStoreId())
-              .loadOf(id)
-              .onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
-        }
-      }
-      leader.hasNews = true;
-    });
+    }
   }
 
   /** Regions whose leader has died elect any live voter. */
@@ -206,17 +221,27 @@ final class SimReplicas {
 
   /** The periodic heartbeats. One that would repeat the last may be left out, to save time. */
   void heartbeat() {
-    for (Region region : sim.regions.values()) {
-      Leader leader = leaders.get(region.getId());
-      if (!sim.skipsIdleReports || leader == null || leader.hasNews || hasDeadPeer(region)) {
-        changed.add(region.getId());
+    if (!sim.skipsIdleReports) {
+      changed.addAll(sim.regions.keySet());
+      return;
+    }
+    changed.addAll(news);
+    news.clear();
+    changed.addAll(sim.traffic.keySet());
+    Set<Long> before = down;
+    down =
+        sim.dead.stream()
+            .filter(store -> downFor(store).compareTo(sim.peerDownAfter) >= 0)
+            .collect(Collectors.toSet());
+    if (!down.equals(before)) {
+      for (Region region : sim.regions.values()) {
+        if (region.getPeersList().stream()
+            .map(Peer::getStoreId)
+            .anyMatch(store -> down.contains(store) != before.contains(store))) {
+          changed.add(region.getId());
+        }
       }
     }
-  }
-
-  private boolean hasDeadPeer(Region region) {
-    return !sim.dead.isEmpty()
-        && region.getPeersList().stream().anyMatch(peer -> sim.dead.contains(peer.getStoreId()));
   }
 
   /** The store has a new stream to PD. */
@@ -248,8 +273,13 @@ final class SimReplicas {
     if (!store.isAlive()) {
       return;
     }
+    serve(id);
     Leader leader = leader(region, store);
-    leader.hasNews = leader.unmeasured || hasDeadPeer(region);
+    if (leader.unmeasured || sim.scheduling.hot().peer(HotKind.WRITE, store.id, id) != null) {
+      news.add(id);
+    } else {
+      news.remove(id);
+    }
     if (!leader.unmeasured) {
       leader.reporter.onMeasured(now.bytes, now.bytes / BYTES_PER_KEY);
     }
@@ -289,6 +319,7 @@ final class SimReplicas {
             sim::send, handle, Duration.ofSeconds(1), () -> sim.peerDownAfter, this::downFor);
     reporter.onLeading(sim.clock.wallMillis());
     Leader next = new Leader(store.id, last == null ? 6 : last.term + 1, handle, reporter);
+    next.servedSecond = sim.second();
     next.unmeasured = last != null;
     leaders.put(region.getId(), next);
     return next;

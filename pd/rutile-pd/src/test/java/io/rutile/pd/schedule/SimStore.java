@@ -9,9 +9,9 @@ import io.rutile.store.pd.LoadReport;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionLoad;
 import io.rutile.store.settings.RaftstoreConfig;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.TreeMap;
 
 /** One store of a {@link PdSim}. It reports and decides with the real store's classes. */
 final class SimStore implements DiskSpace {
@@ -26,6 +26,9 @@ final class SimStore implements DiskSpace {
   /** Whether its heartbeat has the constraints, which TiKV's has not. */
   boolean reportsConstraints = true;
 
+  /** Its disk, as a multiple of the cluster's usual one. */
+  double diskScale = 1;
+
   int regionCount;
   long regionBytes;
 
@@ -35,23 +38,27 @@ final class SimStore implements DiskSpace {
   /** It has no heartbeat stream to PD before this. */
   long connectsAtSecond;
 
+  StoreStats lastStats;
+
   private final PdSim sim;
   private final LoadReport load = new LoadReport();
 
   /** By region, the replicas that have had traffic. */
-  private final Map<Long, RegionHandle> active = new TreeMap<>();
+  private final Map<Long, RegionHandle> active = new HashMap<>();
 
+  private final int startSeconds;
   private long reportedSeconds;
 
   SimStore(PdSim sim, long id) {
     this.sim = sim;
     this.id = id;
     this.reportedSeconds = sim.clock.wallMillis() / 1000;
+    this.startSeconds = (int) reportedSeconds;
   }
 
   @Override
   public long capacityBytes() {
-    return sim.capacityBytes;
+    return (long) (sim.capacityBytes * diskScale);
   }
 
   @Override
@@ -104,6 +111,7 @@ final class SimStore implements DiskSpace {
     StoreStats.Builder stats =
         StoreStats.newBuilder()
             .setStoreId(id)
+            .setStartTime(startSeconds)
             .setSlowScore(sim.slowScores.getOrDefault(id, 1L))
             .setIsStopping(sim.stopping.contains(id))
             .setInterval(
@@ -129,6 +137,7 @@ final class SimStore implements DiskSpace {
         stats.addDamagedRegionsId(regionId);
       }
     });
-    return stats.build();
+    lastStats = stats.build();
+    return lastStats;
   }
 }

@@ -1,0 +1,209 @@
+package io.rutile.pd.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.Message;
+import io.rutile.engine.api.Cf;
+import io.rutile.pd.config.PdConfig;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.pdpb.ChangePeerV2;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.proto.pdpb.TransferLeader;
+import io.rutile.region.Modify;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.region.WriteBatchData;
+import io.rutile.store.disk.DiskSpace.Usage;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.Set;
+import java.util.TreeMap;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/**
+ * Takes real stores and {@link PdSim}'s through the same orders and faults, and compares every
+ * field of their heartbeats. Of an amount, only whether it is zero, one or more has to agree.
+ */
+class SimReportsTest {
+  private static final long SECOND = 1_000_000_000L;
+  private static final byte[] KEY = {'k', 'e', 'y'};
+  private static final Set<String> EXACT =
+      Set.of(
+          "region", "leader", "peer", "pending_peers", "op_latencies", "store_id", "region_count");
+
+  private final PdSim sim =
+      new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", Map.of("halt-scheduling", true))), 1);
+  private SimCluster real;
+  private long regionId;
+  private RegionHeartbeatRequest simulated;
+
+  @BeforeEach
+  void start(@TempDir Path directory) {
+    real =
+        new SimCluster(
+            1,
+            3,
+            RaftstoreConfig.defaults()
+                .with("raftstore.max-peer-down-duration", "20s")
+                .with("raftstore.pd-heartbeat-tick-interval", "10s"),
+            directory);
+
+    assertThat(real.runUntil(() -> reported() != null, 60 * SECOND)).isTrue();
+    regionId = reported().getRegion().getId();
+    for (int i = 0; i < real.size(); i++) {
+      sim.addStore(real.storeId(i));
+    }
+
+    sim.peerDownAfter = Duration.ofSeconds(20);
+    sim.idleTickMillis = 10_000;
+    sim.onReport = report -> simulated = report;
+    sim.regions.put(regionId, reported().getRegion());
+    sim.leaders.put(regionId, reported().getLeader().getStoreId());
+    sim.replicas.resize(regionId, 0);
+  }
+
+  @AfterEach
+  void stop() {
+    real.close();
+  }
+
+  @Test
+  void simulatedStoresReportAsRealOnesDo() {
+    assertAlikeAfter(25, "an empty region");
+    Peer second = addLearner(1);
+    Peer third = addLearner(2);
+    change(ConfChangeType.AddNode, second, third);
+    assertAlikeAfter(5, "a joint state");
+    change(ConfChangeType.AddNode);
+    assertAlikeAfter(5, "three voters");
+
+    serveRequests();
+    assertAlikeAfter(0, "traffic");
+    sim.traffic.clear();
+    assertAlikeAfter(25, "no more traffic");
+
+    transferTo(second);
+    assertAlikeAfter(1, "a new leader");
+    assertAlikeAfter(25, "a leader that has measured the region");
+
+    real.disk(2).fill(Usage.ALREADY_FULL);
+    sim.freeBytes = id -> id == third.getStoreId() ? 0 : sim.capacityBytes / 2;
+    transferTo(third);
+    assertAlikeAfter(15, "a full store that refuses the leader");
+
+    real.crash(2);
+    sim.dead.add(third.getStoreId());
+    assertAlikeAfter(12, "a silent peer");
+    assertAlikeAfter(25, "a down peer");
+    assertThat(simulated.getDownPeersList()).hasSize(1);
+  }
+
+  private RegionHeartbeatRequest reported() {
+    return real.pd().locate(KEY);
+  }
+
+  private Peer addLearner(int store) {
+    Peer peer =
+        Peer.newBuilder().setId(real.pd().allocId()).setStoreId(real.storeId(store)).build();
+    change(ConfChangeType.AddLearnerNode, peer.toBuilder().setRole(PeerRole.Learner).build());
+    assertThat(real.runUntil(() -> reported().getRegion().getPeersCount() > store, SECOND))
+        .isTrue();
+    sim.runSeconds(1);
+    assertRegionAlike("a learner that needs a snapshot");
+    assertAlikeAfter(12, "a learner that has caught up");
+    return peer;
+  }
+
+  private void change(ConfChangeType type, Peer... peers) {
+    ChangePeerV2.Builder changes = ChangePeerV2.newBuilder();
+    for (Peer peer : peers) {
+      changes.addChangesBuilder().setChangeType(type).setPeer(peer);
+    }
+    order(RegionHeartbeatResponse.newBuilder().setChangePeerV2(changes));
+  }
+
+  private void transferTo(Peer peer) {
+    order(
+        RegionHeartbeatResponse.newBuilder()
+            .setTransferLeader(TransferLeader.newBuilder().setPeer(peer).addPeers(peer)));
+  }
+
+  private void order(RegionHeartbeatResponse.Builder order) {
+    // This also fills in the region, its epoch and its leader.
+    real.pd().order(regionId, order);
+    sim.obeying.obey(order.build());
+  }
+
+  private void serveRequests() {
+    int bytes = 16 << 10;
+    sim.replicas.resize(regionId, bytes);
+    sim.traffic.put(regionId, new PdSim.Traffic(bytes, 1, 1, bytes, 1));
+    RegionContext context =
+        RegionContext.of(
+            Context.newBuilder()
+                .setRegionId(regionId)
+                .setRegionEpoch(reported().getRegion().getRegionEpoch())
+                .setPeer(reported().getLeader())
+                .build());
+    for (int second = 0; second < 22; second++) {
+      Modify put =
+          new Modify.Put(
+              Cf.DEFAULT, second == 0 ? KEY : new byte[] {(byte) second}, new byte[bytes]);
+      var write =
+          real.store(0).propose(context, WriteBatchData.of(List.of(put))).toCompletableFuture();
+      var read = real.store(0).snapshot(context, ReadGuard.LEADER).toCompletableFuture();
+      real.runNanos(SECOND);
+      sim.runSeconds(1);
+      assertThat(write).isCompleted();
+      try (RegionSnapshot snapshot = read.resultNow()) {
+        snapshot.get(Cf.DEFAULT, KEY);
+      }
+    }
+  }
+
+  private void assertAlikeAfter(int seconds, String state) {
+    real.runNanos(seconds * SECOND);
+    sim.runSeconds(seconds);
+    assertRegionAlike(state);
+    for (int i = 0; i < real.size(); i++) {
+      long id = real.storeId(i);
+      assertThat(outline(sim.store(id).lastStats))
+          .as("store %d with %s", id, state)
+          .isEqualTo(outline(real.pd().storeStats(id)));
+    }
+  }
+
+  private void assertRegionAlike(String state) {
+    assertThat(outline(simulated)).as(state).isEqualTo(outline(reported()));
+  }
+
+  private static Object outline(Object value) {
+    return switch (value) {
+      case Message message -> {
+        Map<String, Object> fields = new TreeMap<>();
+        message
+            .getAllFields()
+            .forEach((field, one) ->
+                fields.put(field.getName(), EXACT.contains(field.getName()) ? one : outline(one)));
+        // The real stores' disks are stand-ins, whose usage ignores the data.
+        fields.remove("used_size");
+        yield fields;
+      }
+      case List<?> list -> list.stream().map(SimReportsTest::outline).toList();
+      case Number amount -> amount.longValue() > 1 ? "many" : amount;
+      default -> value;
+    };
+  }
+}
