@@ -130,11 +130,16 @@ final class ClusterLife {
   }
 
   void live() {
+    live(Event.values().length);
+  }
+
+  /** Only the first events of the month. */
+  void live(int eventCount) {
     List<Event> events = new ArrayList<>(List.of(Event.values()));
     Collections.shuffle(events, random);
     run(MINUTE);
     settle();
-    for (Event event : events) {
+    for (Event event : events.subList(0, eventCount)) {
       sim.skipSeconds(3 * DAY);
       goals.record(Goal.SETTLED_ORDERS, ordersInTenMinutes());
       goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
@@ -292,7 +297,7 @@ final class ClusterLife {
     long copied = sim.replicas.copiedBytes;
     long began = sim.second();
     // The patrol finds this work, so its pace matters here.
-    sim.idleTickMillis = Math.min(500, idleTickMillis / 7);
+    sim.idleTickMillis = Math.min(1000, idleTickMillis / 7);
     runUntil(
         "store " + store + " is empty",
         (long) (10 * least),

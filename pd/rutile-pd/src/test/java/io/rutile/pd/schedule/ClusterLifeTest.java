@@ -1,6 +1,7 @@
 package io.rutile.pd.schedule;
 
 import io.rutile.base.testing.SeedRange;
+import io.rutile.pd.schedule.ClusterLife.Event;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
@@ -18,6 +19,7 @@ import org.junit.jupiter.api.Test;
 class ClusterLifeTest {
   static final int STORES = 9;
   static final int REGIONS = 900;
+  private static final int CI_EVENTS = 3;
 
   @Test
   void aClusterLooksAfterItself() {
@@ -30,7 +32,7 @@ class ClusterLifeTest {
   private static void live(long seed, int stores, int regions) {
     ClusterLife life = new ClusterLife(seed, stores, regions);
     try {
-      life.live();
+      life.live(Long.getLong("rutile.night.seconds", 1) == 0 ? CI_EVENTS : Event.values().length);
     } finally {
       System.out.printf(
           "RESULT ClusterLife stores=%d regions=%d seed=%d %s%n",

@@ -33,7 +33,7 @@ final class LifeChart {
   }
 
   String svg() {
-    int height = (panels.size() + 1) * PANEL;
+    int height = (panels.size() + 1) * PANEL + MARGIN;
     StringBuilder svg = new StringBuilder();
     svg.append(
         format(
@@ -45,6 +45,9 @@ final class LifeChart {
       svg.append(
           format("<text transform='translate(%d 4) rotate(90)'>%s</text>%n", x(minute) + 3, event));
     });
+    for (int hour = 0; hour * 60 < minutes; hour++) {
+      svg.append(format("<text x='%d' y='%d'>%d h</text>%n", x(hour * 60), height - 6, hour));
+    }
     int top = PANEL;
     for (Map.Entry<String, List<Double>> panel : panels.entrySet()) {
       List<Double> values = panel.getValue();

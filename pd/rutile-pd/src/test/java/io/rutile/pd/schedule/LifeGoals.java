@@ -32,6 +32,8 @@ final class LifeGoals {
     LEADERS(1.1),
     READ_LOAD(1.25),
     WRITE_LOAD(1.25),
+    /** The same within each zone. */
+    ZONE_WRITE_LOAD(1.25),
     /** Regions of a settled cluster whose size PD has wrong. */
     WRONG_SIZES(0),
     /** Empty regions of a settled cluster. */
@@ -52,6 +54,12 @@ final class LifeGoals {
 
   /** The window of five heartbeats, and one more. */
   private static final int STEADY_MINUTES = 6;
+
+  /**
+   * Every zone takes every write, so in a smaller cluster one that lacks a store or two must exceed
+   * the mean.
+   */
+  private static final int EVEN_ZONES_STORES = 45;
 
   final LifeChart chart = new LifeChart();
   final List<String> misses = new ArrayList<>();
@@ -122,8 +130,8 @@ final class LifeGoals {
       record(Goal.UNSEEN_LOAD, sim.traffic.keySet().stream().filter(this::isUnseen).count());
     }
     chart.add("Busiest store's leaders, of the mean", leaders());
-    chart.add("Busiest store's reads, of the mean", load(true));
-    chart.add("Busiest store's writes, of the mean", load(false));
+    chart.add("Busiest store's reads, of the mean", load(true, false));
+    chart.add("Busiest store's writes, of its zone's mean", load(false, true));
     chart.add(
         "Snapshots, GiB a minute", (double) (sim.replicas.copiedBytes - copiedBytes) / (1 << 30));
     chart.add("Regions", sim.regions.size());
@@ -137,8 +145,11 @@ final class LifeGoals {
 
   void checkBalance() {
     record(Goal.LEADERS, leaders());
-    record(Goal.READ_LOAD, load(true));
-    record(Goal.WRITE_LOAD, load(false));
+    record(Goal.READ_LOAD, load(true, false));
+    record(Goal.ZONE_WRITE_LOAD, load(false, true));
+    if (stores.size() >= EVEN_ZONES_STORES) {
+      record(Goal.WRITE_LOAD, load(false, false));
+    }
   }
 
   void checkSettled() {
@@ -158,8 +169,7 @@ final class LifeGoals {
     return busiest(stores, store -> sim.image().regions().onStore(store).leaderCount());
   }
 
-  /** Every zone takes every write, so writes are compared within each zone. */
-  private double load(boolean reads) {
+  private double load(boolean reads, boolean byZone) {
     Map<Long, Double> loads = new HashMap<>();
     sim.traffic.forEach((id, traffic) -> {
       if (reads) {
@@ -171,7 +181,7 @@ final class LifeGoals {
       }
     });
     return stores.stream()
-        .collect(Collectors.groupingBy(store -> reads ? 0 : ClusterLife.zone(store)))
+        .collect(Collectors.groupingBy(store -> byZone ? ClusterLife.zone(store) : 0))
         .values()
         .stream()
         .mapToDouble(group -> busiest(group, store -> loads.getOrDefault(store, 0.0)))

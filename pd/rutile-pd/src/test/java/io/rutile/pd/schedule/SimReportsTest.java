@@ -120,7 +120,7 @@ class SimReportsTest {
     change(ConfChangeType.AddLearnerNode, peer.toBuilder().setRole(PeerRole.Learner).build());
     assertThat(real.runUntil(() -> reported().getRegion().getPeersCount() > store, SECOND))
         .isTrue();
-    sim.runSeconds(1);
+    sim.replicas.reportChanged();
     assertRegionAlike("a learner that needs a snapshot");
     assertAlikeAfter(12, "a learner that has caught up");
     return peer;

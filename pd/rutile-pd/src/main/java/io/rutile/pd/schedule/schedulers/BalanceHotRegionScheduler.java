@@ -21,6 +21,7 @@ import java.util.Collections;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
+import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
@@ -242,10 +243,13 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Planning planning, Burden burden, int dimension, Map<Long, Load> loads) {
     Dimension first = dimensions(burden).get(dimension);
     double mean = mean(loads, first);
+    Map<Long, Double> norms =
+        burden.byLeaders ? Map.of() : coolZoneMeans(planning, loads, first, mean);
     List<Long> sources = new ArrayList<>(loads.keySet());
     sources.removeIf(store ->
         mean < burden.kind.threshold().of(first)
-            || loadOf(loads, store).of(first) <= mean * settings.srcToleranceRatio());
+            || loadOf(loads, store).of(first)
+                <= norms.getOrDefault(store, mean) * settings.srcToleranceRatio());
     noteOverloads(burden, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
@@ -261,7 +265,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       boolean lasting = overloadNanos >= OVERLOAD_NANOS;
       double early = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
       double least = lasting ? settings.srcToleranceRatio() + margin : early;
-      if (loadOf(loads, source).of(first) < mean * least || retryAtNanos.containsKey(overload)) {
+      if (loadOf(loads, source).of(first) < norms.getOrDefault(source, mean) * least
+          || retryAtNanos.containsKey(overload)) {
         continue;
       }
       Candidate best =
@@ -305,6 +310,33 @@ public final class BalanceHotRegionScheduler implements Scheduler {
             old.burden == burden && old.dimension == dimension && !stores.contains(old.store));
     stores.forEach(
         store -> overloadedSince.putIfAbsent(new Overload(burden, dimension, store), nowNanos));
+  }
+
+  /**
+   * By store, its zone's mean load where that is below the cluster's. Replicas seldom leave their
+   * zone, so the cluster's mean would hide a hot spot in a zone with more stores.
+   */
+  private static Map<Long, Double> coolZoneMeans(
+      Planning planning, Map<Long, Load> loads, Dimension dimension, double mean) {
+    List<String> labels = planning.image().config().replication().locationLabels();
+    Map<String, Map<Long, Load>> zones = new HashMap<>();
+    for (StoreInfo store : planning.image().liveStores()) {
+      Load load = loads.get(store.id());
+      if (load != null && !labels.isEmpty()) {
+        zones
+            .computeIfAbsent(
+                store.label(labels.getFirst()).toLowerCase(Locale.ROOT), _ -> new HashMap<>())
+            .put(store.id(), load);
+      }
+    }
+    Map<Long, Double> means = new HashMap<>();
+    for (Map<Long, Load> zone : zones.values()) {
+      double zoneMean = mean(zone, dimension);
+      if (zoneMean < mean) {
+        zone.keySet().forEach(store -> means.put(store, zoneMean));
+      }
+    }
+    return means;
   }
 
   private static double mean(Map<Long, Load> loads, Dimension dimension) {
