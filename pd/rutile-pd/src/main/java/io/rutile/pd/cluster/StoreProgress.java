@@ -27,6 +27,10 @@ public final class StoreProgress {
   static final int SAMPLES_MAX = 61;
 
   private final Map<Long, Track> tracks = new HashMap<>();
+
+  /** New stores' shares by the last forecast, which unlike an even share follows their zones. */
+  private final Map<Long, Double> forecastShares = new HashMap<>();
+
   private volatile Map<Long, Progress> published = Map.of();
 
   /** What a store is doing; the names are PD's. */
@@ -101,7 +105,7 @@ public final class StoreProgress {
           samples.removeFirst();
         }
       }
-      if (totalMib == 0) {
+      if (totalMib == 0 || (action == Action.PREPARING && done == totalMib)) {
         return new Progress(action, 1, 0, 0);
       }
       Sample first = samples.getFirst();
@@ -122,14 +126,20 @@ public final class StoreProgress {
     double share = StoreRegistry.shareMib(image);
     for (StoreInfo store : image.liveStores()) {
       double size = image.regions().onStore(store.id()).regionSizeMib();
+      Double forecast = rebalancedMib.get(store.id());
+      if (store.isPreparing()
+          && forecast != null
+          && forecastShares.put(store.id(), Math.min(share, forecast * 9 / 10)) == null) {
+        tracks.remove(store.id());
+      }
       boolean repairing = image.isDown(store) && size > 0;
       if (store.isPreparing() || store.isRemoving() || repairing) {
         Action action =
             store.isRemoving() ? Action.REMOVING : repairing ? Action.REPAIRING : Action.PREPARING;
-        journeys.add(new Journey(store.id(), action, size, share));
-      } else if (rebalancedMib.containsKey(store.id())) {
         journeys.add(
-            new Journey(store.id(), Action.BALANCING, size, rebalancedMib.get(store.id())));
+            new Journey(store.id(), action, size, forecastShares.getOrDefault(store.id(), share)));
+      } else if (forecast != null) {
+        journeys.add(new Journey(store.id(), Action.BALANCING, size, forecast));
       }
     }
     update(journeys, image.nowNanos());
@@ -146,6 +156,7 @@ public final class StoreProgress {
       now.put(journey.storeId, track.advance(journey, nowNanos));
     }
     tracks.keySet().retainAll(now.keySet());
+    forecastShares.keySet().retainAll(now.keySet());
     published = now;
   }
 

@@ -62,7 +62,7 @@ final class SchedulingFindings {
     return Finding.of(
         Kind.DATA_MOVING,
         Severity.NOTICE,
-        storeId,
+        progress.action() == Action.BALANCING ? "" : Long.toString(storeId),
         Texts.format(
             "%s: %d%% done, about %s left",
             work,

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
@@ -29,6 +30,9 @@ final class RebalanceForecast {
 
   /** Less than this is not worth showing. */
   private static final long LEAST_MIB = 1024;
+
+  /** Balancing tolerates about this much. */
+  private static final double LEAST_SHARE = 0.01;
 
   private long sampledNanos;
   private volatile Map<Long, Double> finalMib = Map.of();
@@ -84,16 +88,19 @@ final class RebalanceForecast {
             / stores.stream().mapToDouble(store -> mibPerScore(image, store)).sum();
     for (StoreInfo store : stores) {
       double size = score * mibPerScore(image, store);
-      if (size - image.regions().onStore(store.id()).regionSizeMib() >= LEAST_MIB) {
+      if (size - image.regions().onStore(store.id()).regionSizeMib()
+          >= Math.max(LEAST_MIB, size * LEAST_SHARE)) {
         sizes.put(store.id(), size);
       }
     }
   }
 
-  /** With one more MiB, so that an empty store has a score. */
+  /** The slope of the score, which leaves out the penalty for low space. */
   private static double mibPerScore(ClusterImage image, StoreInfo store) {
     StoreRegions held = image.regions().onStore(store.id());
-    return (held.regionSizeMib() + 1)
-        / StoreScores.regionScore(store, held, image.config().schedule(), 1);
+    ScheduleConfig config = image.config().schedule();
+    return 1
+        / (StoreScores.regionScore(store, held, config, 1)
+            - StoreScores.regionScore(store, held, config, 0));
   }
 }

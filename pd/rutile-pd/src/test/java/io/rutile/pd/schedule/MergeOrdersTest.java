@@ -11,6 +11,7 @@ import io.rutile.pd.schedule.operator.OperatorJournal;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.operator.OperatorStep;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -30,6 +31,24 @@ class MergeOrdersTest {
     sim.runSeconds(2);
     assertThat(operators.add(sim.image(), merge())).isNull();
     assertThat(operators.all()).hasSize(2);
+  }
+
+  @Test
+  void mergesBeyondTheLimitDoNotWaitForTheNextPatrol() {
+    Map<String, ?> schedule = Map.of("patrol-region-interval", "30s", "split-merge-interval", "1s");
+    PdSim dropped = new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", schedule)), 1);
+    dropped.regionMib = 0;
+    for (long store = 1; store <= 3; store++) {
+      dropped.addStore(store);
+    }
+    dropped.spreadRegions(60, 3, 1, 2, 3);
+
+    for (int second = 0; second < 55; second++) {
+      dropped.runSeconds(1);
+      assertThat(dropped.scheduling.operators().count(OperatorKind.MERGE)).isLessThanOrEqualTo(8);
+    }
+
+    assertThat(dropped.regions).hasSizeLessThan(40);
   }
 
   @Test

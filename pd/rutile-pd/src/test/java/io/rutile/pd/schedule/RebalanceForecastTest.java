@@ -7,7 +7,9 @@ import io.rutile.pd.cluster.StoreProgress;
 import io.rutile.pd.cluster.StoreProgress.Action;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import io.rutile.pd.config.PdConfig;
+import io.rutile.proto.metapb.NodeState;
 import java.util.Map;
+import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
 class RebalanceForecastTest {
@@ -16,8 +18,8 @@ class RebalanceForecastTest {
   private final StoreProgress progress = new StoreProgress();
 
   /** Store 4 gets half of its zone's 200 regions, which is less than the mean of all stores. */
-  @Test
-  void aRebalanceWithinOneZoneShowsItsTimeLeft() {
+  @BeforeEach
+  void start() {
     sim.skipsIdleReports = true;
     sim.ticksPerSecond = 1;
     for (long store = 1; store <= 4; store++) {
@@ -25,7 +27,24 @@ class RebalanceForecastTest {
     }
     sim.limitNewPeers(4, 30);
     sim.spreadRegions(200, 3, 1, 2, 3);
+  }
 
+  @Test
+  void aNewStoreIsDoneAtItsShareOfTheZone() {
+    sim.update(
+        4,
+        store ->
+            store.withMeta(store.meta().toBuilder().setNodeState(NodeState.Preparing).build()));
+
+    run(110);
+    assertThat(progress.ofStore(4).done()).isBetween(0.5, 0.7);
+
+    run(200);
+    assertThat(progress.ofStore(4)).isEqualTo(new Progress(Action.PREPARING, 1, 0, 0));
+  }
+
+  @Test
+  void aRebalanceWithinOneZoneShowsItsTimeLeft() {
     run(110);
 
     assertThat(progress.all()).containsOnlyKeys(4L);

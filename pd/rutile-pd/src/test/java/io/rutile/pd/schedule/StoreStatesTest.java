@@ -66,8 +66,8 @@ class StoreStatesTest {
   void noLeaderComesToAStoreThatIsEmptiedOfLeaders() {
     Map<String, Object> settings = SchedulerFactory.withStore(Map.of(), 2, KeyRanges.ALL);
     sim.scheduling.install(SchedulerFactory.create(EVICT, settings));
-    sim.runSeconds(60);
-    assertThat(sim.leaders).doesNotContainValue(2L);
+    sim.runSeconds(15);
+    assertThat(sim.leaders).doesNotContainValue(2L).containsValue(3L);
     sim.setOffline(3);
     for (int second = 0; second < 120; second++) {
       sim.runSeconds(1);

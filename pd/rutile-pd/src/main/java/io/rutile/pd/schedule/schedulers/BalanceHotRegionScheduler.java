@@ -23,6 +23,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Locale;
 import java.util.Map;
+import java.util.function.LongToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -58,15 +59,6 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_ECHO_NANOS;
 
   private static final double SETTLED_MARGIN = 0.05;
-
-  /**
-   * After a search in vain, a store waits for this fraction of the time that it has been
-   * overloaded. The stores of a smaller zone stay overloaded forever, and searching all their peers
-   * is costly.
-   */
-  private static final int RETRY_DIVISOR = 20;
-
-  private static final long MAX_RETRY_NANOS = 120 * NANOS;
 
   /** A store with this multiple of the mean load sheds leaders without waiting. */
   private static final double URGENT_RATIO = 1.5;
@@ -132,11 +124,26 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Dimension second,
       Map<Long, Load> loads,
       List<Long> coolestFirst,
-      double secondMean) {}
+      LongToDoubleFunction secondNorms) {}
+
+  /**
+   * A store that has had nothing to move since a time, and its load then. The longer that lasts,
+   * the less often it is searched, because the stores of a smaller zone stay overloaded forever.
+   */
+  private record Stuck(long sinceNanos, long searchedNanos, double load) {
+    private static final int WAIT_DIVISOR = 4;
+    private static final long MAX_WAIT_NANOS = 120 * NANOS;
+    private static final double CLEAR_RISE = 1.1;
+
+    boolean waits(long nowNanos) {
+      return nowNanos - searchedNanos
+          < Math.min(MAX_WAIT_NANOS, (searchedNanos - sinceNanos) / WAIT_DIVISOR);
+    }
+  }
 
   private final HotSettings settings;
   private final Map<Overload, Long> overloadedSince = new HashMap<>();
-  private final Map<Overload, Long> retryAtNanos = new HashMap<>();
+  private final Map<Overload, Stuck> stuck = new HashMap<>();
   private final Map<Long, Pending> pending = new HashMap<>();
 
   BalanceHotRegionScheduler(Map<String, ?> settings) {
@@ -172,7 +179,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   @Override
   public Proposal propose(Planning planning) {
-    retryAtNanos.values().removeIf(at -> planning.image().nowNanos() - at >= 0);
+    stuck.keySet().retainAll(overloadedSince.keySet());
     pending.values().removeIf(move -> move.isOver(planning));
     if (!planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
       return Proposal.nothing("hot-region-schedule-limit is reached");
@@ -243,20 +250,21 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       Planning planning, Burden burden, int dimension, Map<Long, Load> loads) {
     Dimension first = dimensions(burden).get(dimension);
     double mean = mean(loads, first);
-    Map<Long, Double> norms =
-        burden.byLeaders ? Map.of() : coolZoneMeans(planning, loads, first, mean);
+    LongToDoubleFunction norms = norms(planning, burden, loads, first);
     List<Long> sources = new ArrayList<>(loads.keySet());
     sources.removeIf(store ->
         mean < burden.kind.threshold().of(first)
             || loadOf(loads, store).of(first)
-                <= norms.getOrDefault(store, mean) * settings.srcToleranceRatio());
+                <= norms.applyAsDouble(store) * settings.srcToleranceRatio());
     noteOverloads(burden, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
     List<Long> coolestFirst = new ArrayList<>(loads.keySet());
     coolestFirst.sort(Comparator.comparingDouble(store -> loadOf(loads, store).of(first)));
     Dimension second = dimensions(burden).get(1 - dimension);
-    Search search = new Search(burden, first, second, loads, coolestFirst, mean(loads, second));
+    Search search =
+        new Search(
+            burden, first, second, loads, coolestFirst, norms(planning, burden, loads, second));
     long now = planning.image().nowNanos();
     double margin = planning.operators().isIdleFor(SETTLED_NANOS, now) ? SETTLED_MARGIN : 0;
     for (long source : sources) {
@@ -265,17 +273,22 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       boolean lasting = overloadNanos >= OVERLOAD_NANOS;
       double early = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
       double least = lasting ? settings.srcToleranceRatio() + margin : early;
-      if (loadOf(loads, source).of(first) < norms.getOrDefault(source, mean) * least
-          || retryAtNanos.containsKey(overload)) {
+      double load = loadOf(loads, source).of(first);
+      Stuck last = stuck.get(overload);
+      if (last == null || load > last.load * Stuck.CLEAR_RISE) {
+        last = new Stuck(now, now, load);
+      }
+      if (load < norms.applyAsDouble(source) * least || last.waits(now)) {
         continue;
       }
       Candidate best =
           bestMove(planning, search, source, lasting, settings.greatDecRatio() - margin);
       if (best != null) {
+        stuck.remove(overload);
         return best;
       }
       if (lasting) {
-        retryAtNanos.put(overload, now + Math.min(MAX_RETRY_NANOS, overloadNanos / RETRY_DIVISOR));
+        stuck.put(overload, new Stuck(last.sinceNanos, now, last.load));
       }
     }
     return null;
@@ -313,16 +326,21 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   /**
-   * By store, its zone's mean load where that is below the cluster's. Replicas seldom leave their
-   * zone, so the cluster's mean would hide a hot spot in a zone with more stores.
+   * By store, the load to compare it with: the cluster's mean or, for replicas, its zone's if that
+   * is lower. Replicas seldom leave their zone, so the cluster's mean would hide a hot spot in a
+   * zone with more stores.
    */
-  private static Map<Long, Double> coolZoneMeans(
-      Planning planning, Map<Long, Load> loads, Dimension dimension, double mean) {
+  private static LongToDoubleFunction norms(
+      Planning planning, Burden burden, Map<Long, Load> loads, Dimension dimension) {
+    double mean = mean(loads, dimension);
     List<String> labels = planning.image().config().replication().locationLabels();
+    if (burden.byLeaders || labels.isEmpty()) {
+      return _ -> mean;
+    }
     Map<String, Map<Long, Load>> zones = new HashMap<>();
     for (StoreInfo store : planning.image().liveStores()) {
       Load load = loads.get(store.id());
-      if (load != null && !labels.isEmpty()) {
+      if (load != null) {
         zones
             .computeIfAbsent(
                 store.label(labels.getFirst()).toLowerCase(Locale.ROOT), _ -> new HashMap<>())
@@ -336,7 +354,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
         zone.keySet().forEach(store -> means.put(store, zoneMean));
       }
     }
-    return means;
+    return store -> means.getOrDefault(store, mean);
   }
 
   private static double mean(Map<Long, Load> loads, Dimension dimension) {
@@ -423,7 +441,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     double allowed =
         Math.max(
             loadOf(search.loads, peer.storeId()).of(search.second),
-            search.secondMean * settings.dstToleranceRatio());
+            search.secondNorms.applyAsDouble(target) * settings.dstToleranceRatio());
     return moved > 0 && loadOf(search.loads, target).of(search.second) + moved > allowed;
   }
 

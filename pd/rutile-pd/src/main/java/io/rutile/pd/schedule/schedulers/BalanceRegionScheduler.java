@@ -37,6 +37,7 @@ public final class BalanceRegionScheduler implements Scheduler {
   public static final String MOVE = "balance-region";
 
   private static final int MAX_TRIES = 10;
+  private static final long REST_NANOS_PER_STORE = 500_000_000L;
 
   /** How many times the usual tolerance a difference has to exceed to move a region again. */
   private static final int AGAIN = 3;
@@ -45,10 +46,11 @@ public final class BalanceRegionScheduler implements Scheduler {
   private final RecentMoves recent = new RecentMoves();
 
   /**
-   * How many regions to draw from a source whose last draws could not move. The stores of a smaller
-   * zone stay fuller than the others forever, and would otherwise take most of each round.
+   * When all draws from a source last failed. It then gets one draw a round for some seconds: the
+   * stores of a smaller zone stay fuller than the others forever, and would take most of each
+   * round.
    */
-  private final Map<Long, Integer> tries = new HashMap<>();
+  private final Map<Long, Long> failedNanos = new HashMap<>();
 
   /** For all keys. */
   BalanceRegionScheduler() {
@@ -86,6 +88,9 @@ public final class BalanceRegionScheduler implements Scheduler {
     List<Ranked> targets = new ArrayList<>(stores);
     targets.removeIf(target -> StoreFilters.peerTarget(planning, target.store()) != null);
     long tolerance = Balance.sizeTolerance(planning);
+    failedNanos
+        .values()
+        .removeIf(at -> image.nowNanos() - at >= stores.size() * REST_NANOS_PER_STORE);
     for (Ranked source : stores.reversed()) {
       if (StoreFilters.peerSource(planning, source.store()) != null) {
         continue;
@@ -104,7 +109,7 @@ public final class BalanceRegionScheduler implements Scheduler {
       if (worthwhile == 0) {
         continue;
       }
-      int draws = tries.getOrDefault(source.store().id(), MAX_TRIES);
+      int draws = failedNanos.containsKey(source.store().id()) ? 1 : MAX_TRIES;
       for (int i = 0; i < draws; i++) {
         RegionInfo region = pick(planning, source.store());
         Operator operator =
@@ -113,11 +118,11 @@ public final class BalanceRegionScheduler implements Scheduler {
                 : move(
                     planning, influence, targets.subList(0, worthwhile), source, region, tolerance);
         if (operator != null) {
-          tries.remove(source.store().id());
+          failedNanos.remove(source.store().id());
           return Proposal.of(operator);
         }
       }
-      tries.put(source.store().id(), Math.max(1, draws - 1));
+      failedNanos.putIfAbsent(source.store().id(), image.nowNanos());
     }
     return Proposal.nothing("regions are balanced");
   }
