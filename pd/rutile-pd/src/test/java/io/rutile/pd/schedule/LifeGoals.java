@@ -1,6 +1,7 @@
 package io.rutile.pd.schedule;
 
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.RegionTree;
 import io.rutile.pd.schedule.hot.HotKind;
 import io.rutile.pd.schedule.hot.HotPeer;
 import io.rutile.pd.schedule.operator.Operator;
@@ -14,6 +15,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.function.ToDoubleFunction;
 import java.util.stream.Collectors;
+import java.util.stream.Stream;
 
 /** Measures a {@link ClusterLife}, and collects the goals that it misses. */
 final class LifeGoals {
@@ -36,7 +38,7 @@ final class LifeGoals {
     ZONE_WRITE_LOAD(1.25),
     /** Regions of a settled cluster whose size PD has wrong. */
     WRONG_SIZES(0),
-    /** Empty regions of a settled cluster. */
+    /** Empty regions of a settled cluster, except between hot ones, which PD does not merge. */
     EMPTY_REGIONS(0),
     /** Steadily written regions of which PD sees less than half the load. */
     UNSEEN_LOAD(0),
@@ -159,10 +161,16 @@ final class LifeGoals {
       RegionInfo known = sim.image().regions().region(id);
       long bytes = sim.replicas.bytes(id);
       wrong += known.sizeMib() == Math.max(1, bytes >> 20) ? 0 : 1;
-      empty += bytes == 0 ? 1 : 0;
+      empty += bytes == 0 && hasColdNeighbor(known) ? 1 : 0;
     }
     record(Goal.WRONG_SIZES, wrong);
     record(Goal.EMPTY_REGIONS, empty);
+  }
+
+  private boolean hasColdNeighbor(RegionInfo region) {
+    RegionTree tree = sim.image().regions().tree();
+    return Stream.of(tree.before(region), tree.after(region))
+        .anyMatch(other -> other != null && !sim.traffic.containsKey(other.id()));
   }
 
   private double leaders() {

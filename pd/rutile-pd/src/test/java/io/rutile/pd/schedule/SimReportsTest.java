@@ -29,6 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -36,6 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
  * Takes real stores and {@link PdSim}'s through the same orders and faults, and compares every
  * field of their heartbeats. Of an amount, only whether it is zero, one or more has to agree.
  */
+@Tag("night")
 class SimReportsTest {
   private static final long SECOND = 1_000_000_000L;
   private static final byte[] KEY = {'k', 'e', 'y'};
