@@ -87,7 +87,7 @@ public final class StoreProgress {
     Progress advance(Journey now, long nowNanos) {
       totalMib =
           switch (action) {
-            case PREPARING -> Math.max(totalMib, now.shareMib);
+            case PREPARING -> now.shareMib;
             case BALANCING -> Math.max(0, now.shareMib - startMib);
             // Regions grow, and a new PD leader learns their sizes only as they report.
             case REMOVING, REPAIRING -> Math.max(totalMib, now.sizeMib);
@@ -127,10 +127,8 @@ public final class StoreProgress {
     for (StoreInfo store : image.liveStores()) {
       double size = image.regions().onStore(store.id()).regionSizeMib();
       Double forecast = rebalancedMib.get(store.id());
-      if (store.isPreparing()
-          && forecast != null
-          && forecastShares.put(store.id(), Math.min(share, forecast * 9 / 10)) == null) {
-        tracks.remove(store.id());
+      if (store.isPreparing() && forecast != null) {
+        forecastShares.put(store.id(), Math.min(share, forecast * 9 / 10));
       }
       boolean repairing = image.isDown(store) && size > 0;
       if (store.isPreparing() || store.isRemoving() || repairing) {
