@@ -432,7 +432,12 @@ public final class PdServer implements AutoCloseable {
 
   /** Waits until this member leads and clients can learn of it. */
   private void awaitServing(CompletableFuture<Throwable> failure) {
-    boolean settled = await(() -> failure.isDone() || (isLeader() && isPublished()), START_MILLIS);
+    BooleanSupplier done = () -> failure.isDone() || (isLeader() && isPublished());
+    boolean settled = await(done, START_MILLIS);
+    // Loading takes time in proportion to the number of regions.
+    while (!settled && cycle.isLoading() && !Thread.currentThread().isInterrupted()) {
+      settled = await(done, START_MILLIS);
+    }
     if (!settled || failure.isDone()) {
       close();
       throw new IllegalStateException(

@@ -62,6 +62,7 @@ public final class LeaderCycle implements AutoCloseable {
   private final Thread thread;
   private final Thread timekeeper;
   private final Thread housekeeper;
+  private volatile boolean loading;
   private volatile boolean running = true;
   private volatile @Nullable LeaderSession session;
   private volatile long clusterId;
@@ -121,6 +122,11 @@ public final class LeaderCycle implements AutoCloseable {
   public @Nullable LeaderSession session() {
     LeaderSession now = session;
     return now != null && lease.isValid(now.term()) ? now : null;
+  }
+
+  /** Whether this member has been elected, and is loading the cluster's state. */
+  public boolean isLoading() {
+    return loading;
   }
 
   /** The oracle that serves, null while this member does not lead for certain. */
@@ -216,6 +222,15 @@ public final class LeaderCycle implements AutoCloseable {
         serve(serving);
       }
     }
+    loading = true;
+    try {
+      load(term, id, own, serving);
+    } finally {
+      loading = false;
+    }
+  }
+
+  private void load(long term, long id, MetaKv own, Timestamps serving) {
     Surroundings surroundings = new Surroundings(clock, records, random, LeaderThreads.OWN);
     LeaderSession loaded = new LeaderSession(surroundings, term, id, own, serving.oracle, config);
     if (coldStart) {
