@@ -405,6 +405,9 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     PeerStart start = links.starts().founded(region, index);
     Peer peer = new Peer(store, this, start);
+    if (early != null && early.peerId() == peer.peerId()) {
+      peer.failover().succeed(early.failover());
+    }
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());
     store.directory().releaseRange(region.getId());

@@ -37,10 +37,10 @@ public final class Failover {
   private final RaftNode node;
   private final Leadership leadership;
   private final WriteQueue writes;
-  private final LeaderStamp stamp = new LeaderStamp();
+  private LeaderStamp stamp = new LeaderStamp();
 
   /** Until then a leader may rely on what this peer acknowledged before it was restarted. */
-  private final long restartEmbargoNanos;
+  private long restartEmbargoNanos;
 
   private @Nullable RegionImage watched;
   private boolean scheduled;
@@ -59,6 +59,16 @@ public final class Failover {
     long embargo = mayOweLease ? replica.store().config().election().timeout().toNanos() : 0;
     this.restartEmbargoNanos = now + embargo;
     this.waitUntilNanos = restartEmbargoNanos;
+  }
+
+  /**
+   * Takes over from the uninitialized peer that a split replaces. Unlike after a restart, what that
+   * one acknowledged is known.
+   */
+  public void succeed(Failover early) {
+    stamp = early.stamp;
+    restartEmbargoNanos = early.restartEmbargoNanos;
+    waitUntilNanos = restartEmbargoNanos;
   }
 
   /** Has store liveness watch the region's current members. */
