@@ -16,6 +16,7 @@ import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.Remnants;
+import io.rutile.store.settings.ElectionConfig;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.settings.StoreMetrics;
 import io.rutile.store.snapshot.SnapshotRegistry;
@@ -107,12 +108,14 @@ public record StoreAssembly(
   }
 
   private static StoreLiveness liveness(StoreOptions options, long storeId) {
+    ElectionConfig election = options.config().election();
     return new StoreLiveness(
         new StoreLiveness.Identity(
             options.pd().clusterId(),
             storeId,
             options.seed(),
-            options.config().election().livenessTimeout()),
+            election.livenessTimeout(),
+            election.baseTick().multipliedBy(election.noticeTicks())),
         options.clock());
   }
 }

@@ -213,7 +213,7 @@ class FailoverTest {
   }
 
   @Test
-  void aLoneWriteCostsOneHeartbeatRoundAndALeaseRenewalNoMore() {
+  void aLoneWriteCostsOneHeartbeatRoundAndAReadNothing() {
     start(3, DEFAULTS);
     cluster.runNanos(20 * SECOND);
     long sent = cluster.network().sentCount();
@@ -223,8 +223,22 @@ class FailoverTest {
     assertThat(ReplicationTest.dump(cluster, 2)).hasSize(2);
     assertThat(client.get("b")).isEqualTo("2");
     cluster.runNanos(20 * SECOND);
-    assertThat(cluster.network().sentCount() - sent).isEqualTo(12);
+    assertThat(cluster.network().sentCount() - sent).isEqualTo(8);
     assertThat(sleeps(0) && sleeps(1) && sleeps(2)).isTrue();
+  }
+
+  @Test
+  void aHibernatedLeaseEndsBeforeAFollowerThatDoubtsMayVote() {
+    start(3, DEFAULTS);
+    cluster.runNanos(60 * SECOND);
+    assertThat(cluster.leased(0, region())).isTrue();
+    others(i -> cluster.network().cutRaft(cluster.storeId(i), cluster.storeId(0)));
+    others(i -> cluster.store(i).onStoreUnreachable(cluster.storeId(0)));
+    await(() -> !cluster.leased(0, region()), 15 * SECOND);
+    assertThat(leaders(1) + leaders(2)).isZero();
+    await(() -> leaders(1) + leaders(2) == 1, 60 * SECOND);
+    assertThat(leaders(0)).as("has not heard of the election").isOne();
+    assertThat(cluster.leased(0, region())).isFalse();
   }
 
   @Test

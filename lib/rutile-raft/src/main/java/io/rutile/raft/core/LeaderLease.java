@@ -17,7 +17,8 @@ import java.util.List;
  * that was committed. An only voter needs none.
  *
  * <p>Where voters may end their embargo early, the lease {@linkplain #restOn rests on} bounds that
- * end before they do.
+ * end before they do. It then outlasts its length for as long as all bounds report that the
+ * embargoes hold.
  *
  * <p>Threads: {@link #validAt} is for any thread, all else for the one that owns the node.
  */
@@ -30,9 +31,13 @@ public final class LeaderLease {
   private record Round(long number, long sentNanos) {}
 
   private final long term;
-  private long lengthNanos;
+  private volatile long lengthNanos;
   private final ArrayDeque<Round> rounds = new ArrayDeque<>(1);
   private volatile long expiryNanos = NONE;
+
+  /** When the last confirmed message was sent. Meaningful only while there is an expiry. */
+  private volatile long confirmedNanos;
+
   private volatile LeaseBound[] bounds = {};
   private List<Long> uncounted = List.of();
   private long validFromNanos = NONE;
@@ -67,9 +72,12 @@ public final class LeaderLease {
   public boolean validAt(long nowNanos) {
     LeaseBound[] limits = bounds;
     long held = expiryNanos;
-    boolean valid = held != NONE && nowNanos - held < 0;
+    boolean expired = nowNanos - held >= 0;
+    boolean valid = held != NONE && (!expired || limits.length > 0);
     for (LeaseBound limit : limits) {
-      valid &= limit.validAt(nowNanos);
+      valid &=
+          limit.validAt(nowNanos)
+              && (!expired || limit.prolongs(confirmedNanos, lengthNanos, nowNanos));
     }
     return valid && limits == bounds;
   }
@@ -153,6 +161,7 @@ public final class LeaderLease {
     long until = sentNanos + lengthNanos;
     long held = expiryNanos;
     if (held == NONE || until - held > 0) {
+      confirmedNanos = sentNanos;
       expiryNanos = until;
     }
   }

@@ -1,15 +1,27 @@
 package io.rutile.raft.core;
 
+import org.jspecify.annotations.Nullable;
+
 /**
  * A deadline that many {@link LeaderLease}s share: none of them is valid past it. One write extends
  * or ends them all.
+ *
+ * <p>It stands for one other store, and also tells whether the followers there still withhold their
+ * votes. While they do, a lease needs no messages of its own.
  *
  * <p>Threads: one thread writes, any thread reads.
  */
 public final class LeaseBound {
   private static final long ENDED = Long.MIN_VALUE;
 
+  /**
+   * Every follower that acknowledged a message sent after {@code sinceNanos} withholds its vote for
+   * {@code lengthNanos} from {@code checkedNanos}.
+   */
+  public record Embargo(long sinceNanos, long checkedNanos, long lengthNanos) {}
+
   private volatile long untilNanos = ENDED;
+  private volatile @Nullable Embargo embargo;
 
   public boolean validAt(long nowNanos) {
     long until = untilNanos;
@@ -22,5 +34,17 @@ public final class LeaseBound {
 
   public void end() {
     untilNanos = ENDED;
+  }
+
+  public void setEmbargo(Embargo current) {
+    embargo = current;
+  }
+
+  /** Whether acknowledgments of a message that was sent at {@code sentNanos} still hold. */
+  boolean prolongs(long sentNanos, long leaseNanos, long nowNanos) {
+    Embargo known = embargo;
+    return known != null
+        && sentNanos - known.sinceNanos() > 0
+        && nowNanos - known.checkedNanos() < Math.min(known.lengthNanos(), leaseNanos);
   }
 }

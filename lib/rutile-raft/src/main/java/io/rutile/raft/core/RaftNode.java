@@ -250,6 +250,11 @@ public final class RaftNode {
     peer.campaignsHeld = held;
   }
 
+  /** The ticks for which this follower will withhold its vote if it hears no more from a leader. */
+  public int embargoTicks() {
+    return peer.voteWithheldTicks;
+  }
+
   /** Whether a leader may still count on this peer not to vote. */
   public boolean withholdsVote() {
     return elections.withholdsVote();
@@ -439,7 +444,8 @@ public final class RaftNode {
 
   /**
    * Stops time for an idle peer: {@link #tick()} has no effect until {@link #wake()} or any input.
-   * A {@link LeaderLease} runs out meanwhile, unless the peer is the only voter.
+   * A {@link LeaderLease} runs out meanwhile, unless its bounds prolong it or the peer is the only
+   * voter.
    */
   public void quiesce() {
     peer.quiesced = true;

@@ -19,6 +19,11 @@ final class HeldSupport {
   /** Grants that answer requests up to this time are outdated. */
   private long answeredNanos;
 
+  private long doubts;
+
+  /** When this store learned of the neighbor's last doubt, or of its epoch. */
+  private long undoubtedNanos;
+
   HeldSupport(long incarnation, long nowNanos) {
     this.incarnation = incarnation;
     this.answeredNanos = nowNanos - 1;
@@ -44,7 +49,7 @@ final class HeldSupport {
   }
 
   /** Returns whether the grant renewed the support. */
-  boolean onGrant(SupportGrant grant, long timeoutNanos) {
+  boolean onGrant(SupportGrant grant, long nowNanos, long timeoutNanos) {
     long sentNanos = grant.getRequest().getSentNanos();
     if (grant.getRequest().getIncarnation() != incarnation || sentNanos - answeredNanos <= 0) {
       return false;
@@ -52,10 +57,16 @@ final class HeldSupport {
     if (!held || epoch != grant.getEpoch()) {
       bound.end();
       bound = new LeaseBound();
+      undoubtedNanos = nowNanos;
+    } else if (doubts != grant.getDoubts()) {
+      undoubtedNanos = nowNanos;
     }
+    doubts = grant.getDoubts();
     held = true;
     epoch = grant.getEpoch();
     answeredNanos = sentNanos;
+    bound.setEmbargo(
+        new LeaseBound.Embargo(undoubtedNanos, sentNanos, grant.getNoticeNanos() / 10 * 9));
     bound.extendTo(sentNanos + timeoutNanos / 10 * 9);
     return true;
   }

@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.proto.livenesspb.Heartbeat;
 import io.rutile.proto.livenesspb.SupportGrant;
 import io.rutile.store.liveness.LivenessView.State;
+import java.time.Duration;
 import java.util.List;
 
 /**
@@ -57,7 +58,8 @@ final class Neighbor {
     }
     if (standingDown) {
       noteRenewal(); // no grant is expected, so being heard is enough not to be down
-    } else if (heartbeat.hasGrant() && held.onGrant(heartbeat.getGrant(), timeoutNanos)) {
+    } else if (heartbeat.hasGrant()
+        && held.onGrant(heartbeat.getGrant(), clock.monotonicNanos(), timeoutNanos)) {
       legacy = false;
       noteRenewal();
     }
@@ -125,11 +127,11 @@ final class Neighbor {
   }
 
   /** Fills in the fields that are about this neighbor. */
-  void describe(Heartbeat.Builder heartbeat) {
+  void describe(Heartbeat.Builder heartbeat, long doubts, Duration notice) {
     heartbeat.setReleasedEpoch(held.releasedEpoch());
     SupportGrant grant = granted.grant();
     if (grant != null) {
-      heartbeat.setGrant(grant);
+      heartbeat.setGrant(grant.toBuilder().setDoubts(doubts).setNoticeNanos(notice.toNanos()));
     }
   }
 }

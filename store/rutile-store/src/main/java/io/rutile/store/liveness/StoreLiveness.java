@@ -12,6 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.concurrent.ConcurrentHashMap;
 import org.agrona.collections.Long2ObjectHashMap;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -53,8 +54,10 @@ public final class StoreLiveness implements Agent {
   /**
    * @param incarnation random, and different after every restart
    * @param timeout zero when the store does not take part
+   * @param notice how long a follower still withholds its vote after {@link #doubt}
    */
-  public record Identity(long clusterId, long storeId, long incarnation, Duration timeout) {}
+  public record Identity(
+      long clusterId, long storeId, long incarnation, Duration timeout, Duration notice) {}
 
   private sealed interface Input {
     record Received(Heartbeat heartbeat) implements Input {}
@@ -72,6 +75,7 @@ public final class StoreLiveness implements Agent {
   private final SupportEpochs epochs;
   private final Mailbox<Input> mailbox = new Mailbox<>();
   private final Map<Long, Neighbor> neighbors = new TreeMap<>();
+  private final Map<Long, Long> doubts = new ConcurrentHashMap<>();
   private @Nullable Host host;
   private volatile LivenessView view;
   private boolean unfit;
@@ -122,6 +126,14 @@ public final class StoreLiveness implements Agent {
   /** A store has refused heartbeats as unimplemented. */
   public void onUnsupported(long storeId) {
     offer(new Input.Unsupported(storeId));
+  }
+
+  /**
+   * A follower may soon vote against its leader on that store. No later heartbeat prolongs the
+   * leases that its acknowledgments gave.
+   */
+  public void doubt(long storeId) {
+    doubts.merge(storeId, 1L, Long::sum);
   }
 
   /** A store holds a replica of a region of this store. */
@@ -277,7 +289,7 @@ public final class StoreLiveness implements Agent {
     });
     neighbors.forEach((storeId, neighbor) -> {
       Heartbeat.Builder heartbeat = common.clone().setToStoreId(storeId);
-      neighbor.describe(heartbeat);
+      neighbor.describe(heartbeat, doubts.getOrDefault(storeId, 0L), self.notice());
       host().send(heartbeat.build());
     });
   }

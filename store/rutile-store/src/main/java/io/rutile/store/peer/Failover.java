@@ -82,6 +82,21 @@ public final class Failover {
     node.holdCampaigns(view().isStandingDown());
   }
 
+  /**
+   * Comes before each tick of the Raft node: a lease may rest on this follower until it gives
+   * notice.
+   */
+  void beforeRaftTick() {
+    if (node.embargoTicks() == replica.store().config().election().noticeTicks() + 1
+        || replica.isRecovering()) {
+      giveNotice();
+    }
+  }
+
+  private void giveNotice() {
+    replica.store().liveness().doubt(stamp.storeId());
+  }
+
   /** Passes a message to the Raft node, minding what it says about leaders and candidates. */
   void step(RaftMessage envelope, Message message) {
     MessageType type = message.getMsgType();
@@ -115,6 +130,7 @@ public final class Failover {
   /** The peer is destroyed; an attempt may still be scheduled. */
   void close() {
     closed = true;
+    giveNotice(); // A peer that is loaded again does not know whom it has acknowledged.
   }
 
   /** A client has asked this peer for something that only a leader can do. */

@@ -83,6 +83,7 @@ final class LeaderSupport {
     boolean wasCovered = covered;
     List<Long> wasDown = down;
     List<LeaseBound> oldBounds = bounds;
+    boolean membersChanged = image.confVer() != replica.image().confVer();
     view = current;
     image = replica.image();
     if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
@@ -92,7 +93,10 @@ final class LeaderSupport {
     covered = takesPart() && hasQuorum();
     down = downMembers();
     bounds = promises();
-    if (covered != wasCovered || !bounds.equals(oldBounds) || !down.equals(wasDown)) {
+    if (covered != wasCovered
+        || !bounds.equals(oldBounds)
+        || !down.equals(wasDown)
+        || (covered && membersChanged)) {
       // Messages of this turn may have left with the old stamps.
       bind(lease, replica.host().turnNanos() + 1);
     }

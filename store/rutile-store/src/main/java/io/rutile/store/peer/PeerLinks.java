@@ -50,9 +50,9 @@ final class PeerLinks {
         && !replica.image().isMember(before.getId())) {
       learnt.put(before.getId(), before);
     }
-    // A long-lived peer that kept each message's copy would make work for the garbage collector.
-    Peer member = replica.image().peer(sender.getId());
     if (before == null || before.getId() != sender.getId()) {
+      // A long-lived peer that kept each message's copy would make work for the garbage collector.
+      Peer member = replica.image().peer(sender.getId());
       lastSender = member != null ? member : sender;
     }
   }

@@ -82,6 +82,7 @@ public final class PeerTimers {
   private void runAwake() {
     catchUp();
     parts.hibernation.tick();
+    parts.failover.beforeRaftTick();
     node.tick();
     parts.leaderWatch.tick();
     parts.maintenance.tick();

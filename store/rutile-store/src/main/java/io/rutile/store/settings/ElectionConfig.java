@@ -151,4 +151,9 @@ public record ElectionConfig(
     return Math.min(
         maxLeaderLease.toNanos(), LeaderLease.length(electionTicks, baseTick.toNanos()));
   }
+
+  /** How long before its vote embargo ends a follower tells its leader's store. */
+  public int noticeTicks() {
+    return electionTicks / 2;
+  }
 }

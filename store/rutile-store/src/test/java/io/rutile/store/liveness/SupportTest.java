@@ -43,18 +43,18 @@ class SupportTest {
     long requested = clock.monotonicNanos();
     SupportGrant grant = request(REQUESTER);
     clock.advanceTo(requested + 5 * TIMEOUT);
-    held.onGrant(grant, TIMEOUT);
+    held.onGrant(grant, clock.monotonicNanos(), TIMEOUT);
     assertThat(held.bound().validAt(requested + 900 * MILLI - 1)).isTrue();
     assertThat(held.bound().validAt(requested + 900 * MILLI)).isFalse();
   }
 
   @Test
   void aLateGrantDoesNotReviveReleasedSupport() {
-    held.onGrant(request(REQUESTER), TIMEOUT);
+    held.onGrant(request(REQUESTER), clock.monotonicNanos(), TIMEOUT);
     clock.advanceTo(clock.monotonicNanos() + MILLI);
     SupportGrant late = request(REQUESTER);
     held.release(clock.monotonicNanos());
-    assertThat(held.onGrant(late, TIMEOUT)).isFalse();
+    assertThat(held.onGrant(late, clock.monotonicNanos(), TIMEOUT)).isFalse();
     assertThat(held.isHeld()).isFalse();
   }
 
@@ -71,9 +71,9 @@ class SupportTest {
   void anotherIncarnationWaitsForThePromiseAndCannotUseIt() {
     SupportGrant earlier = request(REQUESTER - 1);
     assertThat(request(REQUESTER)).isEqualTo(earlier);
-    assertThat(held.onGrant(earlier, TIMEOUT)).isFalse();
+    assertThat(held.onGrant(earlier, clock.monotonicNanos(), TIMEOUT)).isFalse();
     tickUntilWithdrawn();
-    assertThat(held.onGrant(request(REQUESTER), TIMEOUT)).isTrue();
+    assertThat(held.onGrant(request(REQUESTER), clock.monotonicNanos(), TIMEOUT)).isTrue();
   }
 
   @Test

@@ -105,7 +105,7 @@ public final class LivenessSim {
   }
 
   private void play(int leader, int one, int other) {
-    switch (random.nextInt(9)) {
+    switch (random.nextInt(10)) {
       case 0 -> isolate(leader, one, other);
       case 1 -> pause(random.nextInt(STORES));
       case 2 -> flapHeartbeats(leader, one, other);
@@ -122,6 +122,7 @@ public final class LivenessSim {
         splitConnections(leader, one, other);
         restart(other, "1s");
       }
+      case 8 -> wakeFollowers(leader, one, other);
       default -> restart(random.nextInt(STORES), TIMEOUTS.get(random.nextInt(TIMEOUTS.size())));
     }
   }
@@ -173,6 +174,16 @@ public final class LivenessSim {
   private void splitConnections(int leader, int answering, int supporting) {
     network.cutHeartbeats(id(leader), id(answering));
     cutRaft(leader, supporting);
+    runFor(LONG_NANOS);
+  }
+
+  /** The leader hibernates with its lease, and hears only liveness heartbeats from then on. */
+  private void wakeFollowers(int leader, int... followers) {
+    pass(LONG_NANOS);
+    cutRaft(leader, followers);
+    for (int follower : followers) {
+      cluster.store(follower).onStoreUnreachable(id(leader));
+    }
     runFor(LONG_NANOS);
   }
 

@@ -101,6 +101,12 @@ class LivenessSimTest {
             PEER + "LeaderStamp",
             "onLeaderMessage",
             atStart(LivenessSimTest::returnIfUnstamped)),
+        new Mutant("a follower votes without notice", PEER + "Failover", "giveNotice", doNothing()),
+        new Mutant(
+            "a doubt leaves old acknowledgments in force",
+            RAFT + "LeaseBound",
+            "prolongs",
+            returnBoolean(true)),
         new Mutant(
             "a restart ends the promises",
             PEER + "PeerStart",
