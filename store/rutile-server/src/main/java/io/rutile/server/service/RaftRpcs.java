@@ -3,6 +3,7 @@ package io.rutile.server.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
+import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
@@ -23,6 +24,7 @@ import java.io.IOException;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -31,24 +33,38 @@ import org.slf4j.LoggerFactory;
  * What other stores send: Raft messages, snapshots, and questions about who leads.
  *
  * <p>Messages go straight to the store's mailboxes from the event loop. Snapshot chunks are written
- * to files, which may block, so each is written by {@code files} and the next is asked for only
+ * to files, which may block, so each is written by {@code blocking} and the next is asked for only
  * when it is on its way to the disk.
  */
 final class RaftRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(RaftRpcs.class);
 
   private final Store store;
-  private final Executor files;
+  private final Executor blocking;
   private final OpenStreams streams;
 
   /**
-   * @param files runs file writes, one task per chunk
+   * @param blocking runs file writes, one task per chunk, and passes over all regions
    * @param streams those that other stores keep open
    */
-  RaftRpcs(Store store, Executor files, OpenStreams streams) {
+  RaftRpcs(Store store, Executor blocking, OpenStreams streams) {
     this.store = store;
-    this.files = files;
+    this.blocking = blocking;
     this.streams = streams;
+  }
+
+  /** For a call that may visit every region, which takes too long for an event loop. */
+  <R> void answerOffLoop(StreamObserver<R> call, Supplier<R> answer) {
+    Async.whenComplete(
+        CompletableFuture.supplyAsync(answer, blocking),
+        (response, failure) -> {
+          if (failure == null) {
+            call.onNext(response);
+            call.onCompleted();
+          } else {
+            call.onError(failure);
+          }
+        });
   }
 
   /** Which of the leaders the peers here follow. */
@@ -199,7 +215,7 @@ final class RaftRpcs {
                 task.run();
                 return done;
               },
-              files);
+              blocking);
     }
 
     private void step(Runnable action) {

@@ -113,7 +113,7 @@ public final class StoreServices implements AutoCloseable {
                 new Storage(parts.storage().raw(), parts.storage().txn(), parts.unlogged()),
                 parts.queries()::serve,
                 new SplitRpc(store, parts.apiVersion()),
-                new RaftRpcs(store, blocking, streams),
+                new RaftRpcs(store, handlers, streams),
                 context),
             () ->
                 new ImportSstService(parts.importer(), handlers)

@@ -136,14 +136,12 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
 
   @Override
   public void checkLeader(CheckLeaderRequest request, StreamObserver<CheckLeaderResponse> call) {
-    call.onNext(raft.checkLeader(request));
-    call.onCompleted();
+    raft.answerOffLoop(call, () -> raft.checkLeader(request));
   }
 
   @Override
   public void getStoreSafeTS(StoreSafeTSRequest request, StreamObserver<StoreSafeTSResponse> call) {
-    call.onNext(raft.storeSafeTs(request));
-    call.onCompleted();
+    raft.answerOffLoop(call, () -> raft.storeSafeTs(request));
   }
 
   private <Q extends Message, R> void serve(

@@ -2,7 +2,6 @@ package io.rutile.store.loop;
 
 import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.PeerCommand;
-import java.util.Collection;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;
@@ -11,41 +10,45 @@ import org.jspecify.annotations.Nullable;
  * Gives the regions that a loop leads to other stores, before this one stops: they would else be
  * without a leader for an election timeout. Owned by: the store loop.
  *
- * <p>Every tick those that still lead are asked again. A region that nobody else can lead, since
- * its other peers are dead or it has none, is not waited for.
+ * <p>A transfer pauses writes, so the peers are asked in paced sweeps, until none leads. A region
+ * that nobody else can lead, since its other peers are dead or it has none, is not waited for.
  */
 final class HandOver {
   private final Set<Peer> leading = new HashSet<>();
+  private final PeerVisits visits;
   private @Nullable Runnable done;
+  private boolean sweeping;
+
+  HandOver(PeerVisits visits) {
+    this.visits = visits;
+  }
 
   /**
    * @param whenDone runs when no region is left that another store could lead
    */
-  void begin(Collection<Peer> peers, Runnable whenDone) {
+  void begin(Runnable whenDone) {
     done = whenDone;
-    ask(peers);
+    tick();
   }
 
-  void tick(Collection<Peer> peers) {
-    if (done != null) {
-      ask(peers);
+  void tick() {
+    if (done != null && !sweeping) {
+      sweeping = true;
+      visits.sweepSlowly(this, this::ask, () -> sweeping = false);
     }
   }
 
-  private void ask(Collection<Peer> peers) {
-    leading.clear();
-    for (Peer peer : peers) {
-      if (peer.isLeader()) {
-        leading.add(peer);
-        peer.on(new PeerCommand.HandOver(peer.regionId(), () -> leading.remove(peer)));
-      }
+  private void ask(Peer peer) {
+    if (peer.isLeader()) {
+      leading.add(peer);
+      peer.on(new PeerCommand.HandOver(peer.regionId(), () -> leading.remove(peer)));
     }
   }
 
   /** At the end of each turn, in which some may have ceased to lead. */
   void look() {
     Runnable waiting = done;
-    if (waiting == null) {
+    if (waiting == null || sweeping) {
       return;
     }
     leading.removeIf(peer -> !peer.isLeader());

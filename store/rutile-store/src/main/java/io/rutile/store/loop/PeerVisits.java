@@ -51,6 +51,11 @@ final class PeerVisits {
     ticks.add(peer);
   }
 
+  /** Visits all peers at a pace at which other servers can absorb their messages. */
+  void sweepSlowly(Object reason, Consumer<Peer> visit, Runnable done) {
+    sweeps.start(reason, PACE_NANOS, visit, done);
+  }
+
   long nextNanos() {
     return Math.min(ticks.nextNanos(), Math.min(sweeps.nextNanos(), failovers.nextNanos()));
   }

@@ -60,7 +60,7 @@ public final class StoreLoop implements Agent, PeerHost {
   private List<Peer> driving = new ArrayList<>();
   private final Outbound outbound;
   private final LoopLog log;
-  private final HandOver handOver = new HandOver();
+  private final HandOver handOver;
   private final PeerVisits visits;
   private @Nullable Peer current;
   private boolean crowded;
@@ -75,6 +75,7 @@ public final class StoreLoop implements Agent, PeerHost {
     this.outbound = new Outbound(index, links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
     this.visits = new PeerVisits(store, peers.values(), this::visit);
+    this.handOver = new HandOver(visits);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());
     this.turnNanos = store.clock().monotonicNanos();
   }
@@ -162,7 +163,7 @@ public final class StoreLoop implements Agent, PeerHost {
     current = null;
     visits.tick();
     awaited.retry();
-    handOver.tick(peers.values());
+    handOver.tick();
     links.onTick().accept(index);
   }
 
@@ -216,7 +217,7 @@ public final class StoreLoop implements Agent, PeerHost {
         boolean free = !peers.containsKey(id) && !removing.contains(id);
         RecoveredRegions.found(store, order, free, mailbox);
       }
-      case StoreCommand.LeaveAll order -> handOver.begin(peers.values(), order.done());
+      case StoreCommand.LeaveAll order -> handOver.begin(order.done());
       case StoreCommand.Removed removed -> onRemoved(removed.regionId());
     }
   }

@@ -12,6 +12,7 @@ import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
 import io.rutile.raft.tracker.ProgressState;
 import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.FileSnapshotSource;
 import io.rutile.store.snapshot.SnapshotFiles;
@@ -136,7 +137,7 @@ final class PeerSnapshots {
   private boolean isStoreDown(long peerId) {
     io.rutile.proto.metapb.Peer peer = links.find(peerId);
     return peer != null
-        && replica.store().liveness().view().downStores().contains(peer.getStoreId());
+        && replica.store().liveness().view().state(peer.getStoreId()) == LivenessView.State.DOWN;
   }
 
   private void askForPlace(long to) {

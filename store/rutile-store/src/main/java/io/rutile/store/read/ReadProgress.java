@@ -6,8 +6,8 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import java.util.Collection;
 import java.util.Objects;
-import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -81,17 +81,21 @@ public final class ReadProgress {
    * meaning no bound; those that have none yet are left out. 0 when there is no other.
    */
   public long safeTs(byte[] start, byte[] end) {
-    Stream<RegionHandle> handles =
+    Collection<RegionHandle> handles =
         start.length == 0 && end.length == 0
-            ? directory.handles().stream()
+            ? directory.handles()
             : directory.overlapping(start, end).stream()
                 .map(image -> directory.handle(image.id()))
-                .filter(Objects::nonNull);
-    return handles
-        .map(RegionHandle::view)
-        .mapToLong(view -> view == null ? 0 : view.safeTs().get())
-        .filter(safeTs -> safeTs != 0)
-        .min()
-        .orElse(0);
+                .filter(Objects::nonNull)
+                .toList();
+    long least = 0;
+    for (RegionHandle handle : handles) {
+      ReadView view = handle.view();
+      long safeTs = view == null ? 0 : view.safeTs().get();
+      if (safeTs != 0 && (least == 0 || safeTs < least)) {
+        least = safeTs;
+      }
+    }
+    return least;
   }
 }

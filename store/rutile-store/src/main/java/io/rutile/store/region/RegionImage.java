@@ -5,7 +5,6 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
-import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -126,11 +125,6 @@ public final class RegionImage {
       }
     }
     return new RegionImage(changed, member);
-  }
-
-  /** Ids of all members. */
-  public List<Long> peerIds() {
-    return region.getPeersList().stream().map(Peer::getId).toList();
   }
 
   public static boolean isVoter(Peer peer) {
