@@ -128,6 +128,7 @@ public final class PdServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdServer.class);
 
   private static final long START_MILLIS = 30_000;
+  private static final long POLL_MILLIS = 10;
   private static final long LINGER_MILLIS = 5_000;
   private static final long RESIGN_MILLIS = 1_000;
   private static final long SHUTDOWN_GRACE_MILLIS = 500;
@@ -352,6 +353,7 @@ public final class PdServer implements AutoCloseable {
         .maxConnections(Math.min(ConnectionLimit.shareOfOpenFiles(2), RequestLimits.CONNECTIONS))
         .config(RequestLimits.grpc())
         .memoryQuota(inFlight)
+        .maxReadBytes(RequestLimits.READ_BYTES)
         .maxRequestBytes(RequestLimits.MESSAGE_BYTES)
         .routes(routes(members, etcd.quota()))
         .interceptor(check)
@@ -433,10 +435,16 @@ public final class PdServer implements AutoCloseable {
   /** Waits until this member leads and clients can learn of it. */
   private void awaitServing(CompletableFuture<Throwable> failure) {
     BooleanSupplier done = () -> failure.isDone() || (isLeader() && isPublished());
-    boolean settled = await(done, START_MILLIS);
-    // Loading takes time in proportion to the number of regions.
-    while (!settled && cycle.isLoading() && !Thread.currentThread().isInterrupted()) {
-      settled = await(done, START_MILLIS);
+    long sinceNanos = clock.monotonicNanos();
+    boolean settled;
+    while (!(settled = await(done, POLL_MILLIS)) && !Thread.currentThread().isInterrupted()) {
+      // Loading has no time limit, because it grows with the number of regions.
+      if (cycle.isLoading()) {
+        sinceNanos = clock.monotonicNanos();
+      } else if (clock.monotonicNanos() - sinceNanos
+          > TimeUnit.MILLISECONDS.toNanos(START_MILLIS)) {
+        break;
+      }
     }
     if (!settled || failure.isDone()) {
       close();
@@ -465,11 +473,11 @@ public final class PdServer implements AutoCloseable {
   private static boolean await(BooleanSupplier condition, long millis) {
     CountDownLatch never = new CountDownLatch(1);
     try {
-      for (long waited = 0; waited < millis; waited += 10) {
+      for (long waited = 0; waited < millis; waited += POLL_MILLIS) {
         if (condition.getAsBoolean()) {
           return true;
         }
-        never.await(10, TimeUnit.MILLISECONDS);
+        never.await(POLL_MILLIS, TimeUnit.MILLISECONDS);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

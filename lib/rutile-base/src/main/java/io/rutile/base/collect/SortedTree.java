@@ -3,7 +3,9 @@ package io.rutile.base.collect;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.Numbers;
 import java.util.Arrays;
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
@@ -44,6 +46,26 @@ public final class SortedTree<V> {
   @SuppressWarnings("unchecked") // It holds nothing of any type.
   public static <V> SortedTree<V> empty() {
     return (SortedTree<V>) EMPTY;
+  }
+
+  /** Builds a tree in linear time. The items' keys must be strictly ascending. */
+  public static <T, V> SortedTree<V> ofSorted(
+      List<T> items, Function<T, byte[]> key, Function<T, V> value) {
+    return new SortedTree<>(build(items, 0, items.size(), key, value));
+  }
+
+  private static <T, V> @Nullable Node<V> build(
+      List<T> items, int from, int to, Function<T, byte[]> key, Function<T, V> value) {
+    if (from == to) {
+      return null;
+    }
+    int middle = (from + to) >>> 1;
+    T item = items.get(middle);
+    return new Node<>(
+        key.apply(item),
+        value.apply(item),
+        build(items, from, middle, key, value),
+        build(items, middle + 1, to, key, value));
   }
 
   public int size() {
@@ -123,12 +145,12 @@ public final class SortedTree<V> {
     if (node == null) {
       return true;
     }
-    if (Arrays.compareUnsigned(node.key, start) < 0) {
+    if (start.length > 0 && Arrays.compareUnsigned(node.key, start) < 0) {
       return forEachFrom(node.right, start, visitor);
     }
     return forEachFrom(node.left, start, visitor)
         && visitor.test(node.value)
-        && forEachFrom(node.right, start, visitor);
+        && forEachFrom(node.right, Bytes.EMPTY, visitor);
   }
 
   /**

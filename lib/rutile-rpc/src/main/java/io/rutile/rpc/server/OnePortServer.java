@@ -14,6 +14,7 @@ import io.grpc.protobuf.services.HealthStatusManager;
 import io.grpc.protobuf.services.ProtoReflectionServiceV1;
 import io.netty.channel.ChannelHandler;
 import io.netty.channel.ChannelOption;
+import io.netty.channel.FixedRecvByteBufAllocator;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.access.AccessControl;
 import io.rutile.rpc.buffers.NetworkBuffers;
@@ -157,6 +158,7 @@ public final class OnePortServer implements AutoCloseable {
     private final Set<String> direct = new HashSet<>();
     private final Set<String> peerPaths = new HashSet<>();
     private int maxRequestBytes = Integer.MAX_VALUE;
+    private int maxReadBytes;
     private int maxConnections =
         Math.min(
             ConnectionLimit.shareOfOpenFiles(8),
@@ -222,6 +224,15 @@ public final class OnePortServer implements AutoCloseable {
     /** By default, the keepalive time plus its timeout. */
     Builder stallTimeout(Duration timeout) {
       this.stallTimeout = timeout;
+      return this;
+    }
+
+    /**
+     * Limits what an event loop reads from one connection before it serves the others; by default a
+     * megabyte. Ignored by a server with {@linkplain #direct direct} methods.
+     */
+    public Builder maxReadBytes(int bytes) {
+      this.maxReadBytes = bytes;
       return this;
     }
 
@@ -421,6 +432,11 @@ public final class OnePortServer implements AutoCloseable {
           .maxInboundMessageSize(messageBytesMax(limit))
           .withOption(ChannelOption.SO_REUSEADDR, true)
           .withChildOption(ChannelOption.TCP_NODELAY, true);
+      if (maxReadBytes > 0) {
+        builder.withChildOption(
+            ChannelOption.RECVBUF_ALLOCATOR,
+            new FixedRecvByteBufAllocator(maxReadBytes).maxMessagesPerRead(1));
+      }
     }
   }
 }

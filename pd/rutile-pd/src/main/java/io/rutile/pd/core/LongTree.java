@@ -2,7 +2,10 @@ package io.rutile.pd.core;
 
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.collect.SortedTree;
+import java.util.List;
 import java.util.function.BiConsumer;
+import java.util.function.Function;
+import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -19,6 +22,12 @@ public final class LongTree<V> {
 
   public static <V> LongTree<V> empty() {
     return new LongTree<>(SortedTree.empty());
+  }
+
+  /** See {@link SortedTree#ofSorted}. */
+  static <T, V> LongTree<V> ofSorted(List<T> items, ToLongFunction<T> key, Function<T, V> value) {
+    return new LongTree<>(
+        SortedTree.ofSorted(items, item -> Numbers.longBytes(key.applyAsLong(item)), value));
   }
 
   public int size() {

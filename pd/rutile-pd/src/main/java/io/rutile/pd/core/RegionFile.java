@@ -125,14 +125,8 @@ public final class RegionFile implements RegionStorage {
 
   @Override
   public RegionImage load() {
-    RegionImage image = RegionImage.EMPTY;
-    for (Region meta : live.values()) {
-      RegionInfo region = RegionInfo.inherited(meta, null);
-      if (image.staleness(region) == null) {
-        image = image.put(region);
-      }
-    }
-    return image;
+    return RegionImage.ofInherited(
+        live.values().stream().map(meta -> RegionInfo.inherited(meta, null)));
   }
 
   @Override

@@ -3,10 +3,15 @@ package io.rutile.pd.core;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Peer;
 import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
+import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -27,6 +32,60 @@ public record RegionImage(
   public static final RegionImage EMPTY =
       new RegionImage(
           RegionTree.EMPTY, LongTree.empty(), LongTree.empty(), 0, SupersededRegions.NONE);
+
+  /**
+   * Builds a map in bulk, which is several times faster than one {@link #put} per region. Where
+   * regions overlap, the newer one wins.
+   *
+   * @param regions {@linkplain RegionInfo#inherited inherited} ones, with distinct IDs
+   */
+  public static RegionImage ofInherited(Stream<RegionInfo> regions) {
+    List<RegionInfo> disjoint = new ArrayList<>();
+    List<RegionInfo> overlapping = new ArrayList<>();
+    regions
+        .sorted(Comparator.comparing(RegionInfo::startKey, Bytes.ORDER))
+        .forEachOrdered(region -> {
+          boolean overlaps = !disjoint.isEmpty() && disjoint.getLast().endsAfter(region.startKey());
+          // An empty range could share its start key with the next region.
+          (overlaps || !region.endsAfter(region.startKey()) ? overlapping : disjoint).add(region);
+        });
+    RegionTree tree = RegionTree.ofSorted(disjoint);
+    disjoint.sort((one, other) -> Long.compareUnsigned(one.id(), other.id()));
+    RegionImage image =
+        new RegionImage(
+            tree,
+            LongTree.ofSorted(disjoint, RegionInfo::id, region -> region),
+            indexByStore(disjoint),
+            0,
+            SupersededRegions.NONE);
+    for (RegionInfo region : overlapping) {
+      if (image.staleness(region) == null) {
+        image = image.put(region);
+      }
+    }
+    return image;
+  }
+
+  private static LongTree<StoreRegions> indexByStore(List<RegionInfo> inIdOrder) {
+    Map<Long, StoreRegions.Inherited> stores = new HashMap<>();
+    Set<Long> seen = new HashSet<>();
+    for (RegionInfo region : inIdOrder) {
+      Long id = region.id();
+      seen.clear();
+      for (Peer peer : region.peers()) {
+        if (seen.add(peer.getStoreId())) {
+          stores
+              .computeIfAbsent(peer.getStoreId(), _ -> new StoreRegions.Inherited())
+              .add(id, peer);
+        }
+      }
+    }
+    LongTree<StoreRegions> index = LongTree.empty();
+    for (Map.Entry<Long, StoreRegions.Inherited> store : stores.entrySet()) {
+      index = index.put(store.getKey(), store.getValue().build());
+    }
+    return index;
+  }
 
   public int size() {
     return byId.size();

@@ -21,6 +21,10 @@ public final class RegionTree {
     this.byStartKey = byStartKey;
   }
 
+  static RegionTree ofSorted(List<RegionInfo> regions) {
+    return new RegionTree(SortedTree.ofSorted(regions, RegionInfo::startKey, region -> region));
+  }
+
   public int size() {
     return byStartKey.size();
   }

@@ -1,6 +1,8 @@
 package io.rutile.pd.core;
 
 import io.rutile.proto.metapb.Peer;
+import java.util.ArrayList;
+import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -25,6 +27,28 @@ public record StoreRegions(
   public static final StoreRegions NONE =
       new StoreRegions(
           LongTree.empty(), LongTree.empty(), LongTree.empty(), LongTree.empty(), 0, 0, 0);
+
+  /** Collects a store's inherited regions, which have no leader, size or pending peer. */
+  static final class Inherited {
+    private final List<Long> followers = new ArrayList<>();
+    private final List<Long> learners = new ArrayList<>();
+    private int witnesses;
+
+    /** Regions must be added in the order of their IDs. */
+    void add(Long regionId, Peer peer) {
+      (RegionInfo.isLearner(peer) ? learners : followers).add(regionId);
+      witnesses += peer.getIsWitness() ? 1 : 0;
+    }
+
+    StoreRegions build() {
+      return new StoreRegions(
+          LongTree.empty(), setOf(followers), setOf(learners), LongTree.empty(), 0, 0, witnesses);
+    }
+
+    private static LongTree<Boolean> setOf(List<Long> ids) {
+      return LongTree.ofSorted(ids, id -> id, _ -> Boolean.TRUE);
+    }
+  }
 
   public int leaderCount() {
     return leaders.size();

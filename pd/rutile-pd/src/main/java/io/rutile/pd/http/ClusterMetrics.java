@@ -118,6 +118,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
 
   private static void readRegions(Sink sink, ClusterImage image) {
     int replicas = image.config().replication().maxReplicas();
+    List<StoreInfo> removing = image.liveStores().stream().filter(StoreInfo::isRemoving).toList();
     long[] counts = new long[6];
     image
         .regions()
@@ -125,7 +126,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
         .forEach(
             new byte[0],
             region -> {
-              count(image, region, replicas, counts);
+              count(removing, region, replicas, counts);
               return true;
             });
     String[] types = {
@@ -143,15 +144,15 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     sink.put("pd_regions_status", Map.of(TYPE, "miss_peer_region_count"), counts[0]);
   }
 
-  private static void count(ClusterImage image, RegionInfo region, int replicas, long[] counts) {
+  private static void count(
+      List<StoreInfo> removing, RegionInfo region, int replicas, long[] counts) {
     counts[0] += region.peers().size() < replicas ? 1 : 0;
     counts[1] += region.peers().size() > replicas ? 1 : 0;
     counts[2] += region.downPeers().isEmpty() ? 0 : 1;
     counts[3] += region.pendingPeers().isEmpty() ? 0 : 1;
     boolean leaves =
-        region.peers().stream()
-            .map(peer -> image.store(peer.getStoreId()))
-            .anyMatch(store -> store != null && store.isRemoving());
+        !removing.isEmpty()
+            && removing.stream().anyMatch(store -> region.peerOnStore(store.id()) != null);
     counts[4] += leaves ? 1 : 0;
     counts[5] += region.sizeMib() <= 1 ? 1 : 0;
   }

@@ -124,7 +124,10 @@ public final class LeaderCycle implements AutoCloseable {
     return now != null && lease.isValid(now.term()) ? now : null;
   }
 
-  /** Whether this member has been elected, and is loading the cluster's state. */
+  /**
+   * Whether this member has been elected, and is loading the cluster's state. Retries after a
+   * failure do not count.
+   */
   public boolean isLoading() {
     return loading;
   }
@@ -215,6 +218,7 @@ public final class LeaderCycle implements AutoCloseable {
     MetaKv own = meta.inTerm(term);
     long id = establishClusterId(own.exempt());
     Timestamps serving = started;
+    boolean firstAttempt = serving == null;
     if (serving == null) {
       serving = new Timestamps(term, id, startOracle(own, id, term));
       started = serving;
@@ -222,7 +226,7 @@ public final class LeaderCycle implements AutoCloseable {
         serve(serving);
       }
     }
-    loading = true;
+    loading = firstAttempt;
     try {
       load(term, id, own, serving);
     } finally {

@@ -50,16 +50,18 @@ final class SchedulingEvents {
     List<Long> oldStores = new ArrayList<>();
     regions
         .byId()
-        .forEach((id, region) -> {
-          RegionInfo before = previous.region(id);
-          long oldStore = before == null ? 0 : before.leaderStoreId();
-          if (oldStore != 0
-              && region.isReported()
-              && region.leaderStoreId() != oldStore
-              && !scheduled.contains(id)) {
-            oldStores.add(oldStore);
-          }
-        });
+        .forEachNotIn(
+            previous.byId(),
+            (id, region) -> {
+              RegionInfo before = previous.region(id);
+              long oldStore = before == null ? 0 : before.leaderStoreId();
+              if (oldStore != 0
+                  && region.isReported()
+                  && region.leaderStoreId() != oldStore
+                  && !scheduled.contains(id)) {
+                oldStores.add(oldStore);
+              }
+            });
     if (oldStores.isEmpty()) {
       return List.of();
     }

@@ -23,6 +23,12 @@ public final class RequestLimits {
   /** Four for each member of the largest cluster. */
   public static final int PEER_CONNECTIONS = 256;
 
+  /**
+   * About 50 region heartbeats. After a failover every store sends a full window of them, and
+   * lookups and timestamps share their event loops.
+   */
+  public static final int READ_BYTES = 8 << 10;
+
   /** The flow-control window, which a paused stream fills with requests. */
   private static final int WINDOW_BYTES = 256 << 10;
 

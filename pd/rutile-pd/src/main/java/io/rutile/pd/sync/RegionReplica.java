@@ -69,11 +69,9 @@ public final class RegionReplica implements RegionStorage {
   }
 
   private static RegionImage withoutHeartbeats(RegionImage map) {
-    RegionImage inherited = RegionImage.EMPTY;
-    for (RegionInfo region : map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY)) {
-      inherited = inherited.put(RegionInfo.inherited(region.meta(), region.leaderHint()));
-    }
-    return inherited;
+    return RegionImage.ofInherited(
+        map.tree().overlaps(Bytes.EMPTY, Bytes.EMPTY).stream()
+            .map(region -> RegionInfo.inherited(region.meta(), region.leaderHint())));
   }
 
   /** Takes constant time, because the caller may have to start serving timestamps next. */

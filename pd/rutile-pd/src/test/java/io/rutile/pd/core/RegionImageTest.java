@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.RegionEpoch;
 import java.nio.charset.StandardCharsets;
@@ -176,6 +177,46 @@ class RegionImageTest {
     assertThat(image.staleness(RegionInfo.inherited(recreated.meta(), null))).isNotNull();
     assertThat(image.staleness(recreated)).isNull();
     assertThat(image.put(recreated).find(key(25))).isNull();
+  }
+
+  @Test
+  void aBulkLoadEqualsOnePutPerRegion() {
+    Random random = new Random(1);
+    List<RegionInfo> regions = new ArrayList<>();
+    for (int key = 0; key < KEYS; key++) {
+      Region.Builder meta =
+          region(random.nextLong(), key, key + 1, 2, 1 + key % 3).meta().toBuilder();
+      meta.addPeersBuilder()
+          .setStoreId(1 + key % 4)
+          .setRole(PeerRole.Learner)
+          .setIsWitness(key % 5 == 0);
+      regions.add(RegionInfo.inherited(meta.build(), meta.getPeers(0)));
+    }
+    // From before a split, and from after a merge.
+    regions.add(RegionInfo.inherited(region(1, 5, 9, 1, 1).meta(), null));
+    regions.add(RegionInfo.inherited(region(2, 20, 24, 3, 1).meta(), null));
+    RegionImage expected = RegionImage.EMPTY;
+    for (RegionInfo region : regions) {
+      expected = expected.staleness(region) == null ? expected.put(region) : expected;
+    }
+
+    for (int round = 0; round < 10; round++) {
+      Collections.shuffle(regions, random);
+      assertThat(contents(RegionImage.ofInherited(regions.stream()))).isEqualTo(contents(expected));
+    }
+  }
+
+  private static List<Object> contents(RegionImage image) {
+    List<Object> all = new ArrayList<>(image.tree().overlaps(key(0), key(KEYS)));
+    image.byId().forEach((id, _) -> all.add(image.region(id)));
+    image
+        .byStore()
+        .forEach((store, held) -> {
+          all.add(List.of(store, held.leaderCount(), held.witnesses()));
+          held.followers().forEach((id, _) -> all.add("follower " + id));
+          held.learners().forEach((id, _) -> all.add("learner " + id));
+        });
+    return all;
   }
 
   @Test
