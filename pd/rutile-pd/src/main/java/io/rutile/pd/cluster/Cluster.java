@@ -75,6 +75,7 @@ public final class Cluster implements AutoCloseable {
   private final RegionCapacity regionCapacity;
   private final ReplicationMode replicationMode;
   private final StoreProgress storeProgress = new StoreProgress();
+  private final RepairCopies repairCopies = new RepairCopies();
 
   private Cluster(
       Clock clock,
@@ -459,6 +460,11 @@ public final class Cluster implements AutoCloseable {
   public void reportBuckets(Buckets buckets) {
     loop.offer(new ClusterCommand.BucketsReport(buckets));
     onLoop(coordinator -> {});
+  }
+
+  /** See {@link RepairCopies}. */
+  public boolean isRepairing() {
+    return repairCopies.areInFlight(image(), placement.current());
   }
 
   /** Lowest version of all stores. */

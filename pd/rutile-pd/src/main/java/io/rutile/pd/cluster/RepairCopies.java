@@ -8,19 +8,39 @@ import io.rutile.pd.schedule.placement.PlacementRule;
 import io.rutile.pd.schedule.placement.RuleRole;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.proto.metapb.Peer;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Tells whether a new peer is waiting for the data of a region that lacks redundancy. Stores then
  * stop pacing all snapshots, because a repair also queues behind the moves of other senders: at the
  * receiver, and for PD's limits.
+ *
+ * <p>Every store heartbeat asks, and the answer takes a pass over all stores, so it is cached for
+ * longer in a larger cluster. Thread-safe.
  */
-public final class RepairCopies {
+final class RepairCopies {
   /** Well above max-pending-peer-count. A store with more is catching up, and gets no new peers. */
   private static final int MAX_PENDING_PER_STORE = 256;
 
-  private RepairCopies() {}
+  private static final long CACHE_NANOS_PER_STORE = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long MAX_CACHE_NANOS = TimeUnit.SECONDS.toNanos(2);
 
-  public static boolean areInFlight(ClusterImage image, RuleSet placement) {
+  private record Answer(boolean inFlight, long expiryNanos) {}
+
+  private volatile @Nullable Answer cached;
+
+  boolean areInFlight(ClusterImage image, RuleSet placement) {
+    Answer answer = cached;
+    if (answer == null || image.nowNanos() - answer.expiryNanos >= 0) {
+      long nanos = Math.min(MAX_CACHE_NANOS, CACHE_NANOS_PER_STORE * image.stores().size());
+      answer = new Answer(search(image, placement), image.nowNanos() + nanos);
+      cached = answer;
+    }
+    return answer.inFlight;
+  }
+
+  private static boolean search(ClusterImage image, RuleSet placement) {
     var replication = image.config().replication();
     RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
     return image.liveStores().stream()

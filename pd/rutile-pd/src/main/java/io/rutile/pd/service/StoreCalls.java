@@ -3,7 +3,6 @@ package io.rutile.pd.service;
 import io.grpc.Status;
 import io.rutile.pd.cluster.Cluster;
 import io.rutile.pd.cluster.LeaderSession;
-import io.rutile.pd.cluster.RepairCopies;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.proto.pdpb.GetAllStoresRequest;
 import io.rutile.proto.pdpb.GetAllStoresResponse;
@@ -75,7 +74,7 @@ public final class StoreCalls {
             .setReplicationStatus(cluster.replicationMode().status())
             .setClusterVersion(cluster.version().toString())
             .setState(store.meta().getNodeState())
-            .setRepairing(RepairCopies.areInFlight(cluster.image(), cluster.placement().current()))
+            .setRepairing(cluster.isRepairing())
             .setReleased(cluster.recovery().release(request));
     RecoveryPlan plan = cluster.recovery().heard(request);
     return plan == null ? response.build() : response.setRecoveryPlan(plan).build();
