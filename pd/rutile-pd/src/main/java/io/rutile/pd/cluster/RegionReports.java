@@ -26,7 +26,8 @@ final class RegionReports {
     long seconds = intervalSeconds(report, known);
     long size = mib(report.getApproximateSize());
     long keys = report.getApproximateKeys();
-    if (size == 0) {
+    boolean measured = size != 0;
+    if (!measured) {
       size = known == null || known.sizeMib() == 0 ? 1 : known.sizeMib();
       keys = known == null ? keys : known.flow().keys();
     }
@@ -39,6 +40,7 @@ final class RegionReports {
             report.getKeysRead(),
             size,
             keys,
+            measured,
             mib(report.getApproximateKvSize()),
             mib(report.getApproximateColumnarKvSize()),
             cpu,

@@ -8,6 +8,7 @@ import org.jspecify.annotations.Nullable;
  * Size and traffic of a region, as reported for one interval.
  *
  * @param sizeMib approximate size; at least 1 once reported
+ * @param measured false if the leader has reported no size yet, so that an earlier one stands in
  * @param intervalSeconds length of the interval that the traffic belongs to, 0 when unknown
  * @param cpuPercent CPU use of the region's reads, in percent of one core
  */
@@ -18,6 +19,7 @@ public record RegionFlow(
     long keysRead,
     long sizeMib,
     long keys,
+    boolean measured,
     long kvSizeMib,
     long columnarKvSizeMib,
     long cpuPercent,
@@ -26,7 +28,7 @@ public record RegionFlow(
     @Nullable Buckets buckets) {
 
   public static final RegionFlow NONE =
-      new RegionFlow(0, 0, 0, 0, 0, 0, 0, 0, 0, 0, QueryStats.getDefaultInstance(), null);
+      new RegionFlow(0, 0, 0, 0, 0, 0, false, 0, 0, 0, 0, QueryStats.getDefaultInstance(), null);
 
   public RegionFlow withSize(long mib, long keyCount) {
     return new RegionFlow(
@@ -36,6 +38,7 @@ public record RegionFlow(
         keysRead,
         mib,
         keyCount,
+        measured,
         kvSizeMib,
         columnarKvSizeMib,
         cpuPercent,
@@ -52,6 +55,7 @@ public record RegionFlow(
         keysRead,
         sizeMib,
         keys,
+        measured,
         kvSizeMib,
         columnarKvSizeMib,
         cpuPercent,

@@ -4,7 +4,6 @@ import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.core.StoreRegions;
 import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.pd.schedule.checker.DamagedPeers;
 import io.rutile.pd.schedule.checker.JointStateChecker;
@@ -45,11 +44,7 @@ import org.slf4j.LoggerFactory;
 /**
  * The scheduling side of the cluster loop: moves operators on with each heartbeat, patrols the
  * regions with the checkers a slice at a time, and runs each scheduler at its own pace, which slows
- * down while it finds nothing to do.
- *
- * <p>After a start nothing is decided until most regions of each store were heard of, or some
- * minutes have passed: what a store holds beyond the map would look like room for more. Balancing
- * waits for all regions, because one that has not reported has no size and no leader.
+ * down while it finds nothing to do. After a start, it waits for {@link MapReadiness}.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -60,12 +55,6 @@ public final class SchedulingCoordinator implements Coordinator {
   private static final int MAX_URGENT = 4096;
 
   private static final int BACKLOG_CHECKS_PER_TICK = 32;
-
-  private static final double PREPARED_SHARE = 0.8;
-  private static final long PREPARE_NANOS = 300_000_000_000L;
-
-  /** Two region heartbeats. A region that is silent for longer has probably lost its quorum. */
-  private static final long COMPLETE_NANOS = 120_000_000_000L;
 
   private final OperatorController operators;
   private final LongSupplier ids;
@@ -78,7 +67,6 @@ public final class SchedulingCoordinator implements Coordinator {
   private final HotBuckets hotBuckets = new HotBuckets();
   private final Supplier<RuleSet> rules;
   private final Supplier<RegionLabels> labels;
-  private long startNanos;
   private final Patrol patrol;
   private final Stalls stalls;
   private final RebalanceForecast rebalance;
@@ -97,9 +85,7 @@ public final class SchedulingCoordinator implements Coordinator {
   /** By store, the result of {@link DamagedPeers#firstReported} for its last heartbeat. */
   private final Map<Long, Map<Long, Long>> firstReported = new HashMap<>();
 
-  private boolean prepared;
-  private long preparedNanos;
-  private boolean complete;
+  private MapReadiness readiness;
   private boolean recovering;
   private long nowNanos;
 
@@ -119,7 +105,7 @@ public final class SchedulingCoordinator implements Coordinator {
     this.random = random;
     this.rules = rules;
     this.labels = labels;
-    this.startNanos = startNanos;
+    this.readiness = new MapReadiness(startNanos);
     this.nowNanos = startNanos;
     this.patrol = new Patrol(startNanos);
     this.stalls = new Stalls(this, startNanos);
@@ -208,9 +194,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   /** The map is as empty as after a start: nothing is decided until it is filled again. */
   public void prepareAgain() {
-    prepared = false;
-    complete = false;
-    startNanos = nowNanos;
+    readiness = new MapReadiness(nowNanos);
   }
 
   public Planning planning(ClusterImage image) {
@@ -269,6 +253,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   @Override
   public void onRegion(ClusterImage image, RegionInfo region) {
+    readiness.onRegion(region);
     hot.report(region, image.nowNanos());
     operators.dispatch(image, region);
   }
@@ -338,7 +323,7 @@ public final class SchedulingCoordinator implements Coordinator {
     mergeChecker.tick(image);
     stalls.tick(image);
     rebalance.tick(image, operators);
-    if (isHalted(image) || !isPrepared(image)) {
+    if (isHalted(image) || !readiness.update(image)) {
       return;
     }
     Planning planning = planning(image);
@@ -347,45 +332,10 @@ public final class SchedulingCoordinator implements Coordinator {
     long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
     patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
-      if (!run.scheduler().balances() || isComplete(image)) {
+      if (readiness.admits(run.scheduler(), nowNanos)) {
         run.runWhenDue(planning);
       }
     }
-  }
-
-  private boolean isPrepared(ClusterImage image) {
-    if (!prepared) {
-      prepared = image.nowNanos() - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE);
-      preparedNanos = image.nowNanos();
-    }
-    return prepared;
-  }
-
-  private boolean isComplete(ClusterImage image) {
-    if (!complete) {
-      complete = image.nowNanos() - preparedNanos > COMPLETE_NANOS || isHeard(image, 1);
-    }
-    return complete;
-  }
-
-  /**
-   * Whether that share of the map was reported, and of each store that share of the regions that it
-   * says it has. Stores that are silent are not waited for once they had the time to be heard.
-   */
-  private boolean isHeard(ClusterImage image, double share) {
-    boolean early = image.nowNanos() - startNanos <= StoreInfo.DISCONNECT_NANOS;
-    long led = 0;
-    for (StoreInfo store : image.liveStores()) {
-      StoreRegions known = image.regions().onStore(store.id());
-      led += known.leaderCount();
-      boolean awaited = early || !store.isDisconnected(image.nowNanos());
-      // A corrupt peer may be removed already, although its store still counts it.
-      int expected = store.stats().getRegionCount() - store.damagedRegions().size();
-      if (awaited && (!store.hasReported() || known.regionCount() < expected * share)) {
-        return false;
-      }
-    }
-    return led > 0 && led >= image.regions().size() * share;
   }
 
   /** Checks some regions before the patrol comes to them. */

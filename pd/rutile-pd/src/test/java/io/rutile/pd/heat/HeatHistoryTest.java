@@ -45,7 +45,7 @@ class HeatHistoryTest {
               .build();
       RegionFlow flow =
           new RegionFlow(
-              bytes.in(i), 0, 0, 0, 1, 1, 0, 0, 0, 60, QueryStats.getDefaultInstance(), null);
+              bytes.in(i), 0, 0, 0, 1, 1, true, 0, 0, 0, 60, QueryStats.getDefaultInstance(), null);
       regions = regions.put(RegionInfo.ofMeta(meta, null).withFlow(flow));
     }
     return new ClusterImage(PdConfig.DEFAULT, LongTree.empty(), regions, 0);

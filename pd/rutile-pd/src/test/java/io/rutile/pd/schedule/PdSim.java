@@ -37,12 +37,14 @@ import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.Consumer;
 import java.util.function.DoubleSupplier;
+import java.util.function.Function;
 import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
 
@@ -141,6 +143,9 @@ final class PdSim {
 
   /** Sees every region heartbeat. */
   Consumer<RegionHeartbeatRequest> onReport = _ -> {};
+
+  /** What PD receives of a region heartbeat. */
+  Function<RegionHeartbeatRequest, Optional<RegionHeartbeatRequest>> delivery = Optional::of;
 
   RuleSet rules;
   RegionLabels labels = RegionLabels.EMPTY;
@@ -388,7 +393,10 @@ final class PdSim {
   void send(RegionHeartbeatRequest report) {
     if (isConnected(report.getLeader().getStoreId())) {
       onReport.accept(report);
-      loop.offer(new ClusterCommand.RegionReport(report, order -> true, () -> {}));
+      delivery
+          .apply(report)
+          .ifPresent(received ->
+              loop.offer(new ClusterCommand.RegionReport(received, order -> true, () -> {})));
     }
   }
 

@@ -66,6 +66,9 @@ public final class MergeChecker {
     if (!isSmall(config, region)) {
       return Proposal.nothing("region is too large to merge");
     }
+    if (hasStaleSize(region)) {
+      return Proposal.nothing("region's leader has not measured it yet");
+    }
     if (!RegionMerge.isSound(planning, region)) {
       return Proposal.nothing("region is unhealthy or not fully replicated");
     }
@@ -82,6 +85,14 @@ public final class MergeChecker {
   public static boolean isSmall(ScheduleConfig config, RegionInfo region) {
     return region.sizeMib() <= config.maxMergeRegionSize()
         && region.flow().keys() <= config.effectiveMaxMergeRegionKeys();
+  }
+
+  /**
+   * Whether the size is an earlier leader's, which a merge would pass on. The least size does not
+   * count, because Rutile 0.4 reports none for an empty region.
+   */
+  private static boolean hasStaleSize(RegionInfo region) {
+    return !region.flow().measured() && region.sizeMib() > 1;
   }
 
   /** Whether a store might split the merged region. An empty region adds nothing to the other. */
@@ -111,6 +122,7 @@ public final class MergeChecker {
       Planning planning, RegionInfo region, @Nullable RegionInfo target) {
     return target != null
             && !RegionMerge.isBoundaryBetween(planning, region, target)
+            && !hasStaleSize(target)
             && !wouldSplitAgain(planning.image(), region, target)
             && !splitNanos.containsKey(target.id())
             && !planning.isHot(target)

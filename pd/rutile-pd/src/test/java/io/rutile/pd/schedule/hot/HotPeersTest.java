@@ -27,7 +27,8 @@ class HotPeersTest {
 
   private void report(long id, long bytes) {
     var meta = PdHarness.region(id, "", "", 1, 1);
-    var flow = new RegionFlow(bytes, 0, 0, 0, 1, 0, 0, 0, 0, 1, RegionFlow.NONE.queries(), null);
+    var flow =
+        new RegionFlow(bytes, 0, 0, 0, 1, 0, true, 0, 0, 0, 1, RegionFlow.NONE.queries(), null);
     hot.report(RegionInfo.ofMeta(meta, meta.getPeers(0)).withFlow(flow), 0);
   }
 }

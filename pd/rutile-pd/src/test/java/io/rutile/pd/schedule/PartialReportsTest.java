@@ -1,0 +1,103 @@
+package io.rutile.pd.schedule;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.config.PdConfig;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
+import java.util.Map;
+import java.util.Optional;
+import org.junit.jupiter.api.Test;
+
+/** PD draws no conclusions from regions that have yet to report, or to report a size. */
+class PartialReportsTest {
+  private static final int REGIONS = 200;
+
+  private static PdSim cluster(PdConfig config, int regions, long... stores) {
+    PdSim sim = new PdSim(config, 1);
+    for (long store : stores) {
+      sim.addStore(store);
+    }
+    sim.spreadRegions(regions, 3, stores);
+    sim.ticksPerSecond = 1;
+    sim.runSeconds(5);
+    return sim;
+  }
+
+  private static PdSim afterFailover() {
+    PdSim sim = cluster(PdConfig.DEFAULT, REGIONS, 1, 2, 3, 4, 5);
+    sim.failOver();
+    return sim;
+  }
+
+  private static RegionHeartbeatRequest withoutSize(RegionHeartbeatRequest report) {
+    return report.toBuilder().clearApproximateSize().clearApproximateKeys().build();
+  }
+
+  @Test
+  void balancingWaitsWhileReportsKeepArriving() {
+    PdSim sim = afterFailover();
+    // The reports of store 1 take over six minutes.
+    sim.delivery =
+        report ->
+            Optional.of(report)
+                .filter(_ ->
+                    report.getLeader().getStoreId() != 1
+                        || 2 * report.getRegion().getId() < sim.second());
+
+    sim.runSeconds(2 * REGIONS + 30);
+
+    assertThat(sim.leaderSpread().least()).isEqualTo(REGIONS / 5);
+    assertThat(sim.orders).isZero();
+  }
+
+  @Test
+  void aSilentRegionDelaysBalancingByTwoMinutes() {
+    PdSim sim = afterFailover();
+    sim.delivery = report -> Optional.of(report).filter(_ -> report.getRegion().getId() != 1);
+    sim.addStore(6);
+
+    sim.runSeconds(120);
+    assertThat(sim.orders).isZero();
+    sim.runSeconds(40);
+    assertThat(sim.orders).isPositive();
+  }
+
+  @Test
+  void noReplicaMovesWhileRestartedStoresMeasureTheirRegions() {
+    PdSim sim = afterFailover();
+    sim.delivery =
+        report ->
+            Optional.of(
+                sim.second() < 40 + 10 * report.getLeader().getStoreId()
+                    ? withoutSize(report)
+                    : report);
+
+    sim.runSeconds(160);
+    assertThat(sim.orders).isZero();
+
+    sim.addStore(6);
+    sim.runSeconds(20);
+    assertThat(sim.store(6).regionCount).isPositive();
+  }
+
+  @Test
+  void aMergeDoesNotPassOnTheSizeFromBeforeARestart() {
+    PdSim sim =
+        cluster(
+            PdConfig.DEFAULT.with(Map.of("schedule", Map.of("split-merge-interval", "1s"))),
+            2,
+            1,
+            2,
+            3);
+    sim.regionMib = 0;
+    sim.delivery =
+        report -> Optional.of(report.getRegion().getId() == 1 ? withoutSize(report) : report);
+    sim.runSeconds(60);
+    assertThat(sim.regions).hasSize(2);
+
+    sim.delivery = Optional::of;
+    sim.runSeconds(60);
+    assertThat(sim.regions).hasSize(1);
+    assertThat(sim.image().regions().totalSizeMib()).isEqualTo(1);
+  }
+}
