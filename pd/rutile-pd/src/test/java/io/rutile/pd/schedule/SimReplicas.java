@@ -84,6 +84,9 @@ final class SimReplicas {
   private final Map<Long, Double> noise = new HashMap<>();
   private final Set<Long> changed = new TreeSet<>();
 
+  /** Regions whose leader has refused a write for lack of space, and so steps down. */
+  private final Set<Long> refusing = new TreeSet<>();
+
   /** Regions whose next periodic report would differ from the last one. */
   private final Set<Long> news = new TreeSet<>();
 
@@ -172,6 +175,20 @@ final class SimReplicas {
     sim.traffic.keySet().forEach(this::serve);
     servedSecond = sim.second();
     noise.clear();
+    refusing.stream().filter(sim.regions::containsKey).forEach(this::handOver);
+    refusing.clear();
+  }
+
+  private void handOver(long id) {
+    List<Peer> fit =
+        sim.regions.get(id).getPeersList().stream()
+            .filter(peer ->
+                peer.getRole() == PeerRole.Voter && sim.store(peer.getStoreId()).acceptsLeaders())
+            .toList();
+    if (!fit.isEmpty() && !sim.store(sim.leaders.get(id)).acceptsWrites()) {
+      sim.leaders.put(id, fit.get(random.nextInt(fit.size())).getStoreId());
+      changed.add(id);
+    }
   }
 
   private void serve(long id) {
@@ -190,6 +207,10 @@ final class SimReplicas {
     PdSim.Traffic load = mean.times(seconds * factor);
     for (RegionLoad counters : List.of(leader.handle.load(), sim.store(leader.store).loadOf(id))) {
       counters.onGets(load.gets(), load.keysRead(), load.bytesRead());
+    }
+    if (load.bytesWritten() > 0 && !sim.store(leader.store).acceptsWrites()) {
+      refusing.add(id);
+      return;
     }
     leader.handle.load().onWritten(load.keysWritten(), load.keysWritten(), load.bytesWritten());
     for (Peer peer : counted.get(id).region.getPeersList()) {

@@ -27,6 +27,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
+import java.util.function.LongUnaryOperator;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Tag;
@@ -105,6 +106,10 @@ class SimReportsTest {
     transferTo(third);
     assertAlikeAfter(15, "a full store that refuses the leader");
 
+    refuseWriteOn(1);
+    assertAlikeAfter(35, "a full leader that has refused a write");
+    assertThat(simulated.getLeader().getStoreId()).isEqualTo(real.storeId(0));
+
     real.crash(2);
     sim.dead.add(third.getStoreId());
     assertAlikeAfter(12, "a silent peer");
@@ -148,17 +153,34 @@ class SimReportsTest {
     sim.obeying.obey(order.build());
   }
 
+  private RegionContext context() {
+    return RegionContext.of(
+        Context.newBuilder()
+            .setRegionId(regionId)
+            .setRegionEpoch(reported().getRegion().getRegionEpoch())
+            .setPeer(reported().getLeader())
+            .build());
+  }
+
+  private void refuseWriteOn(int store) {
+    real.disk(store).fill(Usage.ALREADY_FULL);
+    WriteBatchData batch = WriteBatchData.of(List.of(new Modify.Put(Cf.DEFAULT, KEY, KEY)));
+    var write = real.store(store).propose(context(), batch).toCompletableFuture();
+    real.runNanos(SECOND);
+    assertThat(write).isCompletedExceptionally();
+
+    LongUnaryOperator free = sim.freeBytes;
+    sim.freeBytes = id -> id == real.storeId(store) ? 0 : free.applyAsLong(id);
+    sim.traffic.put(regionId, new PdSim.Traffic(0, 0, 0, KEY.length, 1));
+    sim.runSeconds(10);
+    sim.traffic.clear();
+  }
+
   private void serveRequests() {
     int bytes = 16 << 10;
     sim.replicas.resize(regionId, bytes);
     sim.traffic.put(regionId, new PdSim.Traffic(bytes, 1, 1, bytes, 1));
-    RegionContext context =
-        RegionContext.of(
-            Context.newBuilder()
-                .setRegionId(regionId)
-                .setRegionEpoch(reported().getRegion().getRegionEpoch())
-                .setPeer(reported().getLeader())
-                .build());
+    RegionContext context = context();
     for (int second = 0; second < 22; second++) {
       Modify put =
           new Modify.Put(

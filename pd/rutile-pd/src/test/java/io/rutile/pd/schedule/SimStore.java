@@ -73,10 +73,7 @@ final class SimStore implements DiskSpace {
 
   @Override
   public Usage usage() {
-    long available = availableBytes();
-    return available <= RESERVE_BYTES / 2
-        ? Usage.ALREADY_FULL
-        : available <= RESERVE_BYTES ? Usage.ALMOST_FULL : Usage.NORMAL;
+    return Usage.of(availableBytes(), RESERVE_BYTES);
   }
 
   private Condition condition() {
@@ -89,6 +86,10 @@ final class SimStore implements DiskSpace {
 
   boolean acceptsLeaders() {
     return isAlive() && Admission.acceptsLeaders(condition(), usage());
+  }
+
+  boolean acceptsWrites() {
+    return Admission.acceptsWrites(usage());
   }
 
   boolean acceptsSnapshots() {

@@ -108,13 +108,6 @@ final class FileDiskSpace implements DiskSpace {
     long used = taken.usedBytes;
     long capacity = configuredCapacity == 0 ? total : Math.min(configuredCapacity, total);
     long available = Math.max(0, Math.min(free - taken.promisedBytes, capacity - used));
-    return new Reading(capacity, available, used, usageAt(available));
-  }
-
-  private Usage usageAt(long available) {
-    if (available <= reservedBytes / 2) {
-      return Usage.ALREADY_FULL;
-    }
-    return available <= reservedBytes ? Usage.ALMOST_FULL : Usage.NORMAL;
+    return new Reading(capacity, available, used, Usage.of(available, reservedBytes));
   }
 }

@@ -23,6 +23,13 @@ public interface DiskSpace {
   enum Usage {
     NORMAL,
     ALMOST_FULL,
-    ALREADY_FULL
+    ALREADY_FULL;
+
+    public static Usage of(long availableBytes, long reservedBytes) {
+      if (availableBytes <= reservedBytes / 2) {
+        return ALREADY_FULL;
+      }
+      return availableBytes <= reservedBytes ? ALMOST_FULL : NORMAL;
+    }
   }
 }
