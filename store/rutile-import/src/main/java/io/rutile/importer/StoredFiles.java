@@ -1,6 +1,7 @@
 package io.rutile.importer;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.file.Directories;
 import io.rutile.engine.api.Cf;
@@ -69,7 +70,7 @@ public final class StoredFiles implements ImportedFiles {
             .add(link == null ? folder.file(file) : link);
       }
       boolean move = links.size() == files.size();
-      byFamily.forEach((cf, ofFamily) -> engine.ingest(cf, ofFamily, move));
+      byFamily.forEach((cf, ofFamily) -> engine.ingest(cf, KeyRange.ALL, ofFamily, move));
       return true;
     } catch (ImportException e) {
       LOG.atError()

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
@@ -59,7 +60,7 @@ class IngestTest {
           writer.put(SimClient.bytes("z" + key), SimClient.bytes(key));
           writer.finish();
         }
-        engine.ingest(Cf.DEFAULT, List.of(sst), true);
+        engine.ingest(Cf.DEFAULT, KeyRange.ALL, List.of(sst), true);
       }
       return true;
     }

@@ -1,5 +1,6 @@
 package io.rutile.engine.api;
 
+import io.rutile.base.bytes.KeyRange;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Optional;
@@ -75,8 +76,8 @@ public abstract class ForwardingEngine extends ForwardingReader implements KvEng
   }
 
   @Override
-  public void ingest(Cf cf, List<Path> files, boolean move) {
-    engine.ingest(cf, files, move);
+  public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
+    engine.ingest(cf, range, files, move);
   }
 
   @Override

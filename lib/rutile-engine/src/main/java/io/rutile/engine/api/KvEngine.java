@@ -67,13 +67,12 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     return DataFiles.PLAIN;
   }
 
-  /** Adds the files atomically; they are moved, not copied, when {@code move}. */
-  void ingest(Cf cf, List<Path> files, boolean move);
-
-  /** The same for files whose keys all lie in a range, which spares what is cached of others. */
-  default void ingestWithin(KeyRange range, Cf cf, List<Path> files, boolean move) {
-    ingest(cf, files, move);
-  }
+  /**
+   * Adds the files atomically; they are moved, not copied, when {@code move}.
+   *
+   * @param range must contain all their keys; caches and indexes of other keys stay valid
+   */
+  void ingest(Cf cf, KeyRange range, List<Path> files, boolean move);
 
   /**
    * Whether compaction is so far behind that ingests should wait: their files would pile up in L0

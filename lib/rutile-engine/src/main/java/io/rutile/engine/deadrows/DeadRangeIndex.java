@@ -63,6 +63,10 @@ public final class DeadRangeIndex implements WriteTracker {
       return range.end();
     }
 
+    KeyRange onDisk() {
+      return new KeyRange(KeyCodec.dataKey(start()), KeyCodec.dataKey(end()));
+    }
+
     Entry part(byte[] start, byte[] end) {
       return new Entry(new DeadRanges.Range(start, end, range.deletedTs()), confirmed, horizon);
     }
@@ -110,11 +114,11 @@ public final class DeadRangeIndex implements WriteTracker {
       return Pending.NONE;
     }
     long write = numberWrite();
-    clear();
+    forget(range);
     return succeeded -> endWrite(write);
   }
 
-  /** Numbers a write, which then calls {@link #onPut} or {@link #clear} before it is visible. */
+  /** Numbers a write, which then calls {@link #onPut} or {@link #forget} before it is visible. */
   private synchronized long numberWrite() {
     long write = lastWrite + 1;
     lastWrite = write;
@@ -145,8 +149,9 @@ public final class DeadRangeIndex implements WriteTracker {
     }
   }
 
-  private synchronized void clear() {
-    entries = List.of();
+  /** Drops the entries that overlap a range of on-disk keys. */
+  private synchronized void forget(KeyRange changed) {
+    entries = entries.stream().filter(entry -> !entry.onDisk().overlaps(changed)).toList();
   }
 
   /** The ranges for a snapshot that is taken after this call. */

@@ -1,5 +1,6 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CompactionCost;
@@ -367,7 +368,7 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public void ingest(Cf cf, List<Path> files, boolean move) {
+  public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
     if (files.isEmpty()) {
       return;
     }

@@ -277,10 +277,10 @@ public final class StagedEngine extends ForwardingEngine {
   }
 
   @Override
-  public void ingest(Cf cf, List<Path> files, boolean move) {
+  public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
     ingestions.writeLock().lock();
     try {
-      changeFiles(cf, KeyRange.ALL, () -> engine.ingest(cf, files, move));
+      changeFiles(cf, range, () -> engine.ingest(cf, range, files, move));
     } finally {
       ingestions.writeLock().unlock();
     }

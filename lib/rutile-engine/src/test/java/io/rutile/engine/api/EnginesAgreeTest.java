@@ -3,6 +3,7 @@ package io.rutile.engine.api;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.engine.rocks.RocksConfig;
@@ -112,8 +113,8 @@ class EnginesAgreeTest {
       first.finish();
       second.finish();
     }
-    rocks.ingest(cf, List.of(one), true);
-    memory.ingest(cf, List.of(other), true);
+    rocks.ingest(cf, KeyRange.ALL, List.of(one), true);
+    memory.ingest(cf, KeyRange.ALL, List.of(other), true);
   }
 
   private static void compareGet(

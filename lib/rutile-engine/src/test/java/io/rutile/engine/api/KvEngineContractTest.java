@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.index.IndexOptions;
 import io.rutile.engine.index.IndexedEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
@@ -242,7 +243,7 @@ class KvEngineContractTest {
       writer.put(bytes("a"), bytes("new"));
       writer.finish();
     }
-    Thread taking = new Thread(() -> engine().ingest(Cf.WRITE, List.of(file), false));
+    Thread taking = new Thread(() -> engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false));
     engine()
         .betweenIngestions(() -> {
           taking.start();
@@ -282,7 +283,7 @@ class KvEngineContractTest {
       assertThat(cursor.seekToFirst()).isTrue();
       assertThat(cursor.key()).isEqualTo(bytes("a"));
     }
-    engine().ingest(Cf.WRITE, List.of(file), true);
+    engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), true);
     assertThat(keys(engine(), Cf.WRITE)).containsExactly("a", "c");
     assertThat(get(engine(), Cf.WRITE, "a")).isEqualTo("new");
     assertThat(file).doesNotExist();
@@ -296,7 +297,7 @@ class KvEngineContractTest {
       writer.finish();
     }
     assertCounted(() -> put(Cf.WRITE, "a", "value"));
-    assertCounted(() -> engine().ingest(Cf.WRITE, List.of(file), false));
+    assertCounted(() -> engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false));
     assertCounted(() -> {
       try (WriteBatch batch = engine().newWriteBatch()) {
         batch.deleteRange(Cf.WRITE, bytes("a"), bytes("z"));

@@ -194,7 +194,7 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   @Override
-  public synchronized void ingest(Cf cf, List<Path> files, boolean move) {
+  public synchronized void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
     requireOpen();
     SortedTree<byte[]> tree = current.tree(cf);
     for (Path file : files) {

@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.SstWriter;
@@ -149,7 +150,7 @@ class CrashRecoveryTest {
       writer.put(KEY, value);
       writer.finish();
     }
-    engine.ingest(cf, List.of(file), true);
+    engine.ingest(cf, KeyRange.ALL, List.of(file), true);
     expected.put(cf, value);
   }
 

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.engine.api.Cf;
@@ -112,7 +113,7 @@ class EncryptedEngineTest {
       byte[] written = Files.readAllBytes(file);
       for (int attempt = 0; attempt < 2; attempt++) {
         Path link = Files.createLink(directory.resolve("link.sst"), file);
-        engine.ingest(Cf.DEFAULT, List.of(link), true);
+        engine.ingest(Cf.DEFAULT, KeyRange.ALL, List.of(link), true);
         assertThat(file).hasBinaryContent(written);
       }
     }

@@ -3,6 +3,7 @@ package io.rutile.engine.rocks;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
@@ -70,7 +71,7 @@ class RowFilterTest {
         }
         writer.finish();
       }
-      engine.ingest(Cf.WRITE, List.of(file), true);
+      engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), true);
 
       ReadCounters before = engine.readCounters();
       for (int row = 0; row < rows; row += rows / lookups) {

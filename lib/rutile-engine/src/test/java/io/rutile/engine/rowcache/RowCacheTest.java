@@ -439,7 +439,7 @@ class RowCacheTest {
                 KeyCodec.dataKey(random.nextBoolean() ? bytes(first) : version(first, 5)),
                 KeyCodec.dataKey(bytes(keys.get(to))));
         try (EngineSnapshot before = engine.snapshot()) {
-          engine.ingestWithin(range, Cf.WRITE, List.of(), false);
+          engine.ingest(Cf.WRITE, range, List.of(), false);
           if (random.nextBoolean()) {
             engine.maintain();
           }

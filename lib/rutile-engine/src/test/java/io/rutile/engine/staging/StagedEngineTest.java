@@ -3,6 +3,7 @@ package io.rutile.engine.staging;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
@@ -88,7 +89,7 @@ class StagedEngineTest {
     }
 
     @Override
-    public void ingest(Cf cf, List<Path> files, boolean move) {
+    public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
       super.write(ingested, false);
     }
   }
@@ -237,7 +238,7 @@ class StagedEngineTest {
     EncodedBatch batch = batch(random);
     if (random.nextInt(50) == 0) {
       ingested = batch;
-      engine.ingest(Cf.LOCK, List.of(), false);
+      engine.ingest(Cf.LOCK, KeyRange.ALL, List.of(), false);
     } else {
       engine.write(batch, random.nextInt(30) == 0);
     }

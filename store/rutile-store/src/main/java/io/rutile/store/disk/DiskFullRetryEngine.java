@@ -16,7 +16,7 @@ import java.util.List;
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class DiskFullRetryEngine extends ForwardingEngine {
-  private final KvEngine engine;
+
   private final StoreDisk disk;
   private final DiskActivity activity;
 
@@ -25,7 +25,7 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
    */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
-    this.engine = engine;
+
     this.disk = disk;
     this.activity = activity;
   }
@@ -46,12 +46,7 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
   }
 
   @Override
-  public void ingest(Cf cf, List<Path> files, boolean move) {
-    disk.persist(() -> super.ingest(cf, files, move));
-  }
-
-  @Override
-  public void ingestWithin(KeyRange range, Cf cf, List<Path> files, boolean move) {
-    disk.persist(() -> engine.ingestWithin(range, cf, files, move));
+  public void ingest(Cf cf, KeyRange range, List<Path> files, boolean move) {
+    disk.persist(() -> super.ingest(cf, range, files, move));
   }
 }

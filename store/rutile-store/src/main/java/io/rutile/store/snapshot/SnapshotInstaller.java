@@ -97,7 +97,7 @@ public final class SnapshotInstaller {
         parts.forEach(part -> copy(engine, cf, part));
       } else {
         List<Path> links = SnapshotFiles.links(directory, key, parts);
-        engine.ingestWithin(range, cf, links == null ? parts : links, links != null);
+        engine.ingest(cf, range, links == null ? parts : links, links != null);
       }
     });
     try (WriteBatch batch = engine.newWriteBatch()) {

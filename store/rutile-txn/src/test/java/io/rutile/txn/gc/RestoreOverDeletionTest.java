@@ -3,6 +3,7 @@ package io.rutile.txn.gc;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.engine.api.Cf;
@@ -110,7 +111,7 @@ class RestoreOverDeletionTest {
       }
       writer.finish();
     }
-    engine.ingest(Cf.WRITE, List.of(file), true);
+    engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), true);
   }
 
   private static byte[] version(int row, long commitTs) {

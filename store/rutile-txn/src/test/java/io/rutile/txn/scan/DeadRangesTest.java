@@ -3,6 +3,7 @@ package io.rutile.txn.scan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.memory.OffHeap;
@@ -111,7 +112,7 @@ class DeadRangesTest {
       writer.put(version(50, ++now), record(WriteType.PUT));
       writer.finish();
     }
-    engine.ingest(Cf.WRITE, List.of(file), false);
+    engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false);
 
     assertThat(scanNow()).containsExactly(50);
   }

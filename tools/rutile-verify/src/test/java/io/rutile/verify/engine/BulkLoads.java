@@ -237,7 +237,7 @@ final class BulkLoads {
       if (ingests && !entries(cf).isEmpty()) {
         Path file = f.directory.resolve(f.nextSerial() + ".sst");
         writeSst(cf, file);
-        engine.ingest(cf, List.of(file), true);
+        engine.ingest(cf, KeyRange.ALL, List.of(file), true);
       } else {
         try (WriteBatch batch = engine.newWriteBatch()) {
           entries(cf).forEach((key, value) -> batch.put(cf, key, value));

@@ -231,7 +231,7 @@ class MergingIteratorTest {
       }
       writer.finish();
     }
-    engine.ingest(Cf.WRITE, List.of(file), true);
+    engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), true);
   }
 
   /**
