@@ -141,9 +141,8 @@ final class DeletedSpace {
   }
 
   private boolean stillExists(Garbage garbage) {
-    byte[] key = garbage.file().smallest();
-    return catalog.files(families[garbage.range().cf().ordinal()], key, Bytes.next(key)).stream()
-        .anyMatch(file -> file.name().equals(garbage.file().name()));
+    Sst file = garbage.file();
+    return catalog.contains(families[garbage.range().cf().ordinal()], file.name(), file.smallest());
   }
 
   private long fileBytes(Span span) {

@@ -9,6 +9,7 @@ import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.EngineException;
 import io.rutile.engine.api.FileIntegrity;
 import io.rutile.engine.handle.UseGate;
+import io.rutile.engine.rocks.catalog.SstCatalog;
 import io.rutile.engine.rocks.ffi.CorruptionReports;
 import io.rutile.engine.rocks.ffi.RocksErrors;
 import java.io.IOException;
@@ -55,6 +56,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
       LiveOptions live) {}
 
   private final Source source;
+  private final SstCatalog catalog;
   private final Set<String> suspects = ConcurrentHashMap.newKeySet();
   private final AtomicBoolean blobSuspected = new AtomicBoolean();
   private volatile boolean blobFailedCompaction;
@@ -72,11 +74,9 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** Files that a compaction keeps from being dropped. Their CFs' compactions are paused. */
   private final Set<String> claimed = new HashSet<>();
 
-  /** The sum of the CFs' version numbers when the files were last listed. */
-  private long listedVersions = -1;
-
-  RocksIntegrity(Source source) {
+  RocksIntegrity(Source source, SstCatalog catalog) {
     this.source = source;
+    this.catalog = catalog;
   }
 
   @Override
@@ -126,7 +126,6 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     }
     KeyRange range = new KeyRange(file.smallestKey(), Bytes.next(file.largestKey()));
     synchronized (this) {
-      listedVersions = -1;
       boolean isNew =
           corrupt.putIfAbsent(name, new CorruptFile(name, familyOf(file), range, reason)) == null;
       if (!isReadError(name, reason)) {
@@ -186,7 +185,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   private synchronized List<CorruptFile> stillNeeded() throws RocksDBException {
-    if (!corrupt.isEmpty() && haveFilesChanged()) {
+    // Listing all files holds RocksDB's mutex for long, and a repair polls for hours.
+    if (!corrupt.values().stream().allMatch(this::isLive)) {
       corrupt.keySet().retainAll(liveFiles().keySet());
       abandonedAt.keySet().retainAll(corrupt.keySet());
       unreadable.retainAll(corrupt.keySet());
@@ -196,15 +196,9 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return List.copyOf(corrupt.values());
   }
 
-  /** Listing the files holds RocksDB's mutex, and a repair polls for hours. */
-  private boolean haveFilesChanged() throws RocksDBException {
-    long before = listedVersions;
-    listedVersions = 0;
-    for (ColumnFamilyHandle family : source.families()) {
-      listedVersions +=
-          source.database().getLongProperty(family, "rocksdb.current-super-version-number");
-    }
-    return listedVersions != before;
+  private boolean isLive(CorruptFile file) {
+    return catalog.contains(
+        source.families()[file.cf().ordinal()], file.name(), file.range().start());
   }
 
   /**

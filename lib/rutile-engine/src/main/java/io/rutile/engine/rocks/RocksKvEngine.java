@@ -46,7 +46,6 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.CompactRangeOptions;
 import org.rocksdb.FlushOptions;
-import org.rocksdb.IngestExternalFileOptions;
 import org.rocksdb.LiveFileMetaData;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
@@ -112,12 +111,14 @@ public final class RocksKvEngine implements KvEngine {
     this.lookups = new KeyLookups(name, database, families);
     this.gate = new UseGate("the engine in " + path, GATE_STRIPES);
     this.live = new LiveOptions(database, families, options, config);
+    SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
     this.integrity =
         new RocksIntegrity(
-            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live));
+            new RocksIntegrity.Source(path, database, families, gate, options::forFiles, live),
+            catalog);
     this.calls = new RocksCalls(name, gate, integrity::onWriteStall);
     this.metrics = new RocksMetrics(database, families, options);
-    SstCatalog catalog = new SstCatalog(path, database, options::forFiles);
+
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);
@@ -131,6 +132,7 @@ public final class RocksKvEngine implements KvEngine {
             new BlockReader.Source(
                 path, database, catalog, scanned, options.blockCache(), options::forFiles, files));
     blocks.setEnabled(config.blockReader());
+    options.walSync().onOpened(database);
     CorruptionReports.add(integrity);
   }
 
@@ -383,14 +385,11 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   private void ingestFiles(Cf cf, List<String> names, boolean move) {
+    Ingest ingest = new Ingest(database, family(cf), names, move);
     writes.flush(
         "failed to ingest SST files " + names,
         () -> {
-          try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
-            how.setMoveFiles(move);
-            how.setWriteGlobalSeqno(false); // others may have links to the file
-            database.ingestExternalFile(family(cf), names, how);
-          }
+          ingest.run();
           options.manifest().advance();
         });
   }

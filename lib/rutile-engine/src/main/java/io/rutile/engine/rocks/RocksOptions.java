@@ -69,6 +69,7 @@ final class RocksOptions implements AutoCloseable {
   private final DataFiles files;
   private final ManifestMark manifest;
   private final WalMark wal;
+  private final WalSync walSync;
   private final DBOptions database;
   private final Cache blockCache;
   private final WriteRate writeRate;
@@ -89,13 +90,14 @@ final class RocksOptions implements AutoCloseable {
     this.files = files;
     manifest = own(new ManifestMark(directory, files));
     wal = own(new WalMark(directory));
+    walSync = own(new WalSync(directory));
     environment = keys == null ? null : EncryptedEnvironment.of(keys);
     blockCache =
         own(new HyperClockCache(config.blockCacheBytes(), AUTOMATIC_TABLE_SIZE, -1, false));
     statistics = config.statistics() ? own(new Statistics()) : null;
     writeRate = own(new WriteRate(config.rateBytesPerSecond()));
     database = own(emptyDatabase());
-    fillDatabase(directory, config);
+    fillDatabase(config);
     if (environment != null) {
       environment.useFor(database);
     }
@@ -141,6 +143,10 @@ final class RocksOptions implements AutoCloseable {
     return wal;
   }
 
+  WalSync walSync() {
+    return walSync;
+  }
+
   WriteRate writeRate() {
     return writeRate;
   }
@@ -169,7 +175,7 @@ final class RocksOptions implements AutoCloseable {
     return object;
   }
 
-  private void fillDatabase(Path directory, RocksConfig config) {
+  private void fillDatabase(RocksConfig config) {
     database
         .setCreateIfMissing(true)
         .setCreateMissingColumnFamilies(true)
@@ -195,7 +201,7 @@ final class RocksOptions implements AutoCloseable {
         .setStatsDumpPeriodSec(0)
         .setStatsPersistPeriodSec(0);
     database.setRateLimiter(writeRate.limiter());
-    database.setListeners(List.of(own(reports), manifest, writeRate, own(new WalSync(directory))));
+    database.setListeners(List.of(own(reports), manifest, writeRate, walSync));
     BackgroundErrors.install(database);
     if (statistics != null) {
       statistics.setStatsLevel(StatsLevel.EXCEPT_DETAILED_TIMERS);

@@ -1,13 +1,17 @@
 package io.rutile.engine.rocks;
 
+import io.rutile.base.text.Texts;
+import io.rutile.engine.rocks.ffi.CurrentWal;
 import java.io.IOException;
 import java.nio.channels.FileChannel;
 import java.nio.file.DirectoryIteratorException;
 import java.nio.file.NoSuchFileException;
 import java.nio.file.Path;
-import java.util.List;
+import java.util.Optional;
+import java.util.OptionalLong;
 import org.rocksdb.AbstractEventListener;
 import org.rocksdb.MemTableInfo;
+import org.rocksdb.RocksDB;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,12 +21,19 @@ import org.slf4j.LoggerFactory;
  * the next. Recovery does not notice such a hole, and the apply states behind it would keep the
  * Raft log from filling it.
  *
- * <p>RocksDB calls this after each switch of the WAL, while it still holds back all writers.
+ * <p>RocksDB calls this after each switch of the WAL, while it still holds back all writers. So it
+ * tracks the current file instead of listing a directory of many thousand SST files.
  */
 final class WalSync extends AbstractEventListener {
   private static final Logger LOG = LoggerFactory.getLogger(WalSync.class);
 
   private final Path directory;
+
+  /** The database's native handle, or 0 until it is open. Guarded by {@code this}. */
+  private long database;
+
+  /** The number of the WAL file that is being written, if known. Guarded by {@code this}. */
+  private OptionalLong current = OptionalLong.empty();
 
   WalSync(Path directory) {
     super(EnabledEventCallback.ON_MEMTABLE_SEALED);
@@ -36,12 +47,18 @@ final class WalSync extends AbstractEventListener {
     }
   }
 
+  /** Call before the first write. */
+  synchronized void onOpened(RocksDB opened) {
+    database = opened.getNativeHandle();
+    current = CurrentWal.number(database);
+  }
+
   @Override
   public void onMemTableSealed(MemTableInfo memtable) {
     try {
-      List<Path> files = EngineDirectory.walFiles(directory);
-      if (files.size() > 1) {
-        sync(files.get(1));
+      Optional<Path> previous = takePrevious();
+      if (previous.isPresent()) {
+        sync(previous.get());
       }
     } catch (NoSuchFileException e) {
       LOG.debug("the previous WAL file is already obsolete", e);
@@ -49,6 +66,18 @@ final class WalSync extends AbstractEventListener {
       // RocksDB gets a disk's error too, when the flush syncs the file.
       LOG.warn("failed to sync the previous WAL file", e);
     }
+  }
+
+  /** The file that RocksDB has left since the last call. It keeps writing to one that is empty. */
+  synchronized Optional<Path> takePrevious() throws IOException {
+    OptionalLong previous = current;
+    current = database == 0 ? OptionalLong.empty() : CurrentWal.number(database);
+    if (previous.isEmpty()) {
+      return EngineDirectory.walFiles(directory).stream().skip(1).findFirst();
+    }
+    return previous.equals(current)
+        ? Optional.empty()
+        : Optional.of(directory.resolve(Texts.format("%06d.log", previous.getAsLong())));
   }
 
   private static void sync(Path file) throws IOException {

@@ -141,9 +141,8 @@ public final class SnapshotInstaller {
         }
       }
       if (batch.count() > 0) {
-        engine.write(batch, true);
-        // Left to the ingest, this flush would run while RocksDB blocks all writes.
-        engine.flush();
+        engine.write(batch, false);
+        engine.sync(); // Unlike a synced write, this lets other writers continue.
       }
     }
   }

@@ -112,7 +112,11 @@ class DeadRangesTest {
       writer.put(version(50, ++now), record(WriteType.PUT));
       writer.finish();
     }
-    engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false);
+    engine.ingest(Cf.WRITE, KeyRange.withPrefix(new byte[] {1}), List.of(), false);
+    try (EngineSnapshot snapshot = engine.snapshot()) {
+      assertThat(snapshot.deadRanges().at(key(50))).as("after an ingest elsewhere").isNotNull();
+    }
+    engine.ingest(Cf.WRITE, KeyRange.withPrefix(KeyCodec.dataKey(key(50))), List.of(file), false);
 
     assertThat(scanNow()).containsExactly(50);
   }

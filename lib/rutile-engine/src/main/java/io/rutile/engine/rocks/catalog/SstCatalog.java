@@ -159,6 +159,12 @@ public final class SstCatalog {
         .toList();
   }
 
+  /** Whether the database still has a file. Lists only the files around its smallest key. */
+  public boolean contains(ColumnFamilyHandle family, String name, byte[] smallest) {
+    return files(family, smallest, Bytes.next(smallest)).stream()
+        .anyMatch(file -> file.name().equals(name));
+  }
+
   /**
    * The files above the last level. RocksDB lists files under its mutex, for which every snapshot
    * waits, so they are listed in pages, which end where the previous call suggests.

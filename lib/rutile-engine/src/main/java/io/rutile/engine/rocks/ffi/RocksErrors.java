@@ -58,6 +58,11 @@ public final class RocksErrors {
     };
   }
 
+  /** Whether an ingest that may not flush was refused because a memtable overlaps its files. */
+  public static boolean requiresFlush(RocksDBException e) {
+    return String.valueOf(e.getMessage()).contains("External file requires flush");
+  }
+
   /** Whether a file was not synced only because an earlier append to it had failed. */
   public static boolean followsFailedAppend(String message) {
     return message.contains("Writer has previous error");

@@ -1,0 +1,43 @@
+package io.rutile.engine.rocks;
+
+import io.rutile.engine.rocks.ffi.RocksErrors;
+import java.util.List;
+import org.rocksdb.ColumnFamilyHandle;
+import org.rocksdb.FlushOptions;
+import org.rocksdb.IngestExternalFileOptions;
+import org.rocksdb.RocksDB;
+import org.rocksdb.RocksDBException;
+
+/**
+ * Ingests SST files with the shortest write stop that RocksDB allows.
+ *
+ * <p>RocksDB stops all writes while it adds the files to the MANIFEST. If a memtable overlaps them,
+ * it would also flush that within the stop. So the first attempt forbids the flush, which then runs
+ * while writes continue. Only if the range is written again meanwhile does RocksDB flush by itself.
+ */
+record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, boolean move) {
+
+  /** Call within the engine's gate. A failure leaves the files where they were. */
+  void run() throws RocksDBException {
+    try {
+      attempt(/* blockingFlush= */ false);
+    } catch (RocksDBException e) {
+      if (!RocksErrors.requiresFlush(e)) {
+        throw e;
+      }
+      try (FlushOptions how = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
+        database.flush(how, family);
+      }
+      attempt(/* blockingFlush= */ true);
+    }
+  }
+
+  private void attempt(boolean blockingFlush) throws RocksDBException {
+    try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
+      how.setMoveFiles(move);
+      how.setAllowBlockingFlush(blockingFlush);
+      how.setWriteGlobalSeqno(false); // others may have links to the file
+      database.ingestExternalFile(family, files, how);
+    }
+  }
+}
