@@ -28,7 +28,11 @@ import org.rocksdb.Snapshot;
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** Cursors that may wait, in each pool. */
-  private static final int IDLE_MAX = Threshold.of(4);
+  private static final int IDLE_MAX = Threshold.of(64);
+
+  /** Readers share a snapshot, so every core may be using one of its cursors. */
+  private static final int CONCURRENT_READERS =
+      Math.max(4, Runtime.getRuntime().availableProcessors());
 
   /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
   private static final int ROW_POOL = Cf.values().length;
@@ -39,8 +43,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
   private static final int POOLS_PER_TIER = RANGE_POOLS + Cf.values().length;
 
+  private final int poolSize = Math.min(IDLE_MAX, CONCURRENT_READERS);
   private final AtomicReferenceArray<@Nullable RocksCursor> idle =
-      new AtomicReferenceArray<>(2 * POOLS_PER_TIER * IDLE_MAX);
+      new AtomicReferenceArray<>(2 * POOLS_PER_TIER * poolSize);
   private final Snapshot snapshot;
   private volatile @Nullable PointReads pointReads;
   private volatile boolean pooling = true;
@@ -158,7 +163,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private @Nullable RocksCursor takeIdle(int pool) {
-    for (int place = pool * IDLE_MAX; place < (pool + 1) * IDLE_MAX; place++) {
+    for (int place = pool * poolSize; place < (pool + 1) * poolSize; place++) {
       RocksCursor waiting = takeIdleAt(place);
       if (waiting != null) {
         return waiting;
@@ -194,9 +199,9 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
       return false;
     }
     try {
-      int first = pool * IDLE_MAX;
-      for (int place = first; place < first + IDLE_MAX; place++) {
-        if (idle.compareAndSet(place, null, cursor)) {
+      int first = pool * poolSize;
+      for (int place = first; place < first + poolSize; place++) {
+        if (idle.get(place) == null && idle.compareAndSet(place, null, cursor)) {
           // Checked last, so that either this thread or stopPooling finds the cursor.
           return pooling || !idle.compareAndSet(place, cursor, null);
         }
