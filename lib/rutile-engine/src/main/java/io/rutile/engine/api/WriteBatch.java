@@ -11,8 +11,13 @@ public interface WriteBatch extends AutoCloseable {
    */
   int SHARED_LANE = 0;
 
-  /** Lanes are numbered from 1 up to this. A read searches each one that is in use. */
+  /**
+   * Apply workers' lanes are numbered from 1 up to this. A read searches each one that is in use.
+   */
   int LANES_MAX = 8;
+
+  /** For a store's bookkeeping under keys of its own, which needs no order with regions' writes. */
+  int LOCAL_LANE = LANES_MAX + 1;
 
   /**
    * Lets the engine write this batch independently of those in other lanes, so that a crash may

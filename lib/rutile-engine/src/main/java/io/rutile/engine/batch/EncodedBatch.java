@@ -123,7 +123,7 @@ public final class EncodedBatch implements WriteBatch {
 
   @Override
   public void setLane(int lane) {
-    this.lane = Objects.checkIndex(lane, LANES_MAX + 1);
+    this.lane = Objects.checkIndex(lane, LOCAL_LANE + 1);
   }
 
   public int lane() {

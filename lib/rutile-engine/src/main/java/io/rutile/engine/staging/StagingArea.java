@@ -15,7 +15,7 @@ import org.jspecify.annotations.Nullable;
  * has changes only while no other does.
  */
 final class StagingArea {
-  static final int LANES = WriteBatch.LANES_MAX + 1;
+  static final int LANES = WriteBatch.LOCAL_LANE + 1;
   static final StagingArea EMPTY =
       new StagingArea(
           Collections.nCopies(LANES, StagedChanges.NONE).toArray(StagedChanges[]::new), 0);

@@ -62,8 +62,7 @@ final class SavedSurveys {
   private void write(Consumer<WriteBatch> change) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       change.accept(batch);
-      batch.setLane(
-          1); // These keys have no other writer, and the shared lane would drain all others.
+      batch.setLane(WriteBatch.LOCAL_LANE);
       engine.write(batch, false);
     }
   }
