@@ -208,6 +208,6 @@ public final class CompactionScheduler {
   }
 
   private void onWorker(Runnable task) {
-    parts.threads().worker().resume(Priority.LOW, task);
+    parts.threads().onWorker(task);
   }
 }

@@ -3,6 +3,7 @@ package io.rutile.txn.gc;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 import java.util.concurrent.Executor;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
@@ -14,28 +15,38 @@ import java.util.function.Supplier;
  * @param worker the GC worker
  */
 public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
-  /** Runs everything on the worker. */
-  public static GcThreads on(TaskPool worker) {
-    return new GcThreads(worker, step -> worker.resume(Priority.LOW, step), worker);
-  }
-
   void resize(int threads) {
-    if (!pool.equals(worker)) {
-      pool.resize(threads + 1, 1);
-    }
+    pool.resize(threads + 1, 1);
   }
 
-  /** Runs a step, and then one of the callbacks on the worker. */
-  <R> void run(Supplier<R> step, Consumer<R> then, Consumer<RuntimeException> failed) {
+  /** Queues a short task, which is not paced. */
+  void onWorker(Runnable task) {
+    worker.resume(Priority.LOW, task);
+  }
+
+  /**
+   * Runs a step, unless GC has stopped by then, and continues on the worker.
+   *
+   * @param log is told why the step failed
+   * @param giveUp runs instead of {@code then} if the step was skipped or failed
+   */
+  <R> void run(
+      BooleanSupplier stopped,
+      Supplier<R> step,
+      Consumer<R> then,
+      Consumer<RuntimeException> log,
+      Runnable giveUp) {
     paced.execute(() -> {
-      Runnable outcome;
+      Runnable next = giveUp;
       try {
-        R result = step.get();
-        outcome = () -> then.accept(result);
+        if (!stopped.getAsBoolean()) {
+          R result = step.get();
+          next = () -> then.accept(result);
+        }
       } catch (RuntimeException e) {
-        outcome = () -> failed.accept(e);
+        log.accept(e);
       }
-      worker.resume(Priority.LOW, outcome);
+      onWorker(next);
     });
   }
 }

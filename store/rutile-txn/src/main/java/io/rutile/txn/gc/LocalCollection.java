@@ -22,6 +22,7 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
@@ -66,6 +67,10 @@ final class LocalCollection {
   private final KvEngine engine;
   private final LocalRemover remover;
   private final GcThreads threads;
+
+  /** Paces the steps that query the engine on the worker itself. */
+  private final Executor planning;
+
   private final CompactionScheduler compactions;
   private final Clock clock;
   private final GcMetrics metrics;
@@ -79,7 +84,8 @@ final class LocalCollection {
     this.threads = threads;
     this.engine = runtime.engine();
     this.schedule = new SurveySchedule(engine);
-    this.remover = runtime.remover();
+    this.remover = runtime.remover().unpaced(threads);
+    this.planning = step -> runtime.remover().after(0, step);
     this.compactions = runtime.compactions();
     this.clock = runtime.clock();
     this.reclaimedNanos = clock.monotonicNanos();
@@ -239,8 +245,7 @@ final class LocalCollection {
             afterCompactions.clear();
             countDown();
           };
-      remover.after(
-          0,
+      planning.execute(
           guarded(
               submitAll, e -> LOG.warn("failed to plan GC compactions, will retry", e), giveUp));
     }
@@ -259,8 +264,7 @@ final class LocalCollection {
               afterCompactions.forEach(Runnable::run);
               nextBatch();
             };
-        remover.after(
-            0,
+        planning.execute(
             guarded(
                 record,
                 e -> LOG.warn("failed to save GC results, will retry", e),
@@ -278,7 +282,7 @@ final class LocalCollection {
     }
 
     private void nextBatch() {
-      remover.after(0, () -> reclaimIfDue(new Batch(round)::scanNext));
+      planning.execute(() -> reclaimIfDue(new Batch(round)::scanNext));
     }
   }
 
@@ -320,17 +324,14 @@ final class LocalCollection {
     /** Runs a step that blocks, unless GC has stopped by then, and continues on the worker. */
     private <R> void offload(Supplier<R> step, Consumer<R> next) {
       threads.run(
-          () -> stopped.getAsBoolean() ? Optional.<R>empty() : Optional.of(step.get()),
-          result ->
-              result.ifPresentOrElse(
-                  value ->
-                      guarded(() -> next.accept(value), this::logFailure, batch::onScanEnded).run(),
-                  batch::onScanEnded),
+          stopped,
+          step,
+          result -> guarded(() -> next.accept(result), this::logFailure, batch::onScanEnded).run(),
           e -> {
             metrics.failures.increment();
             logFailure(e);
-            batch.onScanEnded();
-          });
+          },
+          batch::onScanEnded);
     }
 
     private void logFailure(RuntimeException e) {
@@ -467,7 +468,7 @@ final class LocalCollection {
         record.run();
       }
       metrics.regionSeconds.observeNanos(clock.monotonicNanos() - startedNanos);
-      remover.after(0, batch::onScanEnded);
+      threads.onWorker(batch::onScanEnded);
     }
   }
 }

@@ -45,6 +45,11 @@ public final class LocalRemover {
     this.timers = timers;
   }
 
+  /** The same remover, under the same write limit, for a job that paces its steps by itself. */
+  LocalRemover unpaced(GcThreads threads) {
+    return new LocalRemover(engine, threads::onWorker, limiter, timers);
+  }
+
   /** Decides on a snapshot what to delete, and deletes it. Blocks on the disk. */
   public <R extends Removal> R remove(Function<EngineSnapshot, R> decision) {
     AtomicReference<R> decided = new AtomicReference<>();

@@ -11,7 +11,6 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableSet;
 import java.util.Objects;
-import java.util.Optional;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
@@ -157,19 +156,15 @@ final class ReportedRows implements VersionFilter.Leftovers {
     runner
         .threads()
         .run(
-            () ->
-                stopped.getAsBoolean()
-                    ? Optional.<GarbageSweep.Batch>empty()
-                    : Optional.of(remover.remove(snapshot -> decide(snapshot, report))),
-            removed ->
-                removed.ifPresentOrElse(batch -> onCollected(report, batch), () -> skip(report)),
-            e -> {
-              LOG.atWarn()
-                  .addKeyValue("keys", report.rows().size())
-                  .setCause(e)
-                  .log("failed to GC keys reported by the compaction filter, will retry");
-              skip(report);
-            });
+            stopped,
+            () -> remover.remove(snapshot -> decide(snapshot, report)),
+            batch -> onCollected(report, batch),
+            e ->
+                LOG.atWarn()
+                    .addKeyValue("keys", report.rows().size())
+                    .setCause(e)
+                    .log("failed to GC keys reported by the compaction filter, will retry"),
+            () -> skip(report));
   }
 
   private void skip(Report report) {

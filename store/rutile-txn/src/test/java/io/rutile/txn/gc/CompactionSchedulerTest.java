@@ -49,7 +49,7 @@ class CompactionSchedulerTest {
         () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, 1, turn));
     return new CompactionScheduler(
         new CompactionScheduler.Parts(
-            engine, regions, GcThreads.on(pool), timers, timers, new MetricRegistry()));
+            engine, regions, GcFixture.threadsOn(pool), timers, timers, new MetricRegistry()));
   }
 
   private void submit(CompactionScheduler scheduler, String name, double share, boolean overdue) {

@@ -11,6 +11,7 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawCollector;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
@@ -159,7 +160,7 @@ class GcWorkerTest {
                 List::of,
                 history.engine,
                 new VersionFilter(),
-                GcThreads.on(gcThread),
+                GcFixture.threadsOn(gcThread),
                 gcThread,
                 timers,
                 timers,

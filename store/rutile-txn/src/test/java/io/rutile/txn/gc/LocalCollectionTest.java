@@ -10,6 +10,7 @@ import io.rutile.base.testing.Seeds;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.txn.testing.CompactingEngine;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
@@ -20,6 +21,7 @@ import java.util.OptionalLong;
 import java.util.Random;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
@@ -38,6 +40,7 @@ class LocalCollectionTest {
   private MetricRegistry metrics = new MetricRegistry();
   private boolean restoring;
   private long safePoint;
+  private int pacedSteps;
   private long appliedIndex = 100;
 
   /** Empty for a store with one region. */
@@ -54,6 +57,11 @@ class LocalCollectionTest {
 
   private GcWorker start(GcSettings settings) {
     QueuePool gcThread = new QueuePool();
+    Executor paced =
+        step -> {
+          pacedSteps++;
+          gcThread.execute(step);
+        };
     GcWorker worker =
         new GcWorker(
             new GcWorker.Parts(
@@ -61,8 +69,8 @@ class LocalCollectionTest {
                 this::regions,
                 engine,
                 filter,
-                GcThreads.on(gcThread),
-                gcThread,
+                new GcThreads(gcThread, paced, gcThread),
+                paced,
                 timers,
                 timers,
                 metrics),
@@ -83,6 +91,13 @@ class LocalCollectionTest {
   private void poll(long newSafePoint) {
     safePoint = newSafePoint;
     timers.advanceNanos(POLL.toNanos());
+  }
+
+  @Test
+  void aSurveyPassesThePacingQuotaOnce() {
+    start(settings(true, SOON));
+    poll(120);
+    assertThat(pacedSteps).isOne();
   }
 
   @Seeds(10)
@@ -300,7 +315,7 @@ class LocalCollectionTest {
                 List::of,
                 engine,
                 filter,
-                GcThreads.on(gcThread),
+                GcFixture.threadsOn(gcThread),
                 gcThread,
                 timers,
                 timers,

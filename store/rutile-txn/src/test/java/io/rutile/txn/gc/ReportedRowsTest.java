@@ -39,7 +39,7 @@ class ReportedRowsTest {
     LocalRemover remover = new LocalRemover(engine, new QueuePool(), unlimited, store.timers);
     GcMetrics metrics = new GcMetrics(new MetricRegistry());
     return new ReportedRows(
-        new ReportedRows.Runner(remover, GcThreads.on(new QueuePool()), () -> 1),
+        new ReportedRows.Runner(remover, GcFixture.threadsOn(new QueuePool()), () -> 1),
         metrics,
         () -> false,
         batches::add,

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** GC on RocksDB with a real worker thread, judged by the size of the SST files. */
+/** GC on RocksDB with real threads, judged by the size of the SST files. */
 class SpaceReclaimTest {
   private final VersionFilter filter = new VersionFilter();
   private final Random random = new Random(1);
@@ -43,19 +43,25 @@ class SpaceReclaimTest {
   private RocksKvEngine engine;
   private GcFixture store;
   private TaskPool pool;
+  private TaskPool tasks;
   private GcWorker worker;
 
   @BeforeEach
   void open() {
     engine = RocksKvEngine.open(directory, RocksConfig.small(), filter);
     store = new GcFixture(engine);
-    pool = TaskPools.threads(Clock.system(), new MetricRegistry()).create("gc", 1, 16);
-    worker = store.newWorker(filter, pool);
+    TaskPools pools = TaskPools.threads(Clock.system(), new MetricRegistry());
+    pool = pools.create("gc-worker", 1, 16);
+    tasks = pools.create("gc-task", 1, 1);
+    worker =
+        store.newWorker(
+            filter, new GcThreads(tasks, step -> tasks.resume(Priority.LOW, step), pool));
   }
 
   @AfterEach
   void close() {
     worker.close();
+    tasks.close();
     pool.close();
     engine.close();
   }

@@ -18,6 +18,7 @@ import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import io.rutile.txn.testing.CompactingEngine;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.charset.StandardCharsets;
@@ -71,7 +72,7 @@ class VersionFilterTest {
     LocalRemover remover =
         new LocalRemover(engine, new QueuePool(), new RateLimiter(() -> 0, timers), timers);
     return new ReportedRows(
-        new ReportedRows.Runner(remover, GcThreads.on(new QueuePool()), () -> 1),
+        new ReportedRows.Runner(remover, GcFixture.threadsOn(new QueuePool()), () -> 1),
         counts,
         () -> false,
         batch -> {},

@@ -12,8 +12,8 @@ import io.rutile.engine.api.WriteBatch;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.txn.gc.CompactionScheduler;
-import io.rutile.txn.gc.GcThreads;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
+import io.rutile.txn.testing.GcFixture;
 import io.rutile.txn.testing.QueuePool;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -56,7 +56,7 @@ class TtlCheckerTest {
                     new CompactionScheduler.Parts(
                         engine,
                         () -> regions,
-                        GcThreads.on(pool),
+                        GcFixture.threadsOn(pool),
                         clock,
                         clock,
                         new MetricRegistry())),

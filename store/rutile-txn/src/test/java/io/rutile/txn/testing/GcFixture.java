@@ -17,7 +17,6 @@ import io.rutile.txn.gc.LocalRegions;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.Priority;
-import io.rutile.txn.pool.TaskPool;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import java.nio.charset.StandardCharsets;
@@ -41,15 +40,24 @@ public final class GcFixture {
     this.engine = engine;
   }
 
-  public GcWorker newWorker(VersionFilter filter, TaskPool pool) {
+  /** Runs all of GC on one pool. */
+  public static GcThreads threadsOn(QueuePool pool) {
+    return new GcThreads(pool, step -> pool.resume(Priority.LOW, step), pool);
+  }
+
+  public GcWorker newWorker(VersionFilter filter, QueuePool pool) {
+    return newWorker(filter, threadsOn(pool));
+  }
+
+  public GcWorker newWorker(VersionFilter filter, GcThreads threads) {
     return new GcWorker(
         new GcWorker.Parts(
             () -> CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
             () -> List.of(new LocalRegions.LocalRegion(1, Bytes.EMPTY, Bytes.EMPTY, appliedIndex)),
             engine,
             filter,
-            GcThreads.on(pool),
-            step -> pool.resume(Priority.LOW, step),
+            threads,
+            step -> threads.worker().resume(Priority.LOW, step),
             timers,
             timers,
             new MetricRegistry()),
