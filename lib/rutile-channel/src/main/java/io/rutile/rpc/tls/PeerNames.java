@@ -19,27 +19,32 @@ public final class PeerNames {
   /** The name of a peer that has no certificate, or one without a usable name. */
   public static final String ANONYMOUS = "";
 
-  private static final String CACHED_NAME = PeerNames.class.getName();
+  private static final String SESSION_KEY = PeerNames.class.getName();
   private static final int DNS_NAME = 2;
   private static final int URI_NAME = 6;
 
+  /** Kept in a session, because every call is checked. */
+  private record Names(String name, List<String> all) {}
+
   private PeerNames() {}
 
-  /** The name by which access rules know the session's peer. It is parsed once per session. */
-  public static String name(@Nullable SSLSession session) {
-    if (session == null) {
-      return ANONYMOUS;
-    }
-    if (session.getValue(CACHED_NAME) instanceof String cached) {
-      return cached;
+  private static Names namesOf(SSLSession session) {
+    if (session.getValue(SESSION_KEY) instanceof Names parsed) {
+      return parsed;
     }
     try {
-      String name = name((X509Certificate) session.getPeerCertificates()[0]);
-      session.putValue(CACHED_NAME, name);
-      return name;
+      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
+      Names names = new Names(name(certificate), allNames(certificate));
+      session.putValue(SESSION_KEY, names);
+      return names;
     } catch (SSLPeerUnverifiedException e) {
-      return ANONYMOUS;
+      return new Names(ANONYMOUS, List.of());
     }
+  }
+
+  /** The name by which access rules know the session's peer. */
+  public static String name(@Nullable SSLSession session) {
+    return session == null ? ANONYMOUS : namesOf(session).name();
   }
 
   /** The Common Name or, without one, the first URI or DNS Subject Alternative Name. */
@@ -72,12 +77,15 @@ public final class PeerNames {
 
   /** The peer's Common Name, then its alternative names; empty without a usable certificate. */
   public static List<String> allNames(SSLSession session) {
+    return namesOf(session).all();
+  }
+
+  private static List<String> allNames(X509Certificate certificate) {
     try {
-      X509Certificate certificate = (X509Certificate) session.getPeerCertificates()[0];
       List<String> names = alternativeNames(certificate);
       names.add(0, commonName(certificate));
-      return names;
-    } catch (SSLPeerUnverifiedException | InvalidNameException | CertificateParsingException e) {
+      return List.copyOf(names);
+    } catch (InvalidNameException | CertificateParsingException e) {
       return List.of();
     }
   }
