@@ -20,6 +20,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.channel.DirectFrames;
 import io.rutile.rpc.channel.DirectSender;
 import io.rutile.rpc.netty.EventLoops;
+import io.rutile.rpc.tls.TlsIdentity;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -31,6 +32,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
@@ -56,13 +58,24 @@ class DirectSenderTest {
 
   @Seeds(3)
   void messagesOfAllSizesArriveInOrderThroughASmallWindow(long seed) {
+    sendAllSizes(seed, null);
+  }
+
+  @Seeds(1)
+  void messagesOfAllSizesArriveInOrderWithTls(long seed) throws Exception {
+    try (TlsIdentity tls = SelfSigned.identity()) {
+      sendAllSizes(seed, tls);
+    }
+  }
+
+  private void sendAllSizes(long seed, @Nullable TlsIdentity tls) {
     SplittableRandom random = new SplittableRandom(seed);
-    try (OnePortServer server = startServer();
+    try (OnePortServer server = startServer(tls);
         EventLoops loops = EventLoops.create("client", 1);
-        ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT, loops)) {
+        ChannelPool channels = new ChannelPool(ChannelOptions.of(tls), loops)) {
       channels.allowDirectSenders();
       ClientCall<BytesValue, BytesValue> call =
-          channels.channel("127.0.0.1:" + server.port(), "sink").newCall(SINK, CallOptions.DEFAULT);
+          channels.channel("localhost:" + server.port(), "sink").newCall(SINK, CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       List<BytesValue> sent = new ArrayList<>(List.of(message(random, 100_000)));
       call.sendMessage(sent.getFirst());
@@ -110,7 +123,7 @@ class DirectSenderTest {
     return BytesValue.of(ByteString.copyFrom(bytes));
   }
 
-  private OnePortServer startServer() {
+  private OnePortServer startServer(@Nullable TlsIdentity tls) {
     StreamObserver<BytesValue> sink =
         new StreamObserver<>() {
           @Override
@@ -125,6 +138,7 @@ class DirectSenderTest {
           public void onCompleted() {}
         };
     return OnePortServer.builder()
+        .tls(tls)
         .config(
             ConfigRecords.with(
                 GrpcServerConfig.defaults(),

@@ -36,34 +36,44 @@ import org.junit.jupiter.api.Timeout;
 @Timeout(120)
 class DirectStreamTest {
   private static final int WINDOW_BYTES = 64 << 10;
-  private static final MethodDescriptor<BytesValue, BytesValue> ECHO =
-      MethodDescriptor.newBuilder(
-              ProtoUtils.marshaller(BytesValue.getDefaultInstance()),
-              ProtoUtils.marshaller(BytesValue.getDefaultInstance()))
-          .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
-          .setFullMethodName("test.Echo/Echo")
-          .build();
 
-  private final AtomicInteger receivedDirectly = new AtomicInteger();
-  private final AtomicInteger sentDirectly = new AtomicInteger();
+  // Real names, because a method's name decides the right that it needs.
+  static final MethodDescriptor<BytesValue, BytesValue> FOR_CLIENTS = method("BatchCommands");
+  static final MethodDescriptor<BytesValue, BytesValue> FOR_SERVERS = method("BatchRaft");
+  static final MethodDescriptor<BytesValue, BytesValue> FILTERED = method("KvGet");
+
+  final AtomicInteger receivedDirectly = new AtomicInteger();
+  final AtomicInteger sentDirectly = new AtomicInteger();
+  volatile Runnable beforeAnswer = () -> {};
+  ManagedChannel channel;
   private OnePortServer server;
-  private ManagedChannel channel;
+
+  private static MethodDescriptor<BytesValue, BytesValue> method(String name) {
+    var bytes = ProtoUtils.marshaller(BytesValue.getDefaultInstance());
+    return MethodDescriptor.newBuilder(bytes, bytes)
+        .setType(MethodDescriptor.MethodType.BIDI_STREAMING)
+        .setFullMethodName("tikvpb.Tikv/" + name)
+        .build();
+  }
+
+  OnePortServer.Builder server() {
+    return OnePortServer.builder()
+        .config(
+            ConfigRecords.with(
+                GrpcServerConfig.defaults(),
+                Map.of("server.grpc-stream-initial-window-size", WINDOW_BYTES)))
+        .onEventLoop();
+  }
 
   @BeforeEach
   void start() {
-    server =
-        OnePortServer.builder()
-            .config(
-                ConfigRecords.with(
-                    GrpcServerConfig.defaults(),
-                    Map.of("server.grpc-stream-initial-window-size", WINDOW_BYTES)))
-            .onEventLoop()
-            .direct(ECHO)
-            .service(
-                ServerServiceDefinition.builder("test.Echo")
-                    .addMethod(ECHO, ServerCalls.asyncBidiStreamingCall(Echo::new))
-                    .build())
-            .start();
+    OnePortServer.Builder builder = server();
+    ServerServiceDefinition.Builder service = ServerServiceDefinition.builder("tikvpb.Tikv");
+    for (var method : List.of(FOR_CLIENTS, FOR_SERVERS, FILTERED)) {
+      builder.direct(method);
+      service.addMethod(method, ServerCalls.asyncBidiStreamingCall(Echo::new));
+    }
+    server = builder.service(service.build()).start();
   }
 
   @AfterEach
@@ -83,11 +93,12 @@ class DirectStreamTest {
 
     private boolean receive(byte[] message) {
       try {
-        answer(BytesValue.parseFrom(message));
+        BytesValue parsed = BytesValue.parseFrom(message);
+        receivedDirectly.incrementAndGet();
+        answer(parsed);
       } catch (InvalidProtocolBufferException e) {
         return false;
       }
-      receivedDirectly.incrementAndGet();
       return true;
     }
 
@@ -98,6 +109,7 @@ class DirectStreamTest {
     }
 
     private void answer(BytesValue message) {
+      beforeAnswer.run();
       if (direct.trySend(message.getSerializedSize(), message::toByteArray)) {
         sentDirectly.incrementAndGet();
       } else {
@@ -114,7 +126,7 @@ class DirectStreamTest {
     }
   }
 
-  private NettyChannelBuilder client() {
+  NettyChannelBuilder client() {
     return NettyChannelBuilder.forAddress("127.0.0.1", server.port()).usePlaintext();
   }
 
@@ -150,6 +162,10 @@ class DirectStreamTest {
 
   @Seeds(4)
   void streamsOfMixedSizesShareAConnectionInOrder(long seed) throws Exception {
+    shareAConnection(seed, 40);
+  }
+
+  void shareAConnection(long seed, int bursts) throws Exception {
     channel = client().flowControlWindow(WINDOW_BYTES).build();
     SplittableRandom seeds = new SplittableRandom(seed);
     try (ExecutorService threads = Executors.newCachedThreadPool()) {
@@ -159,7 +175,7 @@ class DirectStreamTest {
         streams.add(
             threads.submit(() -> {
               for (int call = 0; call < 3; call++) {
-                echo(CallOptions.DEFAULT, random, 40, 4, maxBytes);
+                echo(CallOptions.DEFAULT, random, bursts, 4, maxBytes);
               }
               return null;
             }));
@@ -175,7 +191,7 @@ class DirectStreamTest {
       CallOptions options, SplittableRandom random, int bursts, int maxBurst, int maxBytes)
       throws Exception {
     BlockingClientCall<BytesValue, BytesValue> call =
-        ClientCalls.blockingBidiStreamingCall(channel, ECHO, options);
+        ClientCalls.blockingBidiStreamingCall(channel, FOR_CLIENTS, options);
     for (int burst = 0; burst < bursts; burst++) {
       List<BytesValue> sent = new ArrayList<>();
       for (int i = random.nextInt(maxBurst); i >= 0; i--) {
