@@ -151,7 +151,7 @@ class StoreLinkTest {
     }
   }
 
-  private static PdGateway pd(CompletableFuture<?> answer) {
+  static PdGateway pd(CompletableFuture<?> answer) {
     return (PdGateway)
         Proxy.newProxyInstance(
             PdGateway.class.getClassLoader(),
