@@ -41,6 +41,12 @@ public @interface Setting {
   /** The greatest value. */
   String max() default "";
 
+  /**
+   * Whether a release accepted any integer for this key, and ignored it. Its files must still start
+   * a server, so in a file an integer out of range is ignored with a warning.
+   */
+  boolean formerlyIgnored() default false;
+
   /** The values that it, or each element of a list, may have. */
   String[] oneOf() default {};
 

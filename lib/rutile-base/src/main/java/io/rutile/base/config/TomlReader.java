@@ -95,7 +95,9 @@ final class TomlReader {
   private void value(
       Item item, String name, Object toml, @Nullable TomlPosition at, Map<String, Object> into) {
     Object value = item.read(toml);
-    if (value == null) {
+    if (value == null && item.declared().formerlyIgnored() && toml instanceof Long) {
+      notices.add(assignment(name, toml), "expected " + item.allowed());
+    } else if (value == null) {
       problem(at, assignment(name, toml) + ": expected " + item.allowed());
     } else {
       into.put(item.key(), value);

@@ -18,6 +18,8 @@ import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
@@ -346,6 +348,23 @@ class TikvConfigTest {
             optimize-filters-for-hits = false
             """);
     assertThat(config).isEqualTo(mapper.defaults());
+  }
+
+  @ParameterizedTest
+  @CsvSource({"server.grpc-raft-conn-num", "gc.num-threads"})
+  void aFormerlyIgnoredKeyIsRefusedOutOfRangeExceptInAFile(String key) {
+    String expected = "expected an integer from 1 to 64";
+    for (String value : List.of("-1", "0", "65", "5000000000")) {
+      List<String> warnings = new ArrayList<>();
+      String line = key + " = " + value;
+      assertThat(mapper.parse("t.toml", line, warnings::add).open()).contains(key);
+      assertThat(warnings).singleElement().asString().contains("ignored", line, expected);
+      assertThatThrownBy(() -> mapper.with(mapper.defaults(), Map.of(key, value)))
+          .hasMessageContaining(expected);
+    }
+    assertThatThrownBy(() -> mapper.parse("t.toml", key + " = 'two'"))
+        .hasMessageContaining(expected);
+    assertThat(mapper.values(mapper.parse("t.toml", key + " = 64"))).containsEntry(key, 64);
   }
 
   @Test

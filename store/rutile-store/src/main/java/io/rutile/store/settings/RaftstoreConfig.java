@@ -468,7 +468,10 @@ public record RaftstoreConfig(
               about =
                   "Number of Raft connections to each other store; at most one per raftstore thread is used.",
               byDefault = "1",
-              derived = true)
+              derived = true,
+              min = "1",
+              max = "64",
+              formerlyIgnored = true)
           int raftConnections,
       @Setting(
               about =

@@ -26,8 +26,6 @@ import java.util.stream.IntStream;
  * how many at a time is the limit of whoever asks for them.
  */
 public final class GrpcRaftTransport implements RaftTransport {
-  private static final int CONNECTIONS_MAX = 64;
-
   /** Hears of failed links, on any thread. */
   public interface Listener {
     /** The link for Raft messages broke; told once per outage. */
@@ -87,7 +85,7 @@ public final class GrpcRaftTransport implements RaftTransport {
 
   /** Sets the number of Raft connections to each store, before the first message is sent. */
   public void setConnections(int count) {
-    connections = Math.clamp(count, 1, CONNECTIONS_MAX);
+    connections = count;
   }
 
   /** Changes how many messages are sent to a store together. */

@@ -20,6 +20,9 @@ public record GcSettings(
             about = "Number of threads that scan for old versions and delete them.",
             byDefault = "2",
             derived = true,
+            min = "1",
+            max = "64",
+            formerlyIgnored = true,
             online = true)
         int threads,
     @Setting(
@@ -62,11 +65,6 @@ public record GcSettings(
             byDefault = "10s",
             internal = true)
         Duration pollInterval) {
-  private static final int THREADS_MAX = 64;
-
-  public GcSettings {
-    threads = Math.clamp(threads, 1, THREADS_MAX);
-  }
 
   /** A region is compacted when its garbage reaches any of these thresholds. */
   @Section("gc.auto-compaction")
