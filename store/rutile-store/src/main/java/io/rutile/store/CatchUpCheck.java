@@ -24,9 +24,10 @@ import org.slf4j.LoggerFactory;
  * Finds out when a store has caught up after its start, so that the next store may stop. It only
  * observes the store. Owned by: the thread that calls {@link #poll}.
  *
- * <p>The store must accept leaders, and each replica must have served a follower read. A replica's
- * own indexes would prove nothing: one that its leader cannot reach, or that needs a snapshot, does
- * not know how far behind it is. Only PD knows which replicas a new or rebuilt store still lacks.
+ * <p>The store must accept leaders, and each replica must have served a follower read, or
+ * hibernate, which takes its leader's whole log. A replica's own indexes would prove nothing: one
+ * that its leader cannot reach, or that needs a snapshot, does not know how far behind it is. Only
+ * PD knows which replicas a new or rebuilt store still lacks.
  *
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
  * another. Store liveness cannot decide that, since it also reports a store as down that still
@@ -103,7 +104,7 @@ public final class CatchUpCheck {
       RegionStatus region = store.region(id).orElse(null);
       if (region == null) {
         behind++; // waiting for a snapshot, or installing one
-      } else if (region.isLeader()) {
+      } else if (region.isLeader() || region.hibernating()) {
         confirm(id, now);
       } else if (region.leader() == null
           && (region.region().getPeersCount() == 1 || lacksQuorum(region))) {

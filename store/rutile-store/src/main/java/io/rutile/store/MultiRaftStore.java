@@ -555,6 +555,11 @@ final class MultiRaftStore implements Store {
     return store.directory().leaderless();
   }
 
+  @Override
+  public long highestId() {
+    return store.directory().highestId();
+  }
+
   private static Optional<RegionStatus> status(RegionHandle handle) {
     ReadView view = handle.view();
     if (view == null) {

@@ -142,6 +142,9 @@ public interface Store extends RaftKv, AutoCloseable {
   /** The initialized regions whose peer here knows no leader. */
   List<Long> leaderlessRegions();
 
+  /** The highest region, peer or store ID in the regions that were here since the start. */
+  long highestId();
+
   /** The corruption that this store has found and not yet repaired. */
   Quarantine quarantine();
 

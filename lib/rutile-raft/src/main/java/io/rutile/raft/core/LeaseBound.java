@@ -45,6 +45,6 @@ public final class LeaseBound {
     Embargo known = embargo;
     return known != null
         && sentNanos - known.sinceNanos() > 0
-        && nowNanos - known.checkedNanos() < Math.min(known.lengthNanos(), leaseNanos);
+        && Math.max(0, nowNanos - known.checkedNanos()) < Math.min(known.lengthNanos(), leaseNanos);
   }
 }

@@ -228,7 +228,8 @@ public final class RaftNode {
   /**
    * A leader that has heard from no quorum for an election timeout steps down now, and tells a
    * voter to take over. If it can still send, its heartbeats have kept the others from electing,
-   * and they would wait another election timeout. Its lease has run out by then.
+   * and they would wait another election timeout. The driver must end its lease before it sends
+   * that.
    */
   public void resignIfUnheard() {
     if (peer.role instanceof Leader leader) {

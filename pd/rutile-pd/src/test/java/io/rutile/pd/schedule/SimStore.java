@@ -41,7 +41,6 @@ final class SimStore implements DiskSpace {
   StoreStats lastStats;
 
   private final PdSim sim;
-  private final LoadReport load = new LoadReport();
 
   /** By region, the replicas that have had traffic. */
   private final Map<Long, RegionHandle> active = new HashMap<>();
@@ -123,7 +122,7 @@ final class SimStore implements DiskSpace {
     if (!reportsConstraints) {
       stats.clearOpLatencies();
     }
-    load.fill(stats, active.values(), nowSeconds - reportedSeconds);
+    LoadReport.fill(stats, active.values(), nowSeconds - reportedSeconds);
     active.keySet().retainAll(sim.traffic.keySet());
     reportedSeconds = nowSeconds;
     return withReplicas(stats);

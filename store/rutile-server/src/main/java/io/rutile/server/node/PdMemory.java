@@ -4,13 +4,11 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
-import io.rutile.proto.metapb.Peer;
 import io.rutile.rpc.http.Router;
 import io.rutile.server.metadata.ClusterClock;
 import io.rutile.server.metadata.KeptMetadata;
 import io.rutile.server.metadata.MetadataRoute;
 import io.rutile.server.metadata.MetadataSync;
-import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.pd.PdAnswers;
 import io.rutile.txn.storage.TxnStorage;
@@ -93,22 +91,11 @@ final class PdMemory implements AutoCloseable {
   void bind(Store store, TxnStorage storage, Runnable register) {
     kept.bind(
         store.storeId(),
-        () -> highestId(store),
+        store::highestId,
         () -> TimeStamp.physicalMillis(storage.concurrency().maxTs()));
     if (sync != null) {
       sync.onRegistered(register);
     }
-  }
-
-  private static long highestId(Store store) {
-    long highest = 0;
-    for (RegionStatus status : store.regions()) {
-      highest = Math.max(highest, status.region().getId());
-      for (Peer peer : status.region().getPeersList()) {
-        highest = Math.max(highest, Math.max(peer.getId(), peer.getStoreId()));
-      }
-    }
-    return highest;
   }
 
   @Override

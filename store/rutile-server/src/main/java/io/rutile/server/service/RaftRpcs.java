@@ -3,7 +3,6 @@ package io.rutile.server.service;
 import io.grpc.Status;
 import io.grpc.stub.ServerCallStreamObserver;
 import io.grpc.stub.StreamObserver;
-import io.rutile.base.error.Async;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.kvrpcpb.CheckLeaderRequest;
 import io.rutile.proto.kvrpcpb.CheckLeaderResponse;
@@ -33,38 +32,43 @@ import org.slf4j.LoggerFactory;
  * What other stores send: Raft messages, snapshots, and questions about who leads.
  *
  * <p>Messages go straight to the store's mailboxes from the event loop. Snapshot chunks are written
- * to files, which may block, so each is written by {@code blocking} and the next is asked for only
+ * to files, which may block, so each is written by {@code files} and the next is asked for only
  * when it is on its way to the disk.
  */
 final class RaftRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(RaftRpcs.class);
 
   private final Store store;
-  private final Executor blocking;
+  private final Executor files;
+  private final Executor walks;
   private final OpenStreams streams;
 
   /**
-   * @param blocking runs file writes, one task per chunk, and passes over all regions
+   * @param files runs file writes, one task per chunk
+   * @param walks runs the calls that may visit every region
    * @param streams those that other stores keep open
    */
-  RaftRpcs(Store store, Executor blocking, OpenStreams streams) {
+  RaftRpcs(Store store, Executor files, Executor walks, OpenStreams streams) {
     this.store = store;
-    this.blocking = blocking;
+    this.files = files;
+    this.walks = walks;
     this.streams = streams;
   }
 
   /** For a call that may visit every region, which takes too long for an event loop. */
   <R> void answerOffLoop(StreamObserver<R> call, Supplier<R> answer) {
-    Async.whenComplete(
-        CompletableFuture.supplyAsync(answer, blocking),
-        (response, failure) -> {
-          if (failure == null) {
-            call.onNext(response);
-            call.onCompleted();
-          } else {
-            call.onError(failure);
-          }
-        });
+    walks.execute(() -> {
+      if (((ServerCallStreamObserver<R>) call).isCancelled()) {
+        return;
+      }
+      try {
+        call.onNext(answer.get());
+        call.onCompleted();
+      } catch (RuntimeException e) {
+        LOG.error("failed to report the regions' read progress", e);
+        call.onError(Status.INTERNAL.withDescription(e.getMessage()).asRuntimeException());
+      }
+    });
   }
 
   /** Which of the leaders the peers here follow. */
@@ -215,7 +219,7 @@ final class RaftRpcs {
                 task.run();
                 return done;
               },
-              blocking);
+              files);
     }
 
     private void step(Runnable action) {

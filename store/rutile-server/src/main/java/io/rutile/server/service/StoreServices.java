@@ -50,6 +50,12 @@ public final class StoreServices implements AutoCloseable {
   private static final Duration HEALTH_FEEDBACK_INTERVAL = Duration.ofSeconds(1);
 
   private final ExecutorService blocking;
+
+  /** Platform threads, since manual compactions can pin every carrier of virtual ones. */
+  private final ExecutorService regionWalks =
+      Executors.newFixedThreadPool(
+          2, Thread.ofPlatform().name("check-leader-", 0).daemon().factory());
+
   private final List<BindableService> services;
   private final RpcMetrics metrics;
   private final OpenStreams streams = new OpenStreams();
@@ -113,7 +119,7 @@ public final class StoreServices implements AutoCloseable {
                 new Storage(parts.storage().raw(), parts.storage().txn(), parts.unlogged()),
                 parts.queries()::serve,
                 new SplitRpc(store, parts.apiVersion()),
-                new RaftRpcs(store, handlers, streams),
+                new RaftRpcs(store, blocking, RequestReservation.retaining(regionWalks), streams),
                 context),
             () ->
                 new ImportSstService(parts.importer(), handlers)
@@ -168,5 +174,6 @@ public final class StoreServices implements AutoCloseable {
   @Override
   public void close() {
     blocking.shutdownNow();
+    regionWalks.shutdownNow();
   }
 }

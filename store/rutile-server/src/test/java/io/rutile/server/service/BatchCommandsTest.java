@@ -100,7 +100,7 @@ class BatchCommandsTest {
                     fake.storage(),
                     request -> new CompletableFuture<>(),
                     new SplitRpc(FakeStorage.store(), APIVersion.V1),
-                    new RaftRpcs(FakeStorage.store(), Runnable::run, streams),
+                    new RaftRpcs(FakeStorage.store(), Runnable::run, Runnable::run, streams),
                     context))
             .build()
             .start();

@@ -84,7 +84,7 @@ class CancelledCallTest {
           return query;
         },
         new SplitRpc(FakeStorage.store(), APIVersion.V1),
-        new RaftRpcs(FakeStorage.store(), Runnable::run, streams),
+        new RaftRpcs(FakeStorage.store(), Runnable::run, Runnable::run, streams),
         new ServiceContext(
             new ClusterGuard(7),
             () -> Runnable::run,

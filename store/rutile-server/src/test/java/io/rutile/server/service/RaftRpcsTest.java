@@ -29,7 +29,7 @@ class RaftRpcsTest {
   private final FakeCall call = new FakeCall();
 
   private StreamObserver<SnapshotChunk> stream() {
-    return new RaftRpcs(store(), given::add, new OpenStreams()).snapshot(call);
+    return new RaftRpcs(store(), given::add, Runnable::run, new OpenStreams()).snapshot(call);
   }
 
   /** Runs what waits, in an order of its own. */
@@ -88,7 +88,8 @@ class RaftRpcsTest {
   @Test
   void aRefusedStreamIsNotClosedAgainByAShutdown() {
     OpenStreams streams = new OpenStreams();
-    StreamObserver<RaftMessage> stream = new RaftRpcs(store(), given::add, streams).raft(call);
+    StreamObserver<RaftMessage> stream =
+        new RaftRpcs(store(), given::add, Runnable::run, streams).raft(call);
 
     stream.onNext(RaftMessage.newBuilder().setToPeer(Peer.newBuilder().setStoreId(2)).build());
     streams.end();

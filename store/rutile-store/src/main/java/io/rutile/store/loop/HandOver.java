@@ -18,6 +18,7 @@ final class HandOver {
   private final PeerVisits visits;
   private @Nullable Runnable done;
   private boolean sweeping;
+  private boolean rechecked;
 
   HandOver(PeerVisits visits) {
     this.visits = visits;
@@ -28,6 +29,7 @@ final class HandOver {
    */
   void begin(Runnable whenDone) {
     done = whenDone;
+    rechecked = false;
     tick();
   }
 
@@ -52,7 +54,13 @@ final class HandOver {
       return;
     }
     leading.removeIf(peer -> !peer.isLeader());
-    if (leading.isEmpty()) {
+    if (!leading.isEmpty()) {
+      return;
+    }
+    if (!rechecked) {
+      rechecked = true;
+      tick(); // Leaders may have arrived during the sweep.
+    } else {
       done = null;
       waiting.run();
     }

@@ -39,6 +39,9 @@ final class HealthWatch implements Agent {
   /** Stall timeouts after which a disk counts as hung. */
   private static final int HUNG_TIMEOUTS = 5;
 
+  /** A returning store's sweep visits every follower, so a large store sweeps less often. */
+  private static final long FOLLOWER_PACE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+
   private static final long LOOP_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final long DATA_PROBE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long PD_PROBE_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -120,7 +123,7 @@ final class HealthWatch implements Agent {
       wasBlocked = isBlocked;
       blocked.accept(isBlocked);
     }
-    if (unanswered == 0 && (condition != Condition.FIT || now - sweptNanos >= LOOP_PROBE_NANOS)) {
+    if (unanswered == 0 && now - sweptNanos >= sweepIntervalNanos(condition)) {
       sweep(now);
     }
     return true;
@@ -218,6 +221,14 @@ final class HealthWatch implements Agent {
 
   private static long millis(long nanos) {
     return TimeUnit.NANOSECONDS.toMillis(nanos);
+  }
+
+  private long sweepIntervalNanos(Condition condition) {
+    return switch (condition) {
+      case FIT -> LOOP_PROBE_NANOS;
+      case RETURNING -> Math.min(LOOP_PROBE_NANOS, backlog.followers() * FOLLOWER_PACE_NANOS);
+      case WITHOUT_PD, STALLED, HUNG -> 0;
+    };
   }
 
   private void sweep(long now) {

@@ -26,6 +26,9 @@ final class PeerVisits {
   /** Between two batches of a sweep whose messages other servers have to absorb. */
   private static final long PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
+  /** The same for a store that has just started, whose code is not compiled yet. */
+  private static final long WAKE_PACE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
+
   private final StoreContext store;
   private final Collection<Peer> peers;
   private final BiConsumer<Peer, Consumer<Peer>> enter;
@@ -100,7 +103,7 @@ final class PeerVisits {
     int period = Math.clamp(shortest.dividedBy(tick), 1, PATROL_TICKS_MAX);
     if (++ticksSincePatrol >= period) {
       ticksSincePatrol = 0;
-      long pause = period * tick.toNanos() / (peers.size() / PeerSweeps.BATCH + 1);
+      long pause = period * tick.toNanos() / batches();
       sweeps.start("patrol", pause * 9 / 10, peer -> peer.timers().patrol());
     }
   }
@@ -111,12 +114,42 @@ final class PeerVisits {
       case StoreCommand.ReportAgain _ -> sweeps.start(command, PACE_NANOS, Peer::reportAgain);
       case StoreCommand.ReplicationChanged change ->
           sweeps.start(command, 0, Peer::onReplicationChanged, change.taken());
-      case StoreCommand.LivenessChanged _ -> sweeps.start(command, 0, failovers::onLivenessChanged);
+      case StoreCommand.LivenessChanged _ -> onLivenessChanged();
       case StoreCommand.Unreachable lost ->
           sweeps.start(command, 0, peer -> peer.onUnreachable(lost.storeId()));
       case StoreCommand.Sweep sweep -> onHealthCheck(sweep);
     }
     sweeps.run(store.clock().monotonicNanos());
+  }
+
+  /**
+   * Idle leaders wake when a store returns. They do so slowly, but before its election timers
+   * expire.
+   */
+  private void onLivenessChanged() {
+    sweeps.start(
+        "failover",
+        0,
+        peer -> {
+          if (!peer.failover().isIdleLeader()) {
+            failovers.onLivenessChanged(peer);
+          }
+        });
+    long pause =
+        Math.min(
+            WAKE_PACE_NANOS, store.config().election().timeout().toNanos() * 2 / 3 / batches());
+    sweeps.start(
+        "idle leaders",
+        pause,
+        peer -> {
+          if (peer.isLeader()) {
+            failovers.onLivenessChanged(peer);
+          }
+        });
+  }
+
+  private int batches() {
+    return peers.size() / PeerSweeps.BATCH + 1;
   }
 
   private void onHealthCheck(StoreCommand.Sweep sweep) {

@@ -35,7 +35,7 @@ public final class StoreReporter {
   private final Consumer<ReplicationStatus> replicate;
   private final AtomicReference<@Nullable StoreReport> recovered = new AtomicReference<>();
   private final long startSeconds;
-  private final LoadReport load = new LoadReport();
+
   private final RemnantSweep sweep;
   private long lastSeconds;
   private long nextNanos;
@@ -150,7 +150,7 @@ public final class StoreReporter {
             .setApplyingSnapCount(store.snapshotRegistry().installingCount())
             .setSlowScore(slowScore);
     Admission.describe(stats, store.disk(), reportedCondition, store.config());
-    load.fill(stats, store.directory().handles(), nowSeconds - lastSeconds);
+    LoadReport.fill(stats, store.directory().handles(), nowSeconds - lastSeconds);
     lastSeconds = nowSeconds;
     StoreHeartbeatRequest.Builder request = StoreHeartbeatRequest.newBuilder().setStats(stats);
     if (step != null) {

@@ -7,9 +7,7 @@ import io.rutile.store.region.RegionLoad;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.Comparator;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 
 /**
  * What the store as a whole was asked since its last report, and which of its peers are hot to
@@ -22,12 +20,13 @@ public final class LoadReport {
   private static final long HOT_BYTES_PER_SECOND = 8L << 10;
   private static final long HOT_QUERIES_PER_SECOND = 128;
 
-  private Map<Long, RegionLoad.Totals> seen = new HashMap<>();
+  private LoadReport() {}
 
   /** Fills in what came since the last call, {@code seconds} ago. */
-  public void fill(StoreStats.Builder stats, Collection<RegionHandle> handles, long seconds) {
+  public static void fill(
+      StoreStats.Builder stats, Collection<RegionHandle> handles, long seconds) {
     long span = Math.max(1, seconds);
-    Map<Long, RegionLoad.Totals> now = HashMap.newHashMap(handles.size());
+
     List<PeerStat> hot = new ArrayList<>();
     long readBytes = 0;
     long readKeys = 0;
@@ -37,10 +36,7 @@ public final class LoadReport {
     long scans = 0;
     long writes = 0;
     for (RegionHandle handle : handles) {
-      RegionLoad.Totals totals = handle.load().totals();
-      now.put(handle.peerId(), totals);
-      RegionLoad.Totals fresh =
-          totals.since(seen.getOrDefault(handle.peerId(), RegionLoad.Totals.ZERO));
+      RegionLoad.Totals fresh = handle.load().takeUnreported();
       readBytes += fresh.readBytes();
       readKeys += fresh.readKeys();
       writtenBytes += fresh.writtenBytes();
@@ -60,7 +56,7 @@ public final class LoadReport {
                 .build());
       }
     }
-    seen = now;
+
     hot.sort(Comparator.comparingLong(PeerStat::getReadBytes).reversed());
     stats
         .setBytesRead(readBytes)

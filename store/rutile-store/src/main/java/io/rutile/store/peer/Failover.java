@@ -130,7 +130,11 @@ public final class Failover {
   /** The peer is destroyed; an attempt may still be scheduled. */
   void close() {
     closed = true;
-    giveNotice(); // A peer that is loaded again does not know whom it has acknowledged.
+    // A peer that is loaded again does not know whom it has acknowledged. A removed one never
+    // votes.
+    if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
+      giveNotice();
+    }
   }
 
   /** A client has asked this peer for something that only a leader can do. */
@@ -161,6 +165,14 @@ public final class Failover {
         || member.getStoreId() == stamp.storeId()
         || (view.canVote(member.getStoreId())
             && !view.suspects(member.getStoreId(), stamp.storeId()));
+  }
+
+  /**
+   * Such a peer can learn of a liveness change later: no client waits, and its bounds end its
+   * lease.
+   */
+  public boolean isIdleLeader() {
+    return leadership.leading() && node.isQuiesced();
   }
 
   /** Whether this follower's store still supports its leader, and will notice if that ends. */

@@ -27,12 +27,15 @@ import java.util.function.BooleanSupplier;
  *   <li>After an idle election timeout, any leader sends TiKV's {@code MsgHibernateRequest}.
  * </ul>
  *
- * <p>Hibernation is safe: the leader's lease expires by the clock, and a follower withholds its
- * vote until it has been awake for an election timeout. It could hide a dead leader, which {@link
+ * <p>Hibernation is safe: a follower withholds its vote until it has been awake for an election
+ * timeout, and the leader's lease ends before that. It could hide a dead leader, which {@link
  * Failover} and {@link LifeCheck} detect.
  */
 final class Hibernation {
-  /** A region that is read this often stays awake, so that its lease never lapses. */
+  /**
+   * A region that is read this often stays awake, for timely load reports and a lease that never
+   * lapses.
+   */
   private static final long BUSY_READ_INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private final Replica replica;
@@ -124,19 +127,30 @@ final class Hibernation {
     round = context;
     requestDue = false; // heartbeat responses would arrive after the followers' consent
     boolean busy = support.isCovered() && isReadOften();
+    restartReadCount();
     idleTicks = busy ? 0 : idleTicks;
     if (!support.isCovered() || busy || !tryAsk()) {
       askedIndex = 0;
     }
   }
 
+  /** Periodic work of a hibernated peer, which lease reads do not wake. */
+  void wakeIfBusy() {
+    if (node.isLeader() && support.isCovered() && isReadOften()) {
+      replica.wake();
+    } else {
+      restartReadCount();
+    }
+  }
+
   private boolean isReadOften() {
-    long now = replica.host().turnNanos();
-    long total = replica.handle().load().reads();
-    boolean often = total - seenReads > (now - seenReadsNanos) / BUSY_READ_INTERVAL_NANOS;
-    seenReads = total;
-    seenReadsNanos = now;
-    return often;
+    long elapsed = replica.host().turnNanos() - seenReadsNanos;
+    return replica.handle().load().reads() - seenReads > elapsed / BUSY_READ_INTERVAL_NANOS;
+  }
+
+  private void restartReadCount() {
+    seenReads = replica.handle().load().reads();
+    seenReadsNanos = replica.host().turnNanos();
   }
 
   /** Starts to wait for the followers' consent, if the region could hibernate now. */

@@ -91,7 +91,9 @@ public final class PeerTimers {
     parts.reads.expire(replica.host().turnNanos());
     parts.periodic.runAwake();
     parts.maxTs.tick();
-    replica.markDirty();
+    if (node.isLeader() || node.hasReady() || replica.isAwaited()) {
+      replica.markDirty();
+    }
   }
 
   private void runHibernated() {
@@ -99,6 +101,7 @@ public final class PeerTimers {
     parts.periodic.runHibernated();
     if (node.isLeader() || parts.maintenance.needsTicks()) {
       parts.maintenance.tickHibernated();
+      parts.hibernation.wakeIfBusy();
     } else {
       parts.lifeCheck.review(parts.periodic.due(followed.peers().staleCheck()));
     }
@@ -106,7 +109,9 @@ public final class PeerTimers {
 
   /** Follows changes of the settings and of the region's members. */
   private void catchUp() {
-    replica.handle().publishHibernating(node.isQuiesced());
+    replica
+        .handle()
+        .publishHibernating(node.isQuiesced() && replica.appliedIndex() >= node.commitIndex());
     parts.failover.tick();
     if (followed != replica.store().config()) {
       followed = replica.store().config();

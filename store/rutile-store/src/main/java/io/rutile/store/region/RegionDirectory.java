@@ -2,6 +2,7 @@ package io.rutile.store.region;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import java.util.ArrayList;
 import java.util.Collection;
@@ -48,6 +49,12 @@ public final class RegionDirectory {
 
   /** Regions that a split has written, until their peers exist. */
   private final Map<Long, RegionImage> splitClaims = new HashMap<>();
+
+  private long highestId;
+
+  public synchronized long highestId() {
+    return highestId;
+  }
 
   public @Nullable RegionHandle handle(long regionId) {
     return byId.get(regionId);
@@ -214,6 +221,10 @@ public final class RegionDirectory {
       removeRange(previous);
     }
     byStart.put(image.start(), image);
+    highestId = Math.max(highestId, image.id());
+    for (Peer peer : image.region().getPeersList()) {
+      highestId = Math.max(highestId, Math.max(peer.getId(), peer.getStoreId()));
+    }
   }
 
   /** Records the range of a region that has taken in another one, whose own range goes. */

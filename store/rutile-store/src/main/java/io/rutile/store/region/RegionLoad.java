@@ -60,6 +60,8 @@ public final class RegionLoad {
   private volatile int sampleEvery = NEVER;
   private int untilSample;
 
+  private Totals reported = Totals.ZERO;
+
   public void onGets(long count, long keys, long bytes) {
     gets.add(count);
     readKeys.add(keys);
@@ -148,5 +150,16 @@ public final class RegionLoad {
         written.get(0),
         written.get(1),
         written.get(2));
+  }
+
+  /** The load since the last call. Called by the store heartbeat worker only. */
+  public Totals takeUnreported() {
+    Totals now = totals();
+    if (now.equals(reported)) {
+      return Totals.ZERO;
+    }
+    Totals fresh = now.since(reported);
+    reported = now;
+    return fresh;
   }
 }

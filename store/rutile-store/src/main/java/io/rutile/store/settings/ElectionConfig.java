@@ -54,7 +54,7 @@ public record ElectionConfig(
     @Setting(
             key = "raft-store-max-leader-lease",
             about =
-                "Maximum duration of the leader lease for local reads; shortened to what the"
+                "Maximum duration of a leader lease after its last renewal; shortened to what the"
                     + " election timeout allows.",
             byDefault = "9s",
             online = true)

@@ -1,5 +1,6 @@
 package io.rutile.txn.gc;
 
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
@@ -20,14 +21,16 @@ public interface LocalRegions {
     }
 
     public static LocalRegion of(Region region, long storeId, long appliedIndex) {
-      long before =
-          region.getPeersList().stream().filter(peer -> peer.getStoreId() < storeId).count();
+      int before = 0;
+      for (Peer peer : region.getPeersList()) {
+        before += peer.getStoreId() < storeId ? 1 : 0;
+      }
       return new LocalRegion(
           region.getId(),
           region.getStartKey().toByteArray(),
           region.getEndKey().toByteArray(),
           appliedIndex,
-          new Turn((int) before, region.getPeersCount()));
+          new Turn(before, region.getPeersCount()));
     }
   }
 

@@ -8,6 +8,7 @@ import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.txn.gc.LocalRegions.LocalRegion;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.HashMap;
 import java.util.List;
@@ -130,6 +131,32 @@ final class SurveySchedule {
 
   /** Follows splits, merges and moves; called before each round. */
   void update(List<LocalRegion> regions, List<KeyRange> missed) {
+    if (!tryRefresh(regions)) {
+      rebuild(regions);
+    }
+    missed.forEach(this::onMissed);
+  }
+
+  /**
+   * False if a range has changed. Unchanged regions keep their objects, which spares the JVM's
+   * collector.
+   */
+  private boolean tryRefresh(List<LocalRegion> regions) {
+    for (LocalRegion region : regions) {
+      History history = byId.get(region.id());
+      if (history == null
+          || !Arrays.equals(history.region.start(), region.start())
+          || !Arrays.equals(history.region.end(), region.end())) {
+        return false;
+      }
+      if (history.region.appliedIndex() != region.appliedIndex()) {
+        history.region = region;
+      }
+    }
+    return regions.size() == byId.size();
+  }
+
+  private void rebuild(List<LocalRegion> regions) {
     Map<Long, Mark> unseen = restored == null ? saved.load() : restored;
     restored = unseen;
     Map<Long, History> known = byId;
@@ -145,7 +172,6 @@ final class SurveySchedule {
       byId.put(region.id(), history);
       byStart.put(KeyCodec.dataKey(region.start()), history);
     }
-    missed.forEach(this::onMissed);
     known.keySet().forEach(saved::forget);
   }
 
