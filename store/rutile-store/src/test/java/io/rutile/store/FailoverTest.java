@@ -115,6 +115,13 @@ class FailoverTest {
 
     cluster.runNanos(20 * SECOND);
     assertThat(sleeps(1) && sleeps(2)).as("asleep despite the down peer").isTrue();
+
+    cluster.start(0);
+    cluster.runNanos(8 * SECOND);
+    assertThat(sleeps(0)).as("has heard from every leader").isTrue();
+    CompletableFuture<Void> left = cluster.store(1).leaveLeadership().toCompletableFuture();
+    await(left::isDone, 5 * SECOND);
+    assertThat(leaders(1)).isZero();
   }
 
   @Test
@@ -239,6 +246,19 @@ class FailoverTest {
     await(() -> leaders(1) + leaders(2) == 1, 60 * SECOND);
     assertThat(leaders(0)).as("has not heard of the election").isOne();
     assertThat(cluster.leased(0, region())).isFalse();
+  }
+
+  @Test
+  void aHibernatedRegionWakesWhenItIsReadOften() {
+    start(3, DEFAULTS);
+    cluster.runNanos(20 * SECOND);
+    assertThat(sleeps(0)).isTrue();
+    for (int i = 0; i < 120; i++) {
+      IntStream.range(0, 60).forEach(_ -> client.get("a"));
+      cluster.runNanos(100 * MILLI);
+    }
+    assertThat(sleeps(0)).isFalse();
+    await(() -> sleeps(0), 10 * SECOND);
   }
 
   @Test

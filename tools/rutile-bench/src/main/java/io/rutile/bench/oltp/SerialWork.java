@@ -22,7 +22,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
       Map.of(
           "lock: Raft log", Pattern.compile("LogWriter.turn|SegmentRaftLog.write"),
           "lock: staging",
-              Pattern.compile("Stag(edEngine|ingArea).(publish|makeRoom|afterDrain|store;)"),
+              Pattern.compile("Stag(edEngine|ingArea).(publish|makeRoom|afterDrain|store[_;])"),
           "lock: lock index", Pattern.compile("LockIndex.update"),
           "lock: RocksDB WAL", Pattern.compile("Write(Group)?ToWAL"),
           "lock: lock waits", Pattern.compile("LockManager[.$]"),

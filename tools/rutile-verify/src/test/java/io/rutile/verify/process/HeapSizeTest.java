@@ -8,8 +8,11 @@ import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.condition.EnabledOnOs;
+import org.junit.jupiter.api.condition.OS;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** Which heap the launcher gives a store. */
@@ -17,6 +20,10 @@ class HeapSizeTest {
   @TempDir Path directory;
 
   private String javaOptions(String config, String heap) throws IOException {
+    return javaOptions(config, heap, "2");
+  }
+
+  private String javaOptions(String config, String heap, String cores) throws IOException {
     Path file = Files.writeString(directory.resolve("my tikv.toml"), config);
     try (RutileProcess process =
         RutileProcess.launch(
@@ -25,6 +32,8 @@ class HeapSizeTest {
             Map.of(
                 "RUTILE_HEAP",
                 heap,
+                "OMP_NUM_THREADS",
+                cores,
                 RutileProcess.JAVA_OPTIONS,
                 "-XX:+PrintCommandLineFlags -version"))) {
       process.await();
@@ -41,6 +50,16 @@ class HeapSizeTest {
       })
   void itIsAQuarterOfTheMemoryLimit(String config) throws IOException {
     assertThat(javaOptions(config, "")).contains("-XX:MaxHeapSize=" + (384 << 20));
+  }
+
+  @ParameterizedTest
+  @CsvSource({"2, 2GB, 48", "8, 1GB, 64", "32, 2GB, 128"})
+  @EnabledOnOs(OS.LINUX)
+  void theYoungGenerationFollowsTheCoresWithinTheMemory(String cores, String limit, long mib)
+      throws IOException {
+    // nproc obeys this variable.
+    assertThat(javaOptions("memory-usage-limit = '" + limit + "'", "", cores))
+        .contains("-XX:NewSize=" + (mib << 20));
   }
 
   @Test

@@ -36,10 +36,19 @@ class SpecificationMutantTest {
                 .contains(promises.getOrDefault(rule, "NoStaleLeader")));
   }
 
-  @Test void leaseNoticeNeedsEveryRule() throws IOException { String text = Files.readString(Tlc.SPECS.resolve("LeaseNotice.tla"));
-assertThat(RULE.matcher(text).results().map(rule -> rule.group(1))).hasSize(3).allSatisfy(rule -> assertThat(withoutRule("LeaseNotice", rule)).as("without \"%s\"", rule).contains("LeaseWithinEmbargo")); }
+  @Test
+  void leaseNoticeNeedsEveryRule() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("LeaseNotice.tla"));
+    assertThat(RULE.matcher(text).results().map(rule -> rule.group(1)))
+        .hasSize(3)
+        .allSatisfy(rule ->
+            assertThat(withoutRule("LeaseNotice", rule))
+                .as("without \"%s\"", rule)
+                .contains("LeaseWithinEmbargo"));
+  }
 
-@Test void regionMergeNeedsMoreThanAMajorityToRollBack() {
+  @Test
+  void regionMergeNeedsMoreThanAMajorityToRollBack() {
     assertThat(withoutRule("RegionMerge", "a rollback needs proof or unanimity"))
         .contains("NoOverlap");
   }

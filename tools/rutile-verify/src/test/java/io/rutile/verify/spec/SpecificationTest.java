@@ -40,9 +40,13 @@ class SpecificationTest {
 
   @Test
   void leaderLeaseWithStoreLiveness() {
-    holds("LeaderLease", "LeaderLeaseSupport.cfg"); }
+    holds("LeaderLease", "LeaderLeaseSupport.cfg");
+  }
 
-@Test void leaseNotice() { holds("LeaseNotice", "LeaseNotice.cfg"); }
+  @Test
+  void leaseNotice() {
+    holds("LeaseNotice", "LeaseNotice.cfg");
+  }
 
   @Test
   void resolvedTs() {
