@@ -45,6 +45,9 @@ public final class LeaderCycle implements AutoCloseable {
   /** When the beginning of a leadership failed, until it is tried again. */
   private static final long RETRY_MILLIS = 50;
 
+  /** The attempts in a row that count as {@linkplain #isLoading loading}. */
+  private static final int PATIENT_LOADS = 3;
+
   /** Periodic work of the leader. */
   private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;
 
@@ -68,6 +71,7 @@ public final class LeaderCycle implements AutoCloseable {
   private volatile long clusterId;
   private volatile @Nullable Timestamps timestamps;
   private long wantedTerm;
+  private long loadAttempts;
 
   /** The oracle of this term, also before it serves. */
   private @Nullable Timestamps started;
@@ -125,8 +129,8 @@ public final class LeaderCycle implements AutoCloseable {
   }
 
   /**
-   * Whether this member has been elected, and is loading the cluster's state. Retries after a
-   * failure do not count.
+   * Whether this member has been elected, and is loading the cluster's state. False once that keeps
+   * failing.
    */
   public boolean isLoading() {
     return loading;
@@ -218,7 +222,6 @@ public final class LeaderCycle implements AutoCloseable {
     MetaKv own = meta.inTerm(term);
     long id = establishClusterId(own.exempt());
     Timestamps serving = started;
-    boolean firstAttempt = serving == null;
     if (serving == null) {
       serving = new Timestamps(term, id, startOracle(own, id, term));
       started = serving;
@@ -226,7 +229,7 @@ public final class LeaderCycle implements AutoCloseable {
         serve(serving);
       }
     }
-    loading = firstAttempt;
+    loading = ++loadAttempts <= PATIENT_LOADS;
     try {
       load(term, id, own, serving);
     } finally {
@@ -244,6 +247,7 @@ public final class LeaderCycle implements AutoCloseable {
       serve(serving);
     }
     session = loaded;
+    loadAttempts = 0;
     LOG.atInfo()
         .addKeyValue("term", term)
         .addKeyValue("cluster_id", Long.toUnsignedString(id))

@@ -1,11 +1,13 @@
 package io.rutile.pd.schedule;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
-import io.rutile.pd.schedule.schedulers.BalanceRegionScheduler;
 import io.rutile.pd.schedule.schedulers.Scheduler;
+import java.util.HashSet;
+import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
@@ -14,7 +16,8 @@ import java.util.concurrent.TimeUnit;
  * <p>Nothing is decided until most regions of each store have reported, or some minutes have
  * passed: what a store holds beyond the map would look like room for more. Balancing waits for all
  * regions while their reports keep arriving, because one that has not reported has no size and no
- * leader. If the stores have restarted too, their first reports have no sizes either.
+ * leader. If the stores have restarted too, their first reports have no sizes either, and whatever
+ * goes by size waits for those in the same way.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -28,24 +31,28 @@ final class MapReadiness {
   /** Reports for less of the map than this do not extend the wait. */
   private static final double PROGRESS_SHARE = 0.01;
 
-  /** A few regions always have a new leader, which has yet to measure them. */
-  private static final int MAX_UNMEASURED = 100;
-
   private final long startNanos;
   private boolean prepared;
   private boolean complete;
-  private long completeNanos;
+  private boolean sized;
   private long progressNanos;
   private long missingAtProgress = Long.MAX_VALUE;
-  private long unmeasuredReports;
+
+  /** Regions that reported no size while the map was filling, and none since. */
+  private Set<Long> unmeasured = new HashSet<>();
 
   MapReadiness(long startNanos) {
     this.startNanos = startNanos;
   }
 
   void onRegion(RegionInfo region) {
-    if (!complete && !region.flow().measured()) {
-      unmeasuredReports++;
+    if (sized) {
+      return;
+    }
+    if (region.flow().measured()) {
+      unmeasured.remove(region.id());
+    } else if (!complete) {
+      unmeasured.add(region.id());
     }
   }
 
@@ -53,23 +60,31 @@ final class MapReadiness {
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
     prepared = prepared || now - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE);
-    if (prepared && !complete) {
-      long missing = missing(image);
+    if (prepared && !sized) {
+      // A region that has not reported lacks both a report and a size.
+      long missing = 2 * missing(image) + unmeasured.size();
       if (missingAtProgress - missing > image.regions().size() * PROGRESS_SHARE) {
         missingAtProgress = missing;
         progressNanos = now;
       }
-      complete = now - progressNanos > REPORT_NANOS || isHeard(image, 1);
-      completeNanos = now;
+      boolean stalled = now - progressNanos > REPORT_NANOS;
+      complete = complete || stalled || isHeard(image, 1);
+      // Balancing tolerates one region, so a new cluster does not wait for its first.
+      if (stalled || (complete && unmeasured.size() <= 1)) {
+        sized = true;
+        unmeasured = Set.of();
+      }
     }
     return prepared;
   }
 
-  boolean admits(Scheduler scheduler, long nowNanos) {
-    if (scheduler instanceof BalanceRegionScheduler && unmeasuredReports > MAX_UNMEASURED) {
-      return complete && nowNanos - completeNanos > REPORT_NANOS;
-    }
-    return complete || !scheduler.balances();
+  boolean admits(Scheduler scheduler, ScheduleConfig config) {
+    return scheduler.balancesSizes(config) ? sized : complete || !scheduler.balances();
+  }
+
+  /** Whether regions that look empty may only be unmeasured. */
+  boolean awaitsSizes() {
+    return unmeasured.size() > 1;
   }
 
   /** The inherited regions that have not reported, plus the replicas that the map lacks. */

@@ -332,7 +332,7 @@ public final class SchedulingCoordinator implements Coordinator {
     long interval = planning.schedule().patrolRegionInterval().duration().toNanos();
     patrol.onTick(nowNanos, interval, image.regions(), region -> check(planning, region));
     for (SchedulerRun run : runs.values()) {
-      if (readiness.admits(run.scheduler(), nowNanos)) {
+      if (readiness.admits(run.scheduler(), planning.schedule())) {
         run.runWhenDue(planning);
       }
     }
@@ -373,6 +373,9 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   private Proposal checkMerge(Planning planning, RegionInfo region) {
+    if (readiness.awaitsSizes()) {
+      return Proposal.nothing("stores are still measuring their regions");
+    }
     if (!MergeChecker.isSmall(planning.schedule(), region) || mayMerge(planning)) {
       return mergeChecker.check(planning, region);
     }

@@ -3,14 +3,20 @@ package io.rutile.pd.schedule;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import java.util.Map;
 import java.util.Optional;
+import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** PD draws no conclusions from regions that have yet to report, or to report a size. */
 class PartialReportsTest {
   private static final int REGIONS = 200;
+  private static final PdConfig QUICK_MERGES =
+      PdConfig.DEFAULT.with(Map.of("schedule", Map.of("split-merge-interval", "1s")));
 
   private static PdSim cluster(PdConfig config, int regions, long... stores) {
     PdSim sim = new PdSim(config, 1);
@@ -62,17 +68,19 @@ class PartialReportsTest {
     assertThat(sim.orders).isPositive();
   }
 
-  @Test
-  void noReplicaMovesWhileRestartedStoresMeasureTheirRegions() {
-    PdSim sim = afterFailover();
+  @ParameterizedTest
+  @ValueSource(ints = {10, 60})
+  void nothingMovesOrMergesWhileRestartedStoresMeasureTheirRegions(int secondsPerStore) {
+    PdSim sim = cluster(QUICK_MERGES, 30, 1, 2, 3, 4, 5);
+    sim.failOver();
     sim.delivery =
         report ->
             Optional.of(
-                sim.second() < 40 + 10 * report.getLeader().getStoreId()
+                sim.second() < 40 + secondsPerStore * report.getLeader().getStoreId()
                     ? withoutSize(report)
                     : report);
 
-    sim.runSeconds(160);
+    sim.runSeconds(50 + 5 * secondsPerStore);
     assertThat(sim.orders).isZero();
 
     sim.addStore(6);
@@ -81,14 +89,23 @@ class PartialReportsTest {
   }
 
   @Test
+  void emptiedRegionsMergeOnOldStoresThatReportNoSizeForThem() {
+    PdSim sim = cluster(QUICK_MERGES, 0, 1, 2, 3);
+    LongStream.rangeClosed(1, 3).forEach(store -> sim.store(store).reportsConstraints = false);
+    sim.regionMib = 4;
+    sim.spreadRegions(4, 3, 1, 2, 3);
+    sim.scheduling.pause(CheckerKind.MERGE, 30);
+    sim.runSeconds(10);
+    sim.delivery = report -> Optional.of(withoutSize(report));
+
+    sim.runSeconds(90);
+
+    assertThat(sim.regions).hasSize(1);
+  }
+
+  @Test
   void aMergeDoesNotPassOnTheSizeFromBeforeARestart() {
-    PdSim sim =
-        cluster(
-            PdConfig.DEFAULT.with(Map.of("schedule", Map.of("split-merge-interval", "1s"))),
-            2,
-            1,
-            2,
-            3);
+    PdSim sim = cluster(QUICK_MERGES, 2, 1, 2, 3);
     sim.regionMib = 0;
     sim.delivery =
         report -> Optional.of(report.getRegion().getId() == 1 ? withoutSize(report) : report);

@@ -5,6 +5,7 @@ import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionImage;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
@@ -66,7 +67,7 @@ public final class MergeChecker {
     if (!isSmall(config, region)) {
       return Proposal.nothing("region is too large to merge");
     }
-    if (hasStaleSize(region)) {
+    if (hasStaleSize(planning.image(), region)) {
       return Proposal.nothing("region's leader has not measured it yet");
     }
     if (!RegionMerge.isSound(planning, region)) {
@@ -88,11 +89,16 @@ public final class MergeChecker {
   }
 
   /**
-   * Whether the size is an earlier leader's, which a merge would pass on. The least size does not
-   * count, because Rutile 0.4 reports none for an empty region.
+   * Whether the region counts as non-empty only by an earlier leader's word, which a merge would
+   * pass on. A store without constraints may run Rutile 0.4, which never reports a size for an
+   * empty region.
    */
-  private static boolean hasStaleSize(RegionInfo region) {
-    return !region.flow().measured() && region.sizeMib() > 1;
+  private static boolean hasStaleSize(ClusterImage image, RegionInfo region) {
+    if (region.flow().measured() || region.sizeMib() <= 1) {
+      return false;
+    }
+    StoreInfo store = image.store(region.leaderStoreId());
+    return store != null && store.constraints() != null;
   }
 
   /** Whether a store might split the merged region. An empty region adds nothing to the other. */
@@ -122,7 +128,7 @@ public final class MergeChecker {
       Planning planning, RegionInfo region, @Nullable RegionInfo target) {
     return target != null
             && !RegionMerge.isBoundaryBetween(planning, region, target)
-            && !hasStaleSize(target)
+            && !hasStaleSize(planning.image(), target)
             && !wouldSplitAgain(planning.image(), region, target)
             && !splitNanos.containsKey(target.id())
             && !planning.isHot(target)

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
@@ -59,6 +60,11 @@ public final class BalanceLeaderScheduler implements Scheduler {
   @Override
   public boolean balances() {
     return true;
+  }
+
+  @Override
+  public boolean balancesSizes(ScheduleConfig config) {
+    return config.leaderSchedulePolicy().equals("size");
   }
 
   @Override

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.LongTree;
 import io.rutile.pd.core.RegionInfo;
@@ -68,6 +69,11 @@ public final class BalanceRegionScheduler implements Scheduler {
 
   @Override
   public boolean balances() {
+    return true;
+  }
+
+  @Override
+  public boolean balancesSizes(ScheduleConfig config) {
     return true;
   }
 

@@ -1,5 +1,6 @@
 package io.rutile.pd.schedule.schedulers;
 
+import io.rutile.pd.config.ScheduleConfig;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.plan.Planning;
@@ -21,6 +22,11 @@ public interface Scheduler {
 
   /** Whether it compares stores, which is misleading until every region has reported. */
   default boolean balances() {
+    return false;
+  }
+
+  /** Whether it also needs the sizes of all regions. */
+  default boolean balancesSizes(ScheduleConfig config) {
     return false;
   }
 
