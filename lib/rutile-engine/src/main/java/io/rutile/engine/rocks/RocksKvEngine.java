@@ -118,7 +118,6 @@ public final class RocksKvEngine implements KvEngine {
             catalog);
     this.calls = new RocksCalls(name, gate, integrity::onWriteStall);
     this.metrics = new RocksMetrics(database, families, options);
-
     this.estimates = new RangeEstimates(database, metrics, catalog);
     this.deleted = new DeletedSpace(catalog, families, estimates);
     this.blobs = new BlobGarbage(database, families);

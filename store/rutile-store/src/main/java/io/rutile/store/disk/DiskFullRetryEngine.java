@@ -16,7 +16,6 @@ import java.util.List;
  * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class DiskFullRetryEngine extends ForwardingEngine {
-
   private final StoreDisk disk;
   private final DiskActivity activity;
 
@@ -25,7 +24,6 @@ public final class DiskFullRetryEngine extends ForwardingEngine {
    */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);
-
     this.disk = disk;
     this.activity = activity;
   }

@@ -129,7 +129,7 @@ final class LocalCollection {
 
   private void reclaimIfDue(Runnable then) {
     if (clock.monotonicNanos() - reclaimedNanos >= RECLAIM_INTERVAL_NANOS) {
-      reclaimSpace(RECLAIM_RANGES, then);
+      planning.execute(() -> reclaimSpace(RECLAIM_RANGES, then));
     } else {
       then.run();
     }
@@ -282,7 +282,7 @@ final class LocalCollection {
     }
 
     private void nextBatch() {
-      planning.execute(() -> reclaimIfDue(new Batch(round)::scanNext));
+      threads.onWorker(() -> reclaimIfDue(new Batch(round)::scanNext));
     }
   }
 
