@@ -55,7 +55,7 @@ class GrpcRaftTransportTest {
   private final ManualTimers timers = new ManualTimers(0);
 
   @Test
-  void connectionsKeepEachRegionsOrderAndFailIndependently() throws Exception {
+  void connectionsKeepEachRegionsOrderAndOutlastABrokenOne() throws Exception {
     Receiver receiver = new Receiver();
     try (OnePortServer server =
             OnePortServer.builder().interceptor(receiver).service(receiver).start();
