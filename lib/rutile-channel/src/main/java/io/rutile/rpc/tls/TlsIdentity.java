@@ -13,6 +13,9 @@ import io.rutile.base.clock.DaemonThreads;
 import io.rutile.base.tls.TlsFiles;
 import java.io.IOException;
 import java.security.GeneralSecurityException;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.CopyOnWriteArraySet;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
@@ -32,13 +35,21 @@ public final class TlsIdentity implements AutoCloseable {
   /** How often files are looked at when nothing else is said. */
   public static final long RELOAD_MILLIS = 1_000;
 
+  /**
+   * A resumed session keeps its certificates unchecked, even replaced or expired ones. The JDK
+   * cannot turn resumption off, so this is its shortest timeout.
+   */
+  private static final int SESSION_SECONDS = 1;
+
   private final TlsFiles files;
   private final ScheduledExecutorService reloader;
   private final AdvancedTlsX509KeyManager key;
-  private final SslContext server;
-  private final SslContext pages;
+  private final AdvancedTlsX509TrustManager trust;
   private final SslContext client;
   private final SSLContext httpClient;
+  private final Set<String> names = new CopyOnWriteArraySet<>();
+  private volatile SslContext server;
+  private volatile SslContext pages;
 
   private TlsIdentity(
       TlsFiles files,
@@ -49,28 +60,39 @@ public final class TlsIdentity implements AutoCloseable {
     this.files = files;
     this.reloader = reloader;
     this.key = key;
-    // gRPC's own clients offer HTTP/2 alone. One that offers HTTP/1.1 as well asks for a page.
-    this.server =
-        GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
-            .trustManager(trust)
-            .clientAuth(ClientAuth.REQUIRE)
-            .applicationProtocolConfig(
-                offering(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
-            .build();
-    this.pages =
-        SslContextBuilder.forServer(key)
-            .sslProvider(SslProvider.JDK)
-            .trustManager(trust)
-            .clientAuth(files.allowedNames().isAny() ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE)
-            .applicationProtocolConfig(offering(ApplicationProtocolNames.HTTP_1_1))
-            .build();
+    this.trust = trust;
     this.client =
         GrpcSslContexts.configure(SslContextBuilder.forClient(), SslProvider.JDK)
+            .sessionTimeout(SESSION_SECONDS)
             .keyManager(key)
             .trustManager(trust)
             .build();
     this.httpClient = SSLContext.getInstance("TLS");
     httpClient.init(new KeyManager[] {key}, new TrustManager[] {trust}, null);
+    httpClient.getClientSessionContext().setSessionTimeout(SESSION_SECONDS);
+    onLoaded();
+  }
+
+  /** New server contexts have new ticket keys, so that no client resumes a session from before. */
+  private void onLoaded() throws IOException {
+    names.add(name());
+    // gRPC's own clients offer HTTP/2 alone. One that offers HTTP/1.1 as well asks for a page.
+    server =
+        GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
+            .sessionTimeout(SESSION_SECONDS)
+            .trustManager(trust)
+            .clientAuth(ClientAuth.REQUIRE)
+            .applicationProtocolConfig(
+                offering(ApplicationProtocolNames.HTTP_1_1, ApplicationProtocolNames.HTTP_2))
+            .build();
+    pages =
+        SslContextBuilder.forServer(key)
+            .sslProvider(SslProvider.JDK)
+            .sessionTimeout(SESSION_SECONDS)
+            .trustManager(trust)
+            .clientAuth(files.allowedNames().isAny() ? ClientAuth.OPTIONAL : ClientAuth.REQUIRE)
+            .applicationProtocolConfig(offering(ApplicationProtocolNames.HTTP_1_1))
+            .build();
   }
 
   /**
@@ -92,8 +114,10 @@ public final class TlsIdentity implements AutoCloseable {
       AdvancedTlsX509TrustManager trust = AdvancedTlsX509TrustManager.newBuilder().build();
       TlsReload reload = new TlsReload(files, key, trust);
       reload.load();
-      reloader.scheduleWithFixedDelay(reload, reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
-      return new TlsIdentity(files, reloader, key, trust);
+      TlsIdentity identity = new TlsIdentity(files, reloader, key, trust);
+      reloader.scheduleWithFixedDelay(
+          () -> reload.run(identity::onLoaded), reloadMillis, reloadMillis, TimeUnit.MILLISECONDS);
+      return identity;
     } catch (TlsException e) {
       reloader.shutdownNow();
       throw e;
@@ -121,14 +145,21 @@ public final class TlsIdentity implements AutoCloseable {
     return PeerNames.name(key.getCertificateChain(key.chooseServerAlias("", null, null))[0]);
   }
 
-  /** For a port that serves gRPC and pages. Every client shows a certificate. */
+  /** Every name since the start. A connection keeps the one that it was opened with. */
+  public List<String> usedNames() {
+    return List.copyOf(names);
+  }
+
+  /**
+   * For the next connection to a port that serves gRPC and pages. Every client shows a certificate.
+   */
   public SslContext serverContext() {
     return server;
   }
 
   /**
-   * For a port that serves pages alone. As on TiKV's status port, a certificate is required only
-   * when names are allowed. It is always requested, for access control.
+   * Likewise for a port that serves pages alone. As on TiKV's status port, a certificate is
+   * required only when names are allowed. It is always requested, for access control.
    */
   public SslContext pagesContext() {
     return pages;

@@ -19,8 +19,12 @@ import org.slf4j.LoggerFactory;
  * could watch the files by themselves, but not more often than once a minute. Owned by the thread
  * that reloads.
  */
-final class TlsReload implements Runnable {
+final class TlsReload {
   private static final Logger LOG = LoggerFactory.getLogger(TlsReload.class);
+
+  interface Listener {
+    void onLoaded() throws IOException;
+  }
 
   private final TlsFiles files;
   private final AdvancedTlsX509KeyManager key;
@@ -49,11 +53,11 @@ final class TlsReload implements Runnable {
   }
 
   /** Reloads the files if they have changed; the old ones stay in use until the new ones work. */
-  @Override
-  public void run() {
+  void run(Listener listener) {
     try {
       if (!versions().equals(loaded)) {
         load();
+        listener.onLoaded();
         complaint = "";
         LOG.atInfo().addKeyValue("path", files.cert()).log("reloaded TLS certificates");
       }

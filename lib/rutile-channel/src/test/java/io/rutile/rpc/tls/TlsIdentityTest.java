@@ -9,6 +9,7 @@ import io.grpc.util.AdvancedTlsX509KeyManager;
 import io.grpc.util.AdvancedTlsX509TrustManager;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.channel.embedded.EmbeddedChannel;
+import io.netty.handler.ssl.SslContext;
 import io.netty.handler.ssl.SslHandler;
 import io.rutile.base.tls.AllowedNames;
 import io.rutile.base.tls.TlsFiles;
@@ -22,12 +23,15 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
 /** The keys and certificates among the resources were written by OpenSSL 3. */
 class TlsIdentityTest {
+  private static final long NEVER_MILLIS = 3_600_000;
+
   @TempDir private Path directory;
   private TlsFiles files;
 
@@ -124,15 +128,48 @@ class TlsIdentityTest {
     TlsReload reload = new TlsReload(files, keys, AdvancedTlsX509TrustManager.newBuilder().build());
     reload.load();
     Files.writeString(files.cert(), pem("rsa.crt"));
-    reload.run();
+    reload.run(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=p256");
     Files.writeString(files.key(), pem("rsa-pkcs1.key"));
     Files.writeString(files.ca(), "");
-    reload.run();
+    reload.run(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=p256");
     Files.writeString(files.ca(), pem("ca.crt"));
-    reload.run();
+    reload.run(() -> {});
     assertThat(subject(keys)).isEqualTo("CN=rsa");
+  }
+
+  @Test
+  @Timeout(60)
+  void aClientThatKeepsReconnectingShowsItsNewCertificate() throws IOException {
+    try (TlsIdentity server = TlsIdentity.load(files, NEVER_MILLIS);
+        TlsIdentity client = TlsIdentity.load(files, 10)) {
+      String seen = handshake(client.clientContext(), server);
+      write(pem("ed25519.crt"), pem("ed25519-pkcs8.key"));
+      while (seen.equals("CN=p256") && !Thread.currentThread().isInterrupted()) {
+        seen = handshake(client.clientContext(), server);
+      }
+      assertThat(seen).isEqualTo("CN=ed25519");
+    }
+  }
+
+  @Test
+  @Timeout(60)
+  void aClientOfARetiredCaCannotResumeItsSession() throws IOException {
+    try (TlsIdentity server = TlsIdentity.load(files, 10);
+        TlsIdentity client = TlsIdentity.load(files, NEVER_MILLIS)) {
+      server.serverContext().sessionContext().setSessionTimeout(3600);
+      client.clientContext().sessionContext().setSessionTimeout(3600);
+      assertThat(handshake(client.clientContext(), server)).isEqualTo("CN=p256");
+      Files.writeString(files.ca(), pem("rsa.crt"));
+      assertThatThrownBy(
+              () -> {
+                while (!Thread.currentThread().isInterrupted()) {
+                  handshake(client.clientContext(), server);
+                }
+              })
+          .hasStackTraceContaining("PKIX path");
+    }
   }
 
   private static String subject(AdvancedTlsX509KeyManager keys) {
@@ -151,21 +188,24 @@ class TlsIdentityTest {
   /** Connects the identity to itself in memory, and returns the name that the server saw. */
   private String handshake() throws IOException {
     try (TlsIdentity identity = TlsIdentity.load(files)) {
-      SslHandler accepting = identity.serverContext().newHandler(ByteBufAllocator.DEFAULT);
-      SslHandler connecting =
-          identity.clientContext().newHandler(ByteBufAllocator.DEFAULT, "localhost", 1);
-      EmbeddedChannel server = new EmbeddedChannel(accepting);
-      EmbeddedChannel client = new EmbeddedChannel(connecting);
-      while (!client.outboundMessages().isEmpty() || !server.outboundMessages().isEmpty()) {
-        transfer(client, server);
-        transfer(server, client);
-      }
-      assertThat(connecting.handshakeFuture().isSuccess()).isTrue();
-      var peer = (X509Certificate) accepting.engine().getSession().getPeerCertificates()[0];
-      client.finishAndReleaseAll();
-      server.finishAndReleaseAll();
-      return peer.getSubjectX500Principal().getName();
+      return handshake(identity.clientContext(), identity);
     }
+  }
+
+  private static String handshake(SslContext from, TlsIdentity to) throws IOException {
+    SslHandler accepting = to.serverContext().newHandler(ByteBufAllocator.DEFAULT);
+    SslHandler connecting = from.newHandler(ByteBufAllocator.DEFAULT, "localhost", 1);
+    EmbeddedChannel server = new EmbeddedChannel(accepting);
+    EmbeddedChannel client = new EmbeddedChannel(connecting);
+    while (!client.outboundMessages().isEmpty() || !server.outboundMessages().isEmpty()) {
+      transfer(client, server);
+      transfer(server, client);
+    }
+    assertThat(connecting.handshakeFuture().isSuccess()).isTrue();
+    var peer = (X509Certificate) accepting.engine().getSession().getPeerCertificates()[0];
+    client.finishAndReleaseAll();
+    server.finishAndReleaseAll();
+    return peer.getSubjectX500Principal().getName();
   }
 
   private static void transfer(EmbeddedChannel from, EmbeddedChannel to) {

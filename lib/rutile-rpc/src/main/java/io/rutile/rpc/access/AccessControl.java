@@ -116,6 +116,7 @@ public final class AccessControl implements ServerInterceptor {
         out.onNext(
             DescribeResponse.newBuilder()
                 .setName(identity.name())
+                .addAllUsedNames(identity.usedNames())
                 .setPolicyVersion(policy.source().getVersion())
                 .build());
         out.onCompleted();

@@ -71,10 +71,16 @@ public final class PolicyChanges {
     }
     for (ServerReport report : servers.get()) {
       switch (report) {
-        case ServerReport.Enforcing(String server, String name, long _) -> {
+        case ServerReport.Enforcing(String server, String name, long _, List<String> usedNames) -> {
           if (!policy.privilegesOf(name).has(Right.CLUSTER)) {
             problems.add(
                 server + " has the certificate \"" + name + "\", which needs the cluster role");
+          }
+          for (String used : usedNames) {
+            if (!used.equals(name) && !policy.privilegesOf(used).has(Right.CLUSTER)) {
+              problems.add(
+                  server + " may still have connections as \"" + used + "\": restart it first");
+            }
           }
         }
         case ServerReport.Unverified(String server, String reason) -> {

@@ -1,5 +1,7 @@
 package io.rutile.pd.access;
 
+import java.util.List;
+
 /** What a store or PD member answered when asked about access control. */
 public sealed interface ServerReport {
   /** Which server, for people. */
@@ -7,8 +9,10 @@ public sealed interface ServerReport {
 
   /**
    * @param name the name in its certificate
+   * @param usedNames the names that its open connections may have
    */
-  record Enforcing(String server, String name, long policyVersion) implements ServerReport {}
+  record Enforcing(String server, String name, long policyVersion, List<String> usedNames)
+      implements ServerReport {}
 
   /** It is down, or it is an earlier release, TiKV or TiFlash. */
   record Unverified(String server, String reason) implements ServerReport {}

@@ -80,7 +80,11 @@ public final class ServerSurvey implements Supplier<List<ServerReport>> {
     @Override
     public void onNext(DescribeResponse response) {
       report.complete(
-          new ServerReport.Enforcing(server, response.getName(), response.getPolicyVersion()));
+          new ServerReport.Enforcing(
+              server,
+              response.getName(),
+              response.getPolicyVersion(),
+              response.getUsedNamesList()));
     }
 
     @Override

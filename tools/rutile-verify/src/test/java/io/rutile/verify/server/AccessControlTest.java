@@ -412,6 +412,23 @@ class AccessControlTest {
   }
 
   @Test
+  void aServersFormerNameCannotBeRevokedWhileItsConnectionsLast() throws Exception {
+    cluster.change(pd, "grant renamed cluster");
+    try {
+      renameStore("renamed");
+      assertThat(cluster.access(pd, "revoke tikv --force"))
+          .contains("may still have connections as \"tikv\": restart it first");
+    } finally {
+      renameStore("tikv");
+    }
+  }
+
+  private static void renameStore(String name) throws Exception {
+    cluster.certificates.issueInto("tikv", name);
+    await().atMost(PATIENCE).until(() -> cluster.access(pd, "servers").contains('"' + name + '"'));
+  }
+
+  @Test
   void aCertificateWithoutACommonNameGoesByItsDnsName() throws Exception {
     var files = cluster.certificates.issue("nameless");
     cluster.certificates.issueInto("nameless", null);

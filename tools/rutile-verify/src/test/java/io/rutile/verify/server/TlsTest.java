@@ -225,7 +225,7 @@ class TlsTest {
   private String serial(String address) {
     try (SSLSocket socket = connect(client, address)) {
       X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];
-      socket.getSession().invalidate(); // the next connection shall not resume this one
+
       return shown.getSerialNumber().toString();
     } catch (Exception e) {
       throw new IllegalStateException(e);
