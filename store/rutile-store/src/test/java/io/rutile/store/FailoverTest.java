@@ -262,6 +262,19 @@ class FailoverTest {
   }
 
   @Test
+  void oneLogTruncationDoesNotCauseTheNext() {
+    start(
+        3,
+        DEFAULTS
+            .with("raftstore.raft-log-gc-threshold", 1)
+            .with("raftstore.hibernate-regions", false));
+    cluster.runNanos(30 * SECOND);
+    long applied = cluster.store(0).region(region()).orElseThrow().appliedIndex();
+    cluster.runNanos(60 * SECOND);
+    assertThat(cluster.store(0).region(region()).orElseThrow().appliedIndex()).isEqualTo(applied);
+  }
+
+  @Test
   void aRegionThatIsReadOftenKeepsItsLease() {
     start(3, DEFAULTS);
     for (int i = 0; i < 400; i++) {

@@ -14,7 +14,7 @@ public final class BatchCheck implements LogChange.Visitor {
   }
 
   private final Ranges before;
-  private final Long2ObjectHashMap<LogRange> ranges = new Long2ObjectHashMap<>();
+  private Long2ObjectHashMap<LogRange> ranges = new Long2ObjectHashMap<>();
 
   public BatchCheck(Ranges before) {
     this.before = before;
@@ -22,7 +22,8 @@ public final class BatchCheck implements LogChange.Visitor {
 
   /** Throws what {@link LogRange} throws. */
   public void check(LogBatch batch) {
-    ranges.clear();
+    // Clearing would cost every batch as much as the largest one so far.
+    ranges = new Long2ObjectHashMap<>();
     batch.forEach(this);
   }
 

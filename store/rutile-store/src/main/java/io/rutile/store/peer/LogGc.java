@@ -124,7 +124,8 @@ final class LogGc {
         || appliedIndex > firstIndex && appliedIndex - firstIndex >= config.gcCountLimit()
         || appendedBytes - bytesAtCut >= config.gcSizeLimitBytes()) {
       cut = Math.max(firstIndex + (appliedIndex - firstIndex) / 2, replicated);
-    } else if (replicated < firstIndex || replicated - firstIndex < config.gcThreshold()) {
+    } else if (replicated < firstIndex
+        || replicated - firstIndex < Math.max(2, config.gcThreshold())) {
       skippedTicks++;
       // A truncation is an entry too: it must not cause the next, or keep a slow follower behind.
       if (replicated <= firstIndex + 1
