@@ -14,6 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
+import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.Future;
 import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
@@ -24,10 +25,10 @@ import org.slf4j.LoggerFactory;
  * Finds out when a store has caught up after its start, so that the next store may stop. It only
  * observes the store. Owned by: the thread that calls {@link #poll}.
  *
- * <p>The store must accept leaders, and each replica must have served a follower read, or
- * hibernate, which takes its leader's whole log. A replica's own indexes would prove nothing: one
- * that its leader cannot reach, or that needs a snapshot, does not know how far behind it is. Only
- * PD knows which replicas a new or rebuilt store still lacks.
+ * <p>The store must accept leaders, and each replica must have served a follower read, or hibernate
+ * (which takes the whole log) under a store that has answered one. A replica's own indexes would
+ * prove nothing: one that its leader cannot reach, or that needs a snapshot, does not know how far
+ * behind it is. Only PD knows which replicas a new or rebuilt store still lacks.
  *
  * <p>A region is ignored while most of its stores are down, so that stores can be started one after
  * another. Store liveness cannot decide that, since it also reports a store as down that still
@@ -58,6 +59,7 @@ public final class CatchUpCheck {
   private final Map<Long, CompletableFuture<Void>> reads = new HashMap<>();
   private final Map<Long, CompletableFuture<Boolean>> probes = new HashMap<>();
   private final Set<Long> downStores = new HashSet<>();
+  private final Set<Long> reachedStores = ConcurrentHashMap.newKeySet();
   private int lastRepairable;
   private long progressNanos;
   private volatile boolean caughtUp;
@@ -104,7 +106,7 @@ public final class CatchUpCheck {
       RegionStatus region = store.region(id).orElse(null);
       if (region == null) {
         behind++; // waiting for a snapshot, or installing one
-      } else if (region.isLeader() || region.hibernating()) {
+      } else if (region.isLeader() || hibernatesUnderReachedLeader(region)) {
         confirm(id, now);
       } else if (region.leader() == null
           && (region.region().getPeersCount() == 1 || lacksQuorum(region))) {
@@ -124,6 +126,11 @@ public final class CatchUpCheck {
     }
     caughtUp = behind == 0 || stalled;
     return behind + ignored > 0 && !stalled;
+  }
+
+  private boolean hibernatesUnderReachedLeader(RegionStatus region) {
+    Peer leader = region.leader();
+    return region.hibernating() && leader != null && reachedStores.contains(leader.getStoreId());
   }
 
   private void collectAnswers(long now) {
@@ -155,7 +162,8 @@ public final class CatchUpCheck {
   }
 
   private void read(RegionStatus region, long now) {
-    if (region.leader() != null && reads.size() < READS_MAX) {
+    Peer leader = region.leader();
+    if (leader != null && reads.size() < READS_MAX) {
       var context = RegionContext.of(region.context()).withDeadlineNanos(now + READ_TIMEOUT_NANOS);
       reads.computeIfAbsent(
           context.regionId(),
@@ -163,6 +171,7 @@ public final class CatchUpCheck {
               store
                   .snapshot(context, FOLLOWER_READ)
                   .thenAccept(RegionSnapshot::close)
+                  .thenRun(() -> reachedStores.add(leader.getStoreId()))
                   .toCompletableFuture());
     }
   }

@@ -79,6 +79,17 @@ class CatchUpCheckTest {
   }
 
   @Test
+  void notWhileItsHibernatingLeaderCannotHearIt() {
+    assertThat(cluster.runUntil(() -> region(leader).hibernating(), 60 * SECOND)).isTrue();
+    cluster.stop(follower);
+    cluster.network().cutRaft(cluster.storeId(follower), cluster.storeId(leader));
+    CatchUpCheck check = restart(follower);
+    assertThat(catchesUp(check, 40)).isFalse();
+    cluster.network().heal();
+    assertHasEverything(check);
+  }
+
+  @Test
   void notWhilePdIsStillAddingReplicas() {
     cluster.stop(follower);
     CatchUpCheck check = restart(follower);

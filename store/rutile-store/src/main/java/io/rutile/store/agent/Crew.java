@@ -195,14 +195,9 @@ public final class Crew {
       return next == null ? rest() : next;
     }
 
-    /**
-     * Waits for a seat, and meanwhile calls agents that are due. After its first timeout a thread
-     * keeps only its own agent's timer, or every timer would wake all threads. The one that took
-     * the last turn keeps the others.
-     */
+    /** Waits for a seat, and meanwhile sees to agents whose time has come. */
     private Seat rest() {
       Seat given = held.get();
-      long keepsAllUntil = Long.MAX_VALUE;
       while (given == null) {
         long now = clock.monotonicNanos();
         long due = now + REST_NANOS_MAX;
@@ -211,11 +206,8 @@ public final class Crew {
           if (stopped || wanted <= now) {
             seat.call();
           }
-          if (now < keepsAllUntil || seat == own) {
-            due = Math.min(due, wanted <= now ? now + RECHECK_NANOS : wanted);
-          }
+          due = Math.min(due, wanted <= now ? now + RECHECK_NANOS : wanted);
         }
-        keepsAllUntil = Math.min(keepsAllUntil, due);
         if (held.get() == null) {
           LockSupport.parkNanos(this, Math.max(REST_NANOS_MIN, due - now));
         }
