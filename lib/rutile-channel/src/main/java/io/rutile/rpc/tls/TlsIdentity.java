@@ -28,6 +28,9 @@ import javax.net.ssl.TrustManager;
  * so on an own daemon thread; when they have changed, connections made from then on use the new
  * ones and existing connections go on. Files that cannot be read then are ignored until they can.
  *
+ * <p>The engine is the JDK's. Netty's BoringSSL saves about 2 microseconds per small record, but
+ * refuses peers with Ed25519 or P-521 keys, and has no setting to accept them.
+ *
  * <p>Safe for use by any thread. Whoever made it closes it after the servers and channels that use
  * it.
  */
@@ -37,7 +40,8 @@ public final class TlsIdentity implements AutoCloseable {
 
   /**
    * A resumed session keeps its certificates unchecked, even replaced or expired ones. The JDK
-   * cannot turn resumption off, so this is its shortest timeout.
+   * cannot turn resumption off, so this is its shortest timeout. Other clients may ignore it, and
+   * resume until this server's files change.
    */
   private static final int SESSION_SECONDS = 1;
 
