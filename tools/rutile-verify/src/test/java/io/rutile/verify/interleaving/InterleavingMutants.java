@@ -2,6 +2,7 @@ package io.rutile.verify.interleaving;
 
 import static io.rutile.base.mutant.Mutations.dropAssignment;
 import static io.rutile.base.mutant.Mutations.insteadOfCall;
+import static io.rutile.base.mutant.Mutations.replaceBody;
 import static java.lang.constant.ConstantDescs.CD_int;
 import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
@@ -42,6 +43,16 @@ final class InterleavingMutants {
             LATCHES,
             "acquireLatch",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));
+  }
+
+  /** Faults that {@link StagingScenario} must notice. */
+  static List<Mutant> ofStaging() {
+    return List.of(
+        new Mutant(
+            "a lock is listed only after the engine has it",
+            "io.rutile.engine.staging.StoredLocks",
+            "during",
+            replaceBody(code -> code.aload(0).areturn())));
   }
 
   /** Faults that {@link MemoryLockScenario} must notice. */

@@ -1,12 +1,25 @@
 package io.rutile.verify.interleaving;
 
+import java.time.Duration;
+import java.util.List;
+import org.jetbrains.kotlinx.lincheck.Actor;
+import org.jetbrains.kotlinx.lincheck.execution.ExecutionScenario;
 import org.jetbrains.lincheck.Lincheck;
 import org.jetbrains.lincheck.LincheckAssertionError;
+import org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt;
+import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 
 /** Has lincheck run a scenario, in a process of its own, since it rewrites the classes it sees. */
 final class InterleavingRun {
   /** Exit code of a run in which an interleaving broke a promise; its description is printed. */
   static final int FOUND = 3;
+
+  /**
+   * The first interleaving instruments every class that it reaches, which takes seconds of CPU. On
+   * a busy machine, Lincheck's default of 30 s would report that as a hang. It finds deadlocks and
+   * livelocks without a clock.
+   */
+  private static final Duration INTERLEAVING_TIMEOUT = Duration.ofMinutes(4);
 
   private InterleavingRun() {}
 
@@ -18,12 +31,40 @@ final class InterleavingRun {
         (Runnable) Class.forName(arguments[0]).getDeclaredConstructor().newInstance();
     loadClasses(scenario);
     try {
-      Lincheck.runConcurrentTest(Integer.parseInt(arguments[1]), scenario);
+      int interleavings = Integer.parseInt(arguments[1]);
+      if (scenario instanceof TwoThreadScenario threads) {
+        explore(threads, interleavings);
+      } else {
+        Lincheck.runConcurrentTest(interleavings, scenario);
+      }
     } catch (LincheckAssertionError found) {
       System.out.println(found.getMessage());
       // A hanging run is a failure of another kind: a slow machine looks the same.
-      System.exit(found.getMessage().contains("test has hung") ? 1 : FOUND);
+      System.exit(found.getMessage().contains("has hung") ? 1 : FOUND);
     }
+  }
+
+  private static void explore(TwoThreadScenario scenario, int interleavings)
+      throws NoSuchMethodException {
+    Class<?> type = scenario.getClass();
+    new ModelCheckingOptions()
+        .iterations(0)
+        .invocationsPerIteration(interleavings)
+        .minimizeFailedScenario(false)
+        .invocationTimeout$lincheck(INTERLEAVING_TIMEOUT.toMillis())
+        .addGuarantee(
+            ManagedStrategyGuaranteeKt.forClasses(scenario::isUnshared).allMethods().ignore())
+        .addCustomScenario(
+            new ExecutionScenario(
+                List.of(),
+                List.of(call(type, "first"), call(type, "second")),
+                call(type, "check"),
+                null))
+        .check(type);
+  }
+
+  private static List<Actor> call(Class<?> type, String method) throws NoSuchMethodException {
+    return List.of(new Actor(type.getMethod(method), List.of()));
   }
 
   /** Runs once as the threads happen to go: lincheck would take loading for steps of the run. */
@@ -31,6 +72,9 @@ final class InterleavingRun {
     try {
       scenario.run();
     } catch (IllegalStateException broken) {
+      if (scenario instanceof TwoThreadScenario) {
+        throw broken; // Lincheck would take the sequential result for the right one.
+      }
       System.out.println("shows without help: " + broken.getMessage());
     }
   }

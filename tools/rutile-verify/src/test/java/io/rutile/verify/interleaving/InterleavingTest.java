@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Latches and memory locks under chosen interleavings, and faults that these bring to light. */
+/**
+ * Latches, memory locks and write staging under chosen interleavings, and faults that these bring
+ * to light.
+ */
 @Tag("night")
 class InterleavingTest {
 
@@ -43,6 +46,16 @@ class InterleavingTest {
   @Test
   void noReaderMissesACommitAtOrBelowItsTimestamp() throws IOException, InterruptedException {
     keepsItsPromise(MemoryLockScenario.class, INTERLEAVINGS);
+  }
+
+  @Test
+  void stagingLanesShowWholeBatchesInOrder() throws IOException, InterruptedException {
+    keepsItsPromise(StagingScenario.class, INTERLEAVINGS / 4);
+  }
+
+  @Test
+  void everyPlantedFaultInStagingIsFound() throws Exception {
+    assertThat(missed(InterleavingMutants.ofStaging(), StagingScenario.class)).isEmpty();
   }
 
   @Test

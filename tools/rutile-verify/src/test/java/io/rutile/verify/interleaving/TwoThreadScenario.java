@@ -1,0 +1,24 @@
+package io.rutile.verify.interleaving;
+
+/**
+ * A scenario over so much code that Lincheck must skip the parts without shared state. Each
+ * interleaving gets a new instance, and fails by throwing.
+ */
+public interface TwoThreadScenario extends Runnable {
+  void first();
+
+  void second();
+
+  /** Runs after both threads. */
+  void check();
+
+  /** Whether a class is immutable or confined to a thread, so that no switch in it matters. */
+  boolean isUnshared(String className);
+
+  @Override
+  default void run() {
+    first();
+    second();
+    check();
+  }
+}
