@@ -1,6 +1,7 @@
 package io.rutile.verify.crash;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.testing.SimCluster;
@@ -40,6 +41,7 @@ final class CrashRun {
 
   private static final RaftstoreConfig CONFIG =
       RaftstoreConfig.defaults()
+          .with("raftstore.apply-pool-size", WriteBatch.LANES_MAX)
           .with("raftstore.raft-log-gc-threshold", 5)
           .with("raftstore.raft-log-gc-count-limit", 20);
 

@@ -1,5 +1,7 @@
 package io.rutile.verify.crash;
 
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.index.IndexOptions;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.testing.SimCluster;
 import java.util.function.BiConsumer;
@@ -42,14 +44,26 @@ enum Operation {
   private static void split(CrashRun run, Operator operator) {
     setUp(run, operator, 3);
     begin(run, operator);
+    operator.put("a", "before");
     operator.split("m");
+    overwriteAndDrain(operator);
+  }
+
+  /** Key "a" has changed its staging lane, and the new lane fills up before the old one. */
+  private static void overwriteAndDrain(Operator operator) {
+    operator.put("a", "after");
+    for (int i = 0; i < IndexOptions.SMALL.stagedKeys() / Cf.data().length; i++) {
+      operator.put("a" + i, "staged");
+    }
   }
 
   private static void merge(CrashRun run, Operator operator) {
     setUp(run, operator, 3);
     operator.split("m");
     begin(run, operator);
+    operator.put("a", "before");
     operator.merge("a", "z");
+    overwriteAndDrain(operator);
   }
 
   private static void addReplica(CrashRun run, Operator operator) {

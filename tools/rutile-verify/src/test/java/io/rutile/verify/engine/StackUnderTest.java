@@ -113,13 +113,14 @@ final class StackUnderTest implements AutoCloseable {
         api == APIVersion.V1TTL
             ? Map.of(Cf.WRITE, filter, Cf.DEFAULT, new TtlFilter(timers, metrics))
             : Map.of(Cf.WRITE, filter);
+    long seed = random.nextLong();
     engine =
         IndexedEngine.over(
             new ErraticEngine(
                 RocksKvEngine.open(directory, RocksConfig.small().with(rocks), filters, null),
-                random.nextLong()),
+                seed),
             indexes);
-    writes = new SingleEngineKv(engine);
+    writes = new SingleEngineKv(new ApplyLanes(engine, seed));
     storage =
         TxnStorage.start(
             new StorageOptions(
