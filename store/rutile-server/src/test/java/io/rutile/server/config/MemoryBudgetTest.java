@@ -45,6 +45,18 @@ class MemoryBudgetTest {
     assertThat(pd).isLessThanOrEqualTo(heap - heap / 11);
   }
 
+  @ParameterizedTest
+  @CsvSource({"2, 2, 2, 24, 32, 16", "8, 32, 7, 384, 512, 256", "32, 128, 9, 1024, 1024, 256"})
+  void cachesAndBackgroundJobsGrowWithTheMachine(
+      int cores, long gib, int jobs, long entryCacheMib, long rowCacheMib, long logBackupMib) {
+    long heap = gib * GIB / 4;
+    TikvConfig config = TikvConfig.load(null, Map.of(), new Machine(cores, gib * GIB, heap));
+    assertThat(config.rocks().maxBackgroundJobs()).isEqualTo(jobs);
+    assertThat(Share.RAFT_ENTRY_CACHE.bytes(heap)).isEqualTo(entryCacheMib << 20);
+    assertThat(MemoryBudget.rowCacheBytes(heap)).isEqualTo(rowCacheMib << 20);
+    assertThat(config.logBackup().bytesMax()).isEqualTo(logBackupMib << 20);
+  }
+
   @Test
   void quotasDefaultToTheirSharesUnlessTheyAreSet() {
     TikvConfig config =
