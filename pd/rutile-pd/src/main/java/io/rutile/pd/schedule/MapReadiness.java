@@ -32,6 +32,7 @@ final class MapReadiness {
   private static final double PROGRESS_SHARE = 0.01;
 
   private final long startNanos;
+  private boolean reported;
   private boolean prepared;
   private boolean complete;
   private boolean sized;
@@ -46,6 +47,7 @@ final class MapReadiness {
   }
 
   void onRegion(RegionInfo region) {
+    reported = true;
     if (sized) {
       return;
     }
@@ -60,7 +62,8 @@ final class MapReadiness {
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
     prepared = prepared || now - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE);
-    if (prepared && !sized) {
+    // The stores may start long after PD.
+    if (prepared && reported && !sized) {
       // A region that has not reported lacks both a report and a size.
       long missing = 2 * missing(image) + unmeasured.size();
       if (missingAtProgress - missing > image.regions().size() * PROGRESS_SHARE) {

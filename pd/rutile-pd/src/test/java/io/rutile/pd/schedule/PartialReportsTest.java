@@ -10,7 +10,7 @@ import java.util.Optional;
 import java.util.stream.LongStream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
-import org.junit.jupiter.params.provider.ValueSource;
+import org.junit.jupiter.params.provider.CsvSource;
 
 /** PD draws no conclusions from regions that have yet to report, or to report a size. */
 class PartialReportsTest {
@@ -69,18 +69,20 @@ class PartialReportsTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {10, 60})
-  void nothingMovesOrMergesWhileRestartedStoresMeasureTheirRegions(int secondsPerStore) {
+  @CsvSource({"0, 10", "0, 60", "500, 10"})
+  void nothingMovesOrMergesWhileRestartedStoresMeasureTheirRegions(
+      int downSeconds, int secondsPerStore) {
     PdSim sim = cluster(QUICK_MERGES, 30, 1, 2, 3, 4, 5);
     sim.failOver();
+    LongStream.rangeClosed(1, 5).forEach(store -> sim.store(store).connectsAtSecond += downSeconds);
     sim.delivery =
         report ->
             Optional.of(
-                sim.second() < 40 + secondsPerStore * report.getLeader().getStoreId()
+                sim.second() < downSeconds + 40 + secondsPerStore * report.getLeader().getStoreId()
                     ? withoutSize(report)
                     : report);
 
-    sim.runSeconds(50 + 5 * secondsPerStore);
+    sim.runSeconds(downSeconds + 50 + 5 * secondsPerStore);
     assertThat(sim.orders).isZero();
 
     sim.addStore(6);
