@@ -33,6 +33,7 @@ final class MapReadiness {
 
   private final long startNanos;
   private boolean reported;
+  private long firstReportNanos;
   private boolean prepared;
   private boolean complete;
   private boolean sized;
@@ -46,8 +47,11 @@ final class MapReadiness {
     this.startNanos = startNanos;
   }
 
-  void onRegion(RegionInfo region) {
-    reported = true;
+  void onRegion(RegionInfo region, long nowNanos) {
+    if (!reported) {
+      reported = true;
+      firstReportNanos = nowNanos;
+    }
     if (sized) {
       return;
     }
@@ -61,7 +65,8 @@ final class MapReadiness {
   /** Whether anything may be scheduled. Called at every tick. */
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
-    prepared = prepared || now - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE);
+    prepared =
+        prepared || now - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE, startNanos);
     // The stores may start long after PD.
     if (prepared && reported && !sized) {
       // A region that has not reported lacks both a report and a size.
@@ -71,7 +76,7 @@ final class MapReadiness {
         progressNanos = now;
       }
       boolean stalled = now - progressNanos > REPORT_NANOS;
-      complete = complete || stalled || isHeard(image, 1);
+      complete = complete || stalled || isHeard(image, 1, firstReportNanos);
       // Balancing tolerates one region, so a new cluster does not wait for its first.
       if (stalled || (complete && unmeasured.size() <= 1)) {
         sized = true;
@@ -105,8 +110,8 @@ final class MapReadiness {
    * Whether that share of the map was reported, and of each store that share of the regions that it
    * says it has. Stores that are silent are not waited for once they had the time to be heard.
    */
-  private boolean isHeard(ClusterImage image, double share) {
-    boolean early = image.nowNanos() - startNanos <= StoreInfo.DISCONNECT_NANOS;
+  private static boolean isHeard(ClusterImage image, double share, long sinceNanos) {
+    boolean early = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;
     long led = 0;
     for (StoreInfo store : image.liveStores()) {
       StoreRegions known = image.regions().onStore(store.id());

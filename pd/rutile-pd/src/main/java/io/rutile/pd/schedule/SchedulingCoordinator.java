@@ -253,7 +253,7 @@ public final class SchedulingCoordinator implements Coordinator {
 
   @Override
   public void onRegion(ClusterImage image, RegionInfo region) {
-    readiness.onRegion(region);
+    readiness.onRegion(region, image.nowNanos());
     hot.report(region, image.nowNanos());
     operators.dispatch(image, region);
   }

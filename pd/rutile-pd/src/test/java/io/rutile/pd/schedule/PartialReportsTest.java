@@ -2,6 +2,8 @@ package io.rutile.pd.schedule;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.pd.PdHarness;
+import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -53,6 +55,30 @@ class PartialReportsTest {
     sim.runSeconds(2 * REGIONS + 30);
 
     assertThat(sim.leaderSpread().least()).isEqualTo(REGIONS / 5);
+    assertThat(sim.orders).isZero();
+  }
+
+  @Test
+  void aRegionThatReportsBeforeAnyStoreIsNotTheWholeMap() {
+    PdSim sim = new PdSim(PdConfig.DEFAULT, 1);
+    for (long store = 1; store <= 5; store++) {
+      sim.addStore(store);
+      sim.store(store).connectsAtSecond = 35;
+      sim.regionCounts.put(store, 3 * REGIONS / 5);
+    }
+    sim.spreadRegions(REGIONS, 3, 1, 2, 3, 4, 5);
+    sim.delivery =
+        report ->
+            Optional.of(report)
+                .filter(_ -> sim.second() > 35 + 10 * report.getLeader().getStoreId());
+    sim.runSeconds(30);
+
+    sim.loop.offer(
+        new ClusterCommand.RegionReport(
+            PdHarness.healthy(sim.regions.get(1L)).build(), _ -> true, () -> {}));
+    sim.runSeconds(70);
+
+    assertThat(sim.image().regions().size()).isEqualTo(REGIONS);
     assertThat(sim.orders).isZero();
   }
 
