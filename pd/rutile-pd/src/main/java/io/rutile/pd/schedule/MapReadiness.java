@@ -71,6 +71,10 @@ final class MapReadiness {
     if (prepared && reported && !sized) {
       // A region that has not reported lacks both a report and a size.
       long missing = 2 * missing(image) + unmeasured.size();
+      if (now - firstReportNanos <= StoreInfo.DISCONNECT_NANOS) {
+        // Each store's first heartbeat may reveal more missing replicas.
+        missingAtProgress = Math.max(missingAtProgress, missing);
+      }
       if (missingAtProgress - missing > image.regions().size() * PROGRESS_SHARE) {
         missingAtProgress = missing;
         progressNanos = now;

@@ -70,13 +70,13 @@ class PartialReportsTest {
     sim.delivery =
         report ->
             Optional.of(report)
-                .filter(_ -> sim.second() > 35 + 10 * report.getLeader().getStoreId());
+                .filter(_ -> sim.second() > 35 + 40 * report.getLeader().getStoreId());
     sim.runSeconds(30);
 
     sim.loop.offer(
         new ClusterCommand.RegionReport(
             PdHarness.healthy(sim.regions.get(1L)).build(), _ -> true, () -> {}));
-    sim.runSeconds(70);
+    sim.runSeconds(220);
 
     assertThat(sim.image().regions().size()).isEqualTo(REGIONS);
     assertThat(sim.orders).isZero();
