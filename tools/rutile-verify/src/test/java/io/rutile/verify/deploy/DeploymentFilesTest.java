@@ -116,9 +116,11 @@ class DeploymentFilesTest {
     Programs.run("cp", "-R", CHART, directory);
     Path reused = directory.resolve(CHART.getFileName());
     Programs.run("cp", Manifests.RELEASED_CHART.resolve("values.yaml"), reused);
-    assertThat(Manifests.render(reused, "")).isEqualTo(Manifests.render(CHART, ""));
+    String changedDefault = "pd.resources.limits.memory=4Gi";
+    assertThat(Manifests.render(reused, changedDefault)).isEqualTo(Manifests.render(CHART, ""));
     String gateway = "gateway.enabled=true";
-    assertThat(Manifests.render(reused, gateway)).isEqualTo(Manifests.render(CHART, gateway));
+    assertThat(Manifests.render(reused, changedDefault + "," + gateway))
+        .isEqualTo(Manifests.render(CHART, gateway));
   }
 
   @Test
