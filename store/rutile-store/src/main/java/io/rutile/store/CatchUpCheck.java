@@ -171,8 +171,17 @@ public final class CatchUpCheck {
               store
                   .snapshot(context, FOLLOWER_READ)
                   .thenAccept(RegionSnapshot::close)
-                  .thenRun(() -> reachedStores.add(leader.getStoreId()))
+                  .thenRun(() -> onAnswered(context.regionId(), leader))
                   .toCompletableFuture());
+    }
+  }
+
+  /**
+   * Any thread. A read is repeated if the leader changes, so another store may have answered it.
+   */
+  private void onAnswered(long regionId, Peer asked) {
+    if (store.region(regionId).filter(now -> asked.equals(now.leader())).isPresent()) {
+      reachedStores.add(asked.getStoreId());
     }
   }
 
