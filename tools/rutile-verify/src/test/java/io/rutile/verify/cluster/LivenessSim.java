@@ -105,7 +105,7 @@ public final class LivenessSim {
   }
 
   private void play(int leader, int one, int other) {
-    switch (random.nextInt(10)) {
+    switch (random.nextInt(11)) {
       case 0 -> isolate(leader, one, other);
       case 1 -> pause(random.nextInt(STORES));
       case 2 -> flapHeartbeats(leader, one, other);
@@ -123,6 +123,13 @@ public final class LivenessSim {
         restart(other, "1s");
       }
       case 8 -> wakeFollowers(leader, one, other);
+      case 9 -> {
+        restart(one, "3s");
+        runFor(LONG_NANOS / 2);
+        handOver(one);
+        pass(3 * SECOND);
+        isolate(one, leader, other);
+      }
       default -> restart(random.nextInt(STORES), TIMEOUTS.get(random.nextInt(TIMEOUTS.size())));
     }
   }
@@ -199,9 +206,15 @@ public final class LivenessSim {
       restart(restarting, "0s"); // The lease then lasts for seconds after the restart below.
     }
     cutRaft(leader, asking);
+    cluster.store(asking).onStoreUnreachable(id(leader));
     runFor(LONG_NANOS / 2);
     pass(LONG_NANOS / 2);
-    script.write(leader, cluster.pd().locate(KEY), KEY);
+    if (random.nextBoolean()) {
+      script.write(leader, cluster.pd().locate(KEY), KEY);
+    } else {
+      // Renews the lease, and leaves the other follower's log long enough to win.
+      script.read(leader, cluster.pd().locate(KEY));
+    }
     runFor(100 * MILLI);
     cutRaft(leader, restarting);
     cluster.crash(restarting);
