@@ -43,7 +43,8 @@ final class LostStores {
 
   /**
    * A store that is only disconnected may come back, so it is neither given up nor awaited. A
-   * store's silence includes PD's own downtime, so it proves nothing to a new leader.
+   * store's silence includes PD's own downtime, so it proves nothing to a new leader, unless all of
+   * it falls within its term.
    */
   private static Set<Long> downStores(ClusterImage image, long leadingNanos) {
     long maxDownNanos = image.config().schedule().maxStoreDownTime().duration().toNanos();
@@ -59,7 +60,9 @@ final class LostStores {
                     + " list the failed stores instead of using auto-detect",
                 store.id()));
       }
-      if (leadingNanos < RECONNECT_NANOS) {
+      boolean heardInTerm =
+          store.hasReported() && store.silentNanos(image.nowNanos()) <= leadingNanos;
+      if (leadingNanos < RECONNECT_NANOS && !heardInTerm) {
         throw RecoveryException.invalid(
             Texts.format(
                 "store %d may still be reconnecting to PD's new leader; try again in a minute",

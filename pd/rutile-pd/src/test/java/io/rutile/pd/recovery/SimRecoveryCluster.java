@@ -72,7 +72,11 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   void reportRebuilding(long id) {
-    StoreStats stats = StoreStats.newBuilder().setStoreId(id).setIsBusy(true).build();
+    report(id, true);
+  }
+
+  void report(long id, boolean busy) {
+    StoreStats stats = StoreStats.newBuilder().setStoreId(id).setIsBusy(busy).build();
     infos = infos.put(id, infos.get(id).withHeartbeat(stats, 0, clock.monotonicNanos()));
   }
 

@@ -3,11 +3,14 @@ package io.rutile.pd.recovery;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.pd.config.PdConfig;
+import io.rutile.pd.core.ClusterImage;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RecoveryPlan;
 import io.rutile.proto.pdpb.StoreReport;
 import java.util.List;
+import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
@@ -403,6 +406,21 @@ class UnsafeRecoveryTest {
     assertThatThrownBy(() -> restarted.begin(Set.of(), 600, true))
         .hasMessageContaining("all stores are down");
     assertThat(cluster.image().liveStores()).hasSize(3);
+  }
+
+  @Test
+  void autoDetectDoesNotWaitForAStoreThatWentDownUnderThisLeader() {
+    cluster.addLiving(1, 2);
+    cluster.report(2, false);
+    cluster.clock.advanceNanos(30 * SECONDS);
+    cluster.addLiving(1);
+    PdConfig config =
+        PdConfig.DEFAULT.with(Map.of("schedule", Map.of("max-store-down-time", "21s")));
+    ClusterImage now = cluster.image();
+    ClusterImage image = new ClusterImage(config, now.stores(), now.regions(), now.nowNanos());
+    assertThat(LostStores.of(image, Set.of(), true, 40 * SECONDS)).containsExactly(2L);
+    assertThatThrownBy(() -> LostStores.of(image, Set.of(), true, 25 * SECONDS))
+        .hasMessageContaining("may still be reconnecting");
   }
 
   @Test
