@@ -334,8 +334,16 @@ public final class MajorityLossSim {
             world.clients.isEmpty()
                 && trouble.runUntilWhole(world.now())
                 && world.placement.regions().stream().allMatch(this::isOnLiveStores)
+                && world.placement.regions().stream().allMatch(this::isServing)
                 && checker.replicasEqual(),
         () -> "regions do not become whole: " + trouble.unsettled() + checker.firstDifference());
+  }
+
+  /** Just after a leader's crash, an acknowledged write may be only in the Raft logs. */
+  private boolean isServing(RegionInfo region) {
+    var state =
+        cluster.store(cluster.indexOf(region.leaderStoreId())).readProgress().state(region.id());
+    return state != null && state.leader();
   }
 
   private boolean isOnLiveStores(RegionInfo region) {
