@@ -1,8 +1,6 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.base.file.Directories;
-import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.client.internal.route.Futures;
@@ -89,37 +87,24 @@ public final class CeilingBench implements Callable<Integer> {
         "--cores, --regions, --threads and --duration must be positive");
     require(
         port > 0 && port <= (1 << 16) - LocalCluster.portsFor(STORES), "--port is out of range");
-    Path directory = TempDirectory.create("rutile-ceiling");
+
     // The JVM's own threads are sized for the cores that it really has.
     String options =
         "-XX:ActiveProcessorCount="
             + cores
             + " -XX:CICompilerCount=2 -XX:ParallelGCThreads="
             + Runtime.getRuntime().availableProcessors();
-    LocalCluster cluster = new LocalCluster(distribution, directory, port, STORES, options);
-    Thread onSignal = Thread.ofPlatform().unstarted(() -> remove(cluster, directory));
-    Runtime.getRuntime().addShutdownHook(onSignal);
-    try {
-      cluster.start();
+    try (Scratch scratch = new Scratch("rutile-ceiling")) {
+      LocalCluster cluster = scratch.startCluster(distribution, port, STORES, options);
       cluster.awaitStarted();
       run(cluster);
-    } finally {
-      remove(cluster, directory);
     }
-    Runtime.getRuntime().removeShutdownHook(onSignal);
     return 0;
   }
 
   private void require(boolean condition, String message) {
     if (!condition) {
       throw new ParameterException(Objects.requireNonNull(spec).commandLine(), message);
-    }
-  }
-
-  private synchronized void remove(LocalCluster cluster, Path directory) {
-    cluster.close();
-    if (Files.exists(directory)) {
-      Directories.delete(directory);
     }
   }
 

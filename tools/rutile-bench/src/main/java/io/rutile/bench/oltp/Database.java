@@ -40,6 +40,7 @@ import org.jspecify.annotations.Nullable;
 final class Database implements AutoCloseable {
   static final Duration TIMEOUT = Duration.ofSeconds(60);
 
+  private static final int SPLIT_KEYS_MAX = 100;
   private static final Context STATEMENT =
       Context.newBuilder()
           .setRecordTimeStat(true)
@@ -129,14 +130,27 @@ final class Database implements AutoCloseable {
     return sent;
   }
 
-  /** Makes a region start at the key; waits for a store that is still starting. */
-  void split(ByteString key) {
+  /**
+   * Makes a region start at each key; waits for a store that is still starting.
+   *
+   * @param keys in ascending order
+   */
+  void split(List<ByteString> keys) {
+    for (int done = 0; done < keys.size(); ) {
+      done += splitFirstRegion(keys.subList(done, Math.min(done + SPLIT_KEYS_MAX, keys.size())));
+    }
+  }
+
+  /** Returns how many of the keys now start a region. */
+  private int splitFirstRegion(List<ByteString> keys) {
     Backoff backoff = router.backoff(TIMEOUT);
     while (true) {
-      Route route = Futures.await(router.regions().locate(key.toByteArray(), backoff));
-      if (key.equals(ByteString.copyFrom(route.start()))) {
-        return;
+      Route route = Futures.await(router.regions().locate(keys.getFirst().toByteArray(), backoff));
+      if (keys.getFirst().equals(ByteString.copyFrom(route.start()))) {
+        return 1;
       }
+      List<ByteString> inside =
+          keys.stream().takeWhile(key -> route.contains(key.toByteArray())).toList();
       SplitRegionResponse response;
       try {
         response =
@@ -145,7 +159,7 @@ final class Database implements AutoCloseable {
                 .splitRegion(
                     SplitRegionRequest.newBuilder()
                         .setContext(route.context())
-                        .addSplitKeys(key)
+                        .addAllSplitKeys(inside)
                         .build());
       } catch (StatusRuntimeException starting) {
         Futures.await(backoff.pause(address(route) + ": " + starting.getStatus().getDescription()));
@@ -153,7 +167,7 @@ final class Database implements AutoCloseable {
       }
       if (!response.hasRegionError()) {
         router.regions().invalidate(route);
-        return;
+        return inside.size();
       }
       Futures.await(router.onRegionError(route, response.getRegionError(), backoff));
     }
@@ -172,6 +186,7 @@ final class Database implements AutoCloseable {
       case PESSIMISTICLOCK -> response.getPessimisticLock().getRegionError();
       case PESSIMISTICROLLBACK -> response.getPessimisticRollback().getRegionError();
       case PREWRITE -> response.getPrewrite().getRegionError();
+      case BATCHROLLBACK -> response.getBatchRollback().getRegionError();
       case COMMIT -> response.getCommit().getRegionError();
       default -> throw unexpected(response);
     };

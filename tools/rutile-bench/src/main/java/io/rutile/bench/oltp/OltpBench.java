@@ -1,8 +1,6 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.base.file.Directories;
-import io.rutile.base.file.TempDirectory;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
@@ -18,7 +16,6 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
@@ -121,19 +118,22 @@ public final class OltpBench implements Callable<Integer> {
               + " writes to a log. It uses the first cluster's PD.")
   boolean floor;
 
-  private @Nullable Process echo;
   private @Nullable String firstPd;
-  private final List<LocalCluster> started = new CopyOnWriteArrayList<>();
+
   private final List<Contender> contenders = new ArrayList<>();
 
   @Override
   public Integer call() throws IOException {
     validate();
-    Path directory = TempDirectory.create("rutile-oltp");
-    Thread onSignal = Thread.ofPlatform().unstarted(() -> removeClusters(directory));
-    Runtime.getRuntime().addShutdownHook(onSignal);
+    try (Scratch scratch = new Scratch("rutile-oltp")) {
+      run(scratch);
+    }
+    return 0;
+  }
+
+  private void run(Scratch scratch) throws IOException {
     try {
-      startClusters(directory);
+      startClusters(scratch);
       running.forEach((name, pd) ->
           connect(name, pd, pids.containsKey(name) ? List.of(pids.get(name)) : List.of()));
       if (!noLoad) {
@@ -143,16 +143,13 @@ public final class OltpBench implements Callable<Integer> {
         });
       }
       if (floor) {
-        startFloor(directory);
+        startFloor(scratch.startEchoStore());
       }
       print(Comparison.HEADER);
       loads.forEach(this::compare);
     } finally {
       contenders.forEach(contender -> contender.database().close());
-      removeClusters(directory);
     }
-    Runtime.getRuntime().removeShutdownHook(onSignal);
-    return 0;
   }
 
   private void validate() {
@@ -177,12 +174,11 @@ public final class OltpBench implements Callable<Integer> {
     }
   }
 
-  private void startClusters(Path directory) throws IOException {
+  private void startClusters(Scratch scratch) throws IOException {
+    List<LocalCluster> started = new ArrayList<>();
     for (Path home : distributions.values()) {
       int firstPort = port + started.size() * LocalCluster.portsFor(stores);
-      started.add(
-          new LocalCluster(home, directory.resolve("at" + firstPort), firstPort, stores, ""));
-      started.getLast().start();
+      started.add(scratch.startCluster(home, firstPort, stores, ""));
     }
     for (String name : distributions.keySet()) {
       LocalCluster cluster = started.get(contenders.size());
@@ -191,24 +187,13 @@ public final class OltpBench implements Callable<Integer> {
     }
   }
 
-  private synchronized void startFloor(Path directory) throws IOException {
-    echo = EchoStore.spawn(directory.resolve("floor.log"));
+  private void startFloor(Process echo) throws IOException {
     String echoPort = echo.inputReader().readLine();
     if (echoPort == null) {
       throw new BenchException(ErrorCategory.BUG, "the floor's server failed to start");
     }
     Database database = new Database(Objects.requireNonNull(firstPd), "127.0.0.1:" + echoPort);
     add("floor", database, List.of(echo.pid()));
-  }
-
-  private synchronized void removeClusters(Path directory) {
-    if (echo != null) {
-      echo.destroyForcibly().onExit().join();
-    }
-    started.forEach(LocalCluster::close);
-    if (Files.exists(directory)) {
-      Directories.delete(directory);
-    }
   }
 
   private void connect(String name, String pd, List<Long> storePids) {

@@ -2,7 +2,10 @@ package io.rutile.bench.oltp;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.clock.Clock;
+import java.util.List;
+import java.util.Set;
 import java.util.SplittableRandom;
+import java.util.TreeSet;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
@@ -28,20 +31,22 @@ final class Sessions {
   }
 
   void createTables() {
-    Table.ALL.forEach(table -> database.split(table.prefix()));
+    database.split(Table.ALL.stream().map(Table::prefix).toList());
     inEach((session, number) -> session.insertRows(number, count));
   }
 
   /** Splits the tables' rows and indexes evenly into about this many regions. */
   void split(int regions) {
     int parts = Math.ceilDiv(regions, 2 * Table.ALL.size());
+    Set<ByteString> keys = new TreeSet<>(ByteString.unsignedLexicographicalComparator());
     for (Table table : Table.ALL) {
       for (long part = 0; part < parts; part++) {
         int id = (int) (part * rows / parts);
-        database.split(table.rowKey(id));
-        database.split(table.indexKey(new Table.Row(id, ByteString.EMPTY, ByteString.EMPTY), 0));
+        keys.add(table.rowKey(id));
+        keys.add(table.indexKey(new Table.Row(id, ByteString.EMPTY, ByteString.EMPTY), 0));
       }
     }
+    database.split(List.copyOf(keys));
   }
 
   /**

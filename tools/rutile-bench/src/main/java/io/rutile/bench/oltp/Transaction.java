@@ -5,6 +5,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.kvrpcpb.Assertion;
 import io.rutile.proto.kvrpcpb.AssertionLevel;
+import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -188,7 +189,7 @@ final class Transaction {
 
   /**
    * Commits. Only a transaction of one key may be optimistic and conflict with others, because a
-   * failed prewrite is not rolled back.
+   * conflict is not rolled back.
    *
    * @param background sends the commit requests of async commit, which no session waits for
    */
@@ -196,9 +197,14 @@ final class Transaction {
     List<ByteString> keys = List.copyOf(writes.keySet());
     long minCommitTs = database.timestamp() + 1;
     long commitTs = 0;
+    boolean fellBack = false;
     for (boolean locked = true; locked; ) {
       locked = false;
-      for (Response part : database.send(keys, (to, group) -> prewrite(to, group, minCommitTs))) {
+      List<Response> parts = database.send(keys, (to, group) -> prewrite(to, group, minCommitTs));
+      if (parts.stream().anyMatch(Transaction::reportsLostLock)) {
+        throw rollBack(keys);
+      }
+      for (Response part : parts) {
         PrewriteResponse response = part.getPrewrite();
         if (response.getOnePcCommitTs() != 0) {
           return;
@@ -210,18 +216,47 @@ final class Transaction {
             throw new Aborted();
           }
         }
-        if (response.getMinCommitTs() == 0) {
+        if (response.getErrorsCount() > 0) {
           backOff(response.getErrorsList().stream().anyMatch(KeyError::hasLocked), response);
           locked = true;
+        } else {
+          fellBack |= response.getMinCommitTs() == 0;
         }
       }
     }
-    long decidedTs = commitTs;
+    long decidedTs = fellBack ? database.timestamp() : commitTs;
+    if (fellBack) {
+      // In 2PC, the primary key's commit decides.
+      commit(List.of(primaryKey()), decidedTs);
+    }
     background.execute(() -> commit(keys, decidedTs));
   }
 
+  /** Pessimistic locks are kept in memory, so a failover loses them. */
+  private static boolean reportsLostLock(Response part) {
+    return part.getPrewrite().getErrorsList().stream()
+        .anyMatch(error -> error.getAbort().contains("PessimisticLockNotFound"));
+  }
+
+  private Aborted rollBack(List<ByteString> keys) {
+    database.send(
+        keys,
+        (context, group) ->
+            Request.newBuilder()
+                .setBatchRollback(
+                    BatchRollbackRequest.newBuilder()
+                        .setContext(context)
+                        .setStartVersion(startTs)
+                        .addAllKeys(group)));
+    return new Aborted();
+  }
+
+  private ByteString primaryKey() {
+    return Objects.requireNonNullElse(primary, writes.firstKey());
+  }
+
   private Request.Builder prewrite(Context context, List<ByteString> keys, long minCommitTs) {
-    ByteString primaryKey = Objects.requireNonNullElse(primary, writes.firstKey());
+    ByteString primaryKey = primaryKey();
     PrewriteRequest.Builder prewrite =
         PrewriteRequest.newBuilder()
             .setContext(context)

@@ -1,0 +1,54 @@
+package io.rutile.bench.oltp;
+
+import io.rutile.base.file.Directories;
+import io.rutile.base.file.TempDirectory;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * A temporary directory and the servers that use it. Both are also removed when a signal ends the
+ * JVM.
+ */
+final class Scratch implements AutoCloseable {
+  private final Path directory;
+  private final List<Runnable> stops = new ArrayList<>();
+  private final Thread onSignal = Thread.ofPlatform().unstarted(this::remove);
+
+  Scratch(String prefix) throws IOException {
+    directory = TempDirectory.create(prefix);
+    Runtime.getRuntime().addShutdownHook(onSignal);
+  }
+
+  /** Does not wait for the servers. */
+  synchronized LocalCluster startCluster(
+      Path distribution, int firstPort, int stores, String storeJavaOptions) throws IOException {
+    LocalCluster cluster =
+        new LocalCluster(
+            distribution, directory.resolve("at" + firstPort), firstPort, stores, storeJavaOptions);
+    stops.add(cluster::close);
+    cluster.start();
+    return cluster;
+  }
+
+  synchronized Process startEchoStore() throws IOException {
+    Process echo = EchoStore.spawn(directory.resolve("floor.log"));
+    stops.add(() -> echo.destroyForcibly().onExit().join());
+    return echo;
+  }
+
+  private synchronized void remove() {
+    stops.forEach(Runnable::run);
+    if (Files.exists(directory)) {
+      Directories.delete(directory);
+    }
+  }
+
+  @Override
+  public void close() {
+    remove();
+    Runtime.getRuntime().removeShutdownHook(onSignal);
+  }
+}
