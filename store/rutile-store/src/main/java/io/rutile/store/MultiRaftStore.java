@@ -4,7 +4,6 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.error.Async;
 import io.rutile.engine.api.CachedRows;
-import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
@@ -38,8 +37,6 @@ import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.peer.WriteRequest;
 import io.rutile.store.read.ReadProgress;
-import io.rutile.store.read.RegionRowCacheReader;
-import io.rutile.store.read.StoreRegionSnapshot;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
@@ -61,11 +58,14 @@ import org.jspecify.annotations.Nullable;
  * serves leased reads on the spot. Safe for use by any thread.
  */
 final class MultiRaftStore implements Store {
+  /** Room for a burst in which all regions wake up or hold elections. */
+  private static final long QUEUED_MESSAGES_PER_REGION = 4;
+
   private final StoreContext store;
   private final StoreAgents agents;
   private final long clusterId;
   private final ReadProgress readProgress;
-  private final @Nullable CachedRows rows;
+  private final LocalReads localReads;
 
   /**
    * @param rows what the engine keeps of hot rows, null when it keeps none
@@ -75,7 +75,7 @@ final class MultiRaftStore implements Store {
     this.store = store;
     this.agents = agents;
     this.clusterId = clusterId;
-    this.rows = rows;
+    this.localReads = new LocalReads(store, rows);
     this.readProgress = new ReadProgress(store.directory());
   }
 
@@ -100,7 +100,7 @@ final class MultiRaftStore implements Store {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(context.regionId()));
     }
     long began = now();
-    RegionSnapshot local = leasedSnapshot(handle, context, guard, began);
+    RegionSnapshot local = localReads.snapshot(handle, context, guard, began);
     boolean stale = guard instanceof ReadGuard.Stale;
     if (stale) {
       store.metrics().reads().stale(local != null);
@@ -109,7 +109,7 @@ final class MultiRaftStore implements Store {
       return CompletableFuture.completedFuture(local);
     }
     ReadView seen = handle.view();
-    store.metrics().reads().waits(reasonToWait(seen, context, stale));
+    store.metrics().reads().waits(LocalReads.reasonToWait(seen, context, stale));
     boolean follower = !stale && seen != null && !seen.leader() && context.proto().getReplicaRead();
     if (follower) {
       store.metrics().reads().followerAsked();
@@ -133,30 +133,7 @@ final class MultiRaftStore implements Store {
 
   @Override
   public @Nullable RowCacheReader rowCacheReader(RegionContext context) {
-    CachedRows kept = rows;
-    if (kept == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
-      return null;
-    }
-    RegionHandle handle = store.directory().handle(context.regionId());
-    ReadView view = handle == null ? null : handle.view();
-    if (handle == null
-        || view == null
-        || view.flashbackStartTs() != 0
-        || !matches(view, context)
-        || !view.leasedAt(now())) {
-      return null;
-    }
-    return new RegionRowCacheReader(
-        kept,
-        handle,
-        view,
-        () -> {
-          boolean leased = handle.view() == view && view.leasedAt(now());
-          if (leased) {
-            store.metrics().reads().local();
-          }
-          return leased;
-        });
+    return localReads.rowCacheReader(context);
   }
 
   @Override
@@ -208,59 +185,8 @@ final class MultiRaftStore implements Store {
     return false;
   }
 
-  /**
-   * The lease is tested after the snapshot was taken: were it tested before, the thread might sleep
-   * in between and return what another leader has meanwhile overwritten. So is the view: the data
-   * may have been replaced, or taken back by a flashback.
-   */
-  private @Nullable RegionSnapshot leasedSnapshot(
-      RegionHandle handle, RegionContext context, ReadGuard guard, long began) {
-    ReadView view = handle.view();
-    if (view == null || !matches(view, context)) {
-      return null;
-    }
-    boolean stale =
-        guard instanceof ReadGuard.Stale wanted
-            && Long.compareUnsigned(wanted.readTs(), view.safeTs().get()) <= 0;
-    if (!stale && (guard instanceof ReadGuard.Stale || !view.leasedAt(began))) {
-      return null;
-    }
-    long version = handle.appliedIndex();
-    EngineSnapshot data = store.engine().snapshot();
-    long ended = now();
-    if (handle.view() != view || (!stale && !view.leasedAt(ended))) {
-      data.close();
-      return null;
-    }
-    store.metrics().localRead(began, ended);
-    return new StoreRegionSnapshot(data, handle, view, version);
-  }
-
-  /** Why a region cannot be read at once, in TiKV's words. */
-  private static String reasonToWait(
-      @Nullable ReadView view, RegionContext context, boolean stale) {
-    if (view == null) {
-      return "no_region";
-    }
-    if (!matches(view, context)) {
-      return "epoch";
-    }
-    if (stale) {
-      return "safe_ts";
-    }
-    return view.leader() ? "lease_expire" : "no_lease";
-  }
-
   private long now() {
     return store.clock().monotonicNanos();
-  }
-
-  private static boolean matches(ReadView view, RegionContext context) {
-    Context proto = context.proto();
-    return proto.getPeer().getId() == view.image().self().getId()
-        && proto.hasRegionEpoch()
-        && proto.getRegionEpoch().getVersion() == view.image().version()
-        && (context.term() == 0 || view.term() <= context.term() + 1);
   }
 
   @Override
@@ -406,7 +332,21 @@ final class MultiRaftStore implements Store {
             .add(message);
       }
     }
-    shares.forEach((loop, share) -> loop.offer(new StoreCommand.Messages(share)));
+    shares.forEach(this::deliver);
+  }
+
+  /**
+   * Other stores keep sending to a loop that is stuck, so its queue needs a bound. Raft resends.
+   */
+  private void deliver(Mailbox<StoreCommand> loop, List<RaftMessage> messages) {
+    long limit =
+        store.config().pools().notifyCapacity()
+            + QUEUED_MESSAGES_PER_REGION * store.directory().handles().size();
+    if (loop.messages() < limit) {
+      loop.offer(new StoreCommand.Messages(messages));
+    } else {
+      messages.forEach(_ -> store.metrics().loops().dropped("mailbox_full"));
+    }
   }
 
   /** Whether it brings entries for a loop that is too far behind. The leader resends them. */

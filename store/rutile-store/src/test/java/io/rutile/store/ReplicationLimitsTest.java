@@ -128,6 +128,32 @@ class ReplicationLimitsTest {
   }
 
   @Test
+  void heartbeatsDoNotPileUpBeforeAStuckLoop() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.notify-capacity", 20)
+            .with("raftstore.hibernate-regions", false)
+            .with("raftstore.store-io-pool-size", 0);
+    try (SimCluster cluster = new SimCluster(89, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      long region = ReplicationTest.where(cluster, "a").getRegion().getId();
+      int leader = cluster.indexOf(ReplicationTest.where(cluster, "a").getLeader().getStoreId());
+      int stuck = (leader + 1) % cluster.size();
+
+      cluster.latency(stuck).set(Io.LOG, SimLatency.HUNG);
+      cluster.runNanos(100 * SECOND);
+      client.put("a", "2");
+      assertThat(cluster.latency(stuck).queuedMessages()).isBetween(20L, 26L);
+
+      cluster.latency(stuck).heal();
+      assertThat(cluster.runUntil(() -> hasApplied(cluster, stuck, leader, region), 60 * SECOND))
+          .isTrue();
+    }
+  }
+
+  @Test
   void pagesFetchedForAFollowerDoNotPileUpBeforeASlowLoop() {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()

@@ -8,14 +8,16 @@ import org.jspecify.annotations.Nullable;
 /**
  * Commands on their way to one agent: any thread offers, the owner polls. It has no bound of its
  * own, since what the store's parts tell each other must not be lost; whoever takes commands from
- * outside looks at {@link #size()} or {@link #bytes()} first.
+ * outside looks at {@link #size()}, {@link #messages()} or {@link #bytes()} first.
  */
 public final class Mailbox<T> {
   private static final int CHUNK = 1024;
 
   private final MpscUnboundedAtomicArrayQueue<T> queue = new MpscUnboundedAtomicArrayQueue<>(CHUNK);
   private final AtomicLong bytes = new AtomicLong();
+  private final AtomicLong messages = new AtomicLong();
   private final ToLongFunction<T> weigher;
+  private final ToLongFunction<T> messageCount;
   private volatile Runnable wake = () -> {};
 
   public Mailbox() {
@@ -26,7 +28,15 @@ public final class Mailbox<T> {
    * @param weigher the bytes of a command's payload
    */
   public Mailbox(ToLongFunction<T> weigher) {
+    this(weigher, _ -> 0);
+  }
+
+  /**
+   * @param messageCount the number of messages from other stores in a command
+   */
+  public Mailbox(ToLongFunction<T> weigher, ToLongFunction<T> messageCount) {
     this.weigher = weigher;
+    this.messageCount = messageCount;
   }
 
   public void offer(T command) {
@@ -39,7 +49,8 @@ public final class Mailbox<T> {
    * crew looks for mail after each turn.
    */
   public void passOn(T command) {
-    count(weigher.applyAsLong(command));
+    add(bytes, weigher.applyAsLong(command));
+    add(messages, messageCount.applyAsLong(command));
     queue.offer(command);
   }
 
@@ -47,15 +58,21 @@ public final class Mailbox<T> {
   public @Nullable T poll() {
     T command = queue.poll();
     if (command != null) {
-      count(-weigher.applyAsLong(command));
+      add(bytes, -weigher.applyAsLong(command));
+      add(messages, -messageCount.applyAsLong(command));
     }
     return command;
   }
 
-  private void count(long change) {
+  private static void add(AtomicLong total, long change) {
     if (change != 0) {
-      bytes.addAndGet(change);
+      total.addAndGet(change);
     }
+  }
+
+  /** The number of messages from other stores in the queued commands. */
+  public long messages() {
+    return messages.get();
   }
 
   /** The payload of the queued commands. */

@@ -48,7 +48,8 @@ public final class StoreLoop implements Agent, PeerHost {
   private final int index;
   private final StoreContext store;
   private final LoopLinks links;
-  private final Mailbox<StoreCommand> mailbox = new Mailbox<>(StoreCommand::entryBytes);
+  private final Mailbox<StoreCommand> mailbox =
+      new Mailbox<>(StoreCommand::entryBytes, StoreCommand::messageCount);
   private final Long2ObjectHashMap<Peer> peers = new Long2ObjectHashMap<>(8, 0.65f, false);
   private final LongHashSet removing = new LongHashSet();
   private final Map<Long, StoreCommand.Found> foundAfterRemoval = new HashMap<>();
@@ -129,7 +130,7 @@ public final class StoreLoop implements Agent, PeerHost {
     StoreCommand command = mailbox.poll();
     while (command != null) {
       handle(command);
-      taken += command instanceof StoreCommand.Messages frame ? frame.messages().size() : 1;
+      taken += Math.max(1, command.messageCount());
       command = taken < most ? mailbox.poll() : null;
     }
     boolean ticked = ticker.take();

@@ -32,6 +32,10 @@ public sealed interface StoreCommand
     return 0;
   }
 
+  default int messageCount() {
+    return this instanceof Messages frame ? frame.messages().size() : 0;
+  }
+
   static long bytesOf(List<Entry> entries) {
     long bytes = 0;
     for (Entry entry : entries) {

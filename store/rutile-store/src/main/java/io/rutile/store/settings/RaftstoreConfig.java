@@ -445,7 +445,9 @@ public record RaftstoreConfig(
               max = "16")
           int snapshotBuilders,
       @Setting(
-              about = "Maximum number of messages queued for one raftstore thread.",
+              about =
+                  "Maximum number of requests queued for one raftstore thread. It also queues this many Raft"
+                      + " messages, plus four per region.",
               byDefault = "40960",
               min = "1")
           int notifyCapacity,

@@ -61,6 +61,10 @@ public final class SimLatency {
     return waiting.keySet().stream().mapToLong(agent -> agent.mailbox().bytes()).sum();
   }
 
+  public long queuedMessages() {
+    return waiting.keySet().stream().mapToLong(agent -> agent.mailbox().messages()).sum();
+  }
+
   /** Stops the agents whose names have this prefix. The store's disk checks see no slow I/O. */
   public void stall(String prefix) {
     stalled.add(prefix);

@@ -29,7 +29,7 @@ class OldEpochsTest {
             List.of(
                 new Mutant(
                     "leased reads do not look at the epoch",
-                    "io.rutile.store.MultiRaftStore",
+                    "io.rutile.store.LocalReads",
                     "matches",
                     returnBoolean(true)),
                 new Mutant(

@@ -1,0 +1,113 @@
+package io.rutile.store;
+
+import io.rutile.engine.api.CachedRows;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionSnapshot;
+import io.rutile.region.RowCacheReader;
+import io.rutile.store.peer.RequestChecks;
+import io.rutile.store.peer.StoreContext;
+import io.rutile.store.read.RegionRowCacheReader;
+import io.rutile.store.read.StoreRegionSnapshot;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionHandle;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Reads under a leader's lease or a replica's safe ts, which bypass the store loop. Thread-safe.
+ */
+final class LocalReads {
+  private final StoreContext store;
+  private final @Nullable CachedRows rows;
+
+  /**
+   * @param rows the row cache, or null if there is none
+   */
+  LocalReads(StoreContext store, @Nullable CachedRows rows) {
+    this.store = store;
+    this.rows = rows;
+  }
+
+  @Nullable RowCacheReader rowCacheReader(RegionContext context) {
+    CachedRows kept = rows;
+    if (kept == null || RequestChecks.store(context.proto(), store.storeId()) != null) {
+      return null;
+    }
+    RegionHandle handle = store.directory().handle(context.regionId());
+    ReadView view = handle == null ? null : handle.view();
+    if (handle == null
+        || view == null
+        || view.flashbackStartTs() != 0
+        || !matches(view, context)
+        || !view.leasedAt(now())) {
+      return null;
+    }
+    return new RegionRowCacheReader(
+        kept,
+        handle,
+        view,
+        () -> {
+          boolean leased = handle.view() == view && view.leasedAt(now());
+          if (leased) {
+            store.metrics().reads().local();
+          }
+          return leased;
+        });
+  }
+
+  /**
+   * The lease is tested after the snapshot was taken: were it tested before, the thread might sleep
+   * in between and return what another leader has meanwhile overwritten. So is the view: the data
+   * may have been replaced, or taken back by a flashback.
+   */
+  @Nullable RegionSnapshot snapshot(
+      RegionHandle handle, RegionContext context, ReadGuard guard, long began) {
+    ReadView view = handle.view();
+    if (view == null || !matches(view, context)) {
+      return null;
+    }
+    boolean stale =
+        guard instanceof ReadGuard.Stale wanted
+            && Long.compareUnsigned(wanted.readTs(), view.safeTs().get()) <= 0;
+    if (!stale && (guard instanceof ReadGuard.Stale || !view.leasedAt(began))) {
+      return null;
+    }
+    long version = handle.appliedIndex();
+    EngineSnapshot data = store.engine().snapshot();
+    long ended = now();
+    if (handle.view() != view || (!stale && !view.leasedAt(ended))) {
+      data.close();
+      return null;
+    }
+    store.metrics().localRead(began, ended);
+    return new StoreRegionSnapshot(data, handle, view, version);
+  }
+
+  /** Why a region cannot be read at once, in TiKV's words. */
+  static String reasonToWait(@Nullable ReadView view, RegionContext context, boolean stale) {
+    if (view == null) {
+      return "no_region";
+    }
+    if (!matches(view, context)) {
+      return "epoch";
+    }
+    if (stale) {
+      return "safe_ts";
+    }
+    return view.leader() ? "lease_expire" : "no_lease";
+  }
+
+  private static boolean matches(ReadView view, RegionContext context) {
+    Context proto = context.proto();
+    return proto.getPeer().getId() == view.image().self().getId()
+        && proto.hasRegionEpoch()
+        && proto.getRegionEpoch().getVersion() == view.image().version()
+        && (context.term() == 0 || view.term() <= context.term() + 1);
+  }
+
+  private long now() {
+    return store.clock().monotonicNanos();
+  }
+}
