@@ -15,6 +15,9 @@
   <properties>
     <client.sources>${project.basedir}/../rutile-client/src/main/java</client.sources>
     <maven.compiler.release>17</maven.compiler.release>
+    <maven.javadoc.skip>false</maven.javadoc.skip>
+    <!-- The jar plugin builds the sources jar. -->
+    <maven.source.skip>true</maven.source.skip>
   </properties>
 
   <!-- Optional, because they end up inside the jar and applications must not inherit them. -->

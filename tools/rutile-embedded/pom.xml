@@ -11,6 +11,10 @@
   <artifactId>rutile-embedded</artifactId>
   <name>Rutile: a cluster inside a test</name>
 
+  <properties>
+    <maven.javadoc.skip>false</maven.javadoc.skip>
+  </properties>
+
   <dependencies>
     <dependency>
       <groupId>io.rutile</groupId>

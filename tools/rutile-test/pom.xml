@@ -13,6 +13,9 @@
 
   <properties>
     <maven.compiler.release>17</maven.compiler.release>
+    <maven.javadoc.skip>false</maven.javadoc.skip>
+    <!-- The jar plugin builds the sources jar. -->
+    <maven.source.skip>true</maven.source.skip>
   </properties>
 
   <dependencies>
