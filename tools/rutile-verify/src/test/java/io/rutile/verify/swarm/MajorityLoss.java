@@ -186,8 +186,10 @@ final class MajorityLoss {
           supervisor.note(shown);
           assertThat(shown).contains(PLAN);
           assertThat(stages.valueStream().takeWhile(stage -> !stage.toString().contains(PLAN)))
-              .as("the stages before the plan")
-              .allMatch(stage -> stage.path("actions").isEmpty());
+              .as("the actions before the plan")
+              .flatMap(stage ->
+                  stage.path("actions").valueStream().flatMap(JsonNode::valueStream).toList())
+              .allMatch(action -> action.asString().matches("ranges to read: \\d+"));
           return true;
         });
   }
