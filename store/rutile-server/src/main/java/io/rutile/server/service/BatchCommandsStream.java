@@ -82,6 +82,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final Commands commands;
   private final ServiceContext context;
   private final BatchWriter writer;
+  private final RequestScope scope;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable gone;
@@ -103,6 +104,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     this.commands = commands;
     this.context = context;
     this.writer = new BatchWriter(call, direct, context, this::onWritten);
+    this.scope =
+        new RequestScope(
+            call::isCancelled, writer::isOverShare, context.inline() ? writer.eventLoop() : null);
     call.disableAutoRequest();
     call.request(1);
     this.gone = context.streams().add(this::end);
@@ -182,11 +186,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   private void answer(Frame work, int count) {
     if (work.admitted) {
-      RequestScope.run(
-          call::isCancelled,
-          writer::isOverShare,
-          context.inline() ? writer.eventLoop() : null,
-          () -> serve(work, count));
+      scope.submit(() -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }

@@ -7,14 +7,20 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the requests of one client message share: the state of the client's call, and a budget for
- * inline work. A request that is submitted outside a scope runs on a pool, and is never cancelled.
+ * What the requests of one call share: the state of the client's call, and a budget for inline
+ * work. A request that is submitted outside a scope runs on a pool, and is never cancelled.
  *
  * <p>The inline budget is owned by the submitting thread.
  */
 public final class RequestScope {
-  /** Inline work per message. It bounds the delay to the event loop's other connections. */
-  public static final long INLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  /**
+   * Inline work per call and pass of the event loop. It bounds the delay to the loop's other
+   * connections, such as those for Raft and liveness.
+   */
+  private static final long INLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+
+  /** Renewing the budget takes a task, which is not worth it for less than this. */
+  private static final long RENEWAL_NANOS = INLINE_NANOS / 8;
 
   private static final ScopedValue<RequestScope> CURRENT = ScopedValue.newInstance();
   private static final RequestScope NONE = new RequestScope(() -> false, () -> false, null);
@@ -23,8 +29,10 @@ public final class RequestScope {
   private final BooleanSupplier backlogged;
   private final @Nullable Executor eventLoop;
   private long inlineNanos;
+  private boolean renewing;
 
-  private RequestScope(
+  /** The scope of a stream. See {@link #run} for the parameters. */
+  public RequestScope(
       BooleanSupplier cancelled, BooleanSupplier backlogged, @Nullable Executor eventLoop) {
     this.cancelled = cancelled;
     this.backlogged = backlogged;
@@ -47,6 +55,24 @@ public final class RequestScope {
       @Nullable Executor eventLoop,
       Runnable requests) {
     ScopedValue.where(CURRENT, new RequestScope(cancelled, backlogged, eventLoop)).run(requests);
+  }
+
+  /**
+   * Submits the requests of a stream's next message. One read from a busy connection brings
+   * hundreds of messages, so they share the budget until the event loop has served its other
+   * connections.
+   */
+  public void submit(Runnable requests) {
+    ScopedValue.where(CURRENT, this).run(requests);
+    if (eventLoop != null && !renewing && INLINE_NANOS - inlineNanos >= RENEWAL_NANOS) {
+      renewing = true;
+      eventLoop.execute(this::renew);
+    }
+  }
+
+  private void renew() {
+    renewing = false;
+    inlineNanos = INLINE_NANOS;
   }
 
   static RequestScope current() {

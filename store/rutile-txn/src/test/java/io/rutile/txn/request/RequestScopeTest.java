@@ -1,0 +1,51 @@
+package io.rutile.txn.request;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import java.util.ArrayDeque;
+import java.util.Queue;
+import java.util.concurrent.TimeUnit;
+import org.junit.jupiter.api.Test;
+
+class RequestScopeTest {
+  private static final long REQUEST_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
+
+  private final Queue<Runnable> eventLoop = new ArrayDeque<>();
+  private final RequestScope stream = new RequestScope(() -> false, () -> false, eventLoop::add);
+  private int inline;
+
+  @Test
+  void theMessagesOfOneReadShareABudget() {
+    pass(500);
+    assertThat(inline).isEqualTo(20);
+    pass(500);
+    assertThat(inline).isEqualTo(40);
+  }
+
+  @Test
+  void aLightLoadStaysInline() {
+    for (int i = 0; i < 100; i++) {
+      pass(1);
+      pass(15);
+    }
+    assertThat(inline).isEqualTo(1600);
+  }
+
+  private void pass(int messages) {
+    for (int i = 0; i < messages; i++) {
+      stream.submit(this::request);
+    }
+    assertThat(eventLoop).hasSizeLessThan(2);
+    while (!eventLoop.isEmpty()) {
+      eventLoop.remove().run();
+    }
+  }
+
+  private void request() {
+    RequestScope scope = RequestScope.current();
+    if (scope.hasInlineBudget()) {
+      scope.chargeInline(REQUEST_NANOS);
+      inline++;
+    }
+  }
+}
