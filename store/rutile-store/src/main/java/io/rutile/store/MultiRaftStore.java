@@ -341,7 +341,9 @@ final class MultiRaftStore implements Store {
   private void deliver(Mailbox<StoreCommand> loop, List<RaftMessage> messages) {
     long limit =
         store.config().pools().notifyCapacity()
-            + QUEUED_MESSAGES_PER_REGION * store.directory().handles().size();
+            + QUEUED_MESSAGES_PER_REGION
+                * store.directory().handles().size()
+                / agents.loops().size();
     if (loop.messages() < limit) {
       loop.offer(new StoreCommand.Messages(messages));
     } else {

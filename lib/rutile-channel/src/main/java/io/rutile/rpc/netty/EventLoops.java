@@ -5,6 +5,7 @@ import io.netty.channel.EventLoopGroup;
 import io.netty.channel.IoHandlerFactory;
 import io.netty.channel.MultiThreadIoEventLoopGroup;
 import io.netty.channel.ServerChannel;
+import io.netty.channel.SingleThreadEventLoop;
 import io.netty.channel.epoll.Epoll;
 import io.netty.channel.epoll.EpollIoHandler;
 import io.netty.channel.epoll.EpollServerSocketChannel;
@@ -65,6 +66,11 @@ public final class EventLoops implements AutoCloseable {
       }
     }
     return group.next();
+  }
+
+  /** Runs a task on the {@link #current} loop after all its other tasks, before it polls again. */
+  public void afterPass(Runnable task) {
+    ((SingleThreadEventLoop) current()).executeAfterEventLoopIteration(task);
   }
 
   public Class<? extends ServerChannel> serverChannelType() {

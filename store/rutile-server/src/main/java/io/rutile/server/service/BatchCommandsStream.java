@@ -82,7 +82,6 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final Commands commands;
   private final ServiceContext context;
   private final BatchWriter writer;
-  private final RequestScope scope;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicBoolean paused = new AtomicBoolean();
   private final Runnable gone;
@@ -104,9 +103,6 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     this.commands = commands;
     this.context = context;
     this.writer = new BatchWriter(call, direct, context, this::onWritten);
-    this.scope =
-        new RequestScope(
-            call::isCancelled, writer::isOverShare, context.inline() ? writer.eventLoop() : null);
     call.disableAutoRequest();
     call.request(1);
     this.gone = context.streams().add(this::end);
@@ -186,7 +182,11 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
 
   private void answer(Frame work, int count) {
     if (work.admitted) {
-      scope.submit(() -> serve(work, count));
+      RequestScope.run(
+          call::isCancelled,
+          writer::isOverShare,
+          context.inlineLoop().get(),
+          () -> serve(work, count));
     } else {
       work.refuseAll(count, RegionErrors.serverIsBusy(context.memory().refusal()));
     }

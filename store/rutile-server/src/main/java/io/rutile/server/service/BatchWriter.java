@@ -115,10 +115,6 @@ final class BatchWriter {
     call.setOnCancelHandler(this::cancel);
   }
 
-  Executor eventLoop() {
-    return eventLoop;
-  }
-
   boolean isOverShare() {
     return memory.isOverShare();
   }

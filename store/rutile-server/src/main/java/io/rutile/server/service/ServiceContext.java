@@ -4,6 +4,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.rpc.server.OpenStreams;
+import io.rutile.txn.request.InlineLoop;
 import java.time.Duration;
 import java.util.concurrent.Executor;
 import java.util.function.LongSupplier;
@@ -24,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  * @param metrics counts and times requests
  * @param memory limits what requests and responses under way hold
  * @param streams those that clients keep open
- * @param inline whether short requests may run on the event loop
+ * @param inlineLoop gives the calling event loop, or null if requests must run on the pools
  * @param contexts null if request contexts are not cached
  */
 record ServiceContext(
@@ -38,5 +39,5 @@ record ServiceContext(
     RpcMetrics metrics,
     MemoryQuota memory,
     OpenStreams streams,
-    boolean inline,
+    Supplier<@Nullable InlineLoop> inlineLoop,
     @Nullable ContextCache contexts) {}

@@ -31,6 +31,7 @@ import io.rutile.rpc.server.RequestReservation;
 import io.rutile.rpc.server.StreamLimit;
 import io.rutile.server.status.OnlineConfig;
 import io.rutile.store.Store;
+import io.rutile.txn.request.InlineLoop;
 import io.rutile.txn.storage.TxnStorage;
 import java.nio.file.Path;
 import java.time.Duration;
@@ -38,6 +39,8 @@ import java.util.List;
 import java.util.concurrent.Executor;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The gRPC services of one store, put together.
@@ -111,7 +114,7 @@ public final class StoreServices implements AutoCloseable {
             metrics,
             parts.memory(),
             streams,
-            parts.inlineExecution(),
+            parts.inlineExecution() ? inlineLoops(parts.loops()) : () -> null,
             parts.contextCache() ? new ContextCache() : null);
     this.services =
         List.of(
@@ -175,5 +178,9 @@ public final class StoreServices implements AutoCloseable {
   public void close() {
     blocking.shutdownNow();
     regionWalks.shutdownNow();
+  }
+
+  private static Supplier<@Nullable InlineLoop> inlineLoops(EventLoops loops) {
+    return ThreadLocal.withInitial(() -> new InlineLoop(loops.current(), loops::afterPass))::get;
   }
 }

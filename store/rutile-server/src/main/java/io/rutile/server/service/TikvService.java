@@ -158,7 +158,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     RequestScope.run(
         client::isCancelled,
         UnsentResponses.ofCurrentCall(context.memory())::isOverShare,
-        context.inline() ? context.eventLoop().get() : null,
+        context.inlineLoop().get(),
         () -> serve(command, request, call, beginNanos));
   }
 

@@ -41,6 +41,7 @@ import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.rpc.server.OpenStreams;
+import io.rutile.txn.request.InlineLoop;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
 import java.time.Duration;
@@ -90,7 +91,7 @@ class BatchCommandsTest {
             new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)),
             memory,
             streams,
-            true,
+            () -> new InlineLoop(writers, _ -> {}),
             new ContextCache());
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))

@@ -96,7 +96,7 @@ class CancelledCallTest {
             new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)),
             memory,
             streams,
-            false,
+            () -> null,
             null));
   }
 }

@@ -447,7 +447,7 @@ public record RaftstoreConfig(
       @Setting(
               about =
                   "Maximum number of requests queued for one raftstore thread. It also queues this many Raft"
-                      + " messages, plus four per region.",
+                      + " messages, plus four for each of its regions.",
               byDefault = "40960",
               min = "1")
           int notifyCapacity,

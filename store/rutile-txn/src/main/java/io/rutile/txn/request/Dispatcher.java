@@ -105,10 +105,7 @@ public final class Dispatcher {
    * @return false if the pool is full; the step will not run
    */
   public boolean start(RequestContext request, boolean isShort, Step step) {
-    if (isShort && mayRunInline(request) && request.scope().hasInlineBudget() && !backoff.skips()) {
-      long began = clock.monotonicNanos();
-      step.run(true);
-      request.scope().chargeInline(clock.monotonicNanos() - began);
+    if (isShort && mayRunInline(request) && tryInline(request, step)) {
       return true;
     }
     return pool.offer(request.priority().queue(), charged(request, () -> step.run(false)));
@@ -118,10 +115,8 @@ public final class Dispatcher {
   public void resume(RequestContext request, boolean isShort, Step step) {
     Runnable onEventLoop =
         () -> {
-          if (backoff.skips()) {
+          if (!tryInline(request, step)) {
             resume(request, () -> step.run(false));
-          } else {
-            step.run(true);
           }
         };
     if (!isShort || !mayRunInline(request) || !request.scope().resumeOnEventLoop(onEventLoop)) {
@@ -132,6 +127,16 @@ public final class Dispatcher {
   /** Continues a request on the pool. Never refused. */
   public void resume(RequestContext request, Runnable step) {
     pool.resume(request.priority().queue(), charged(request, step));
+  }
+
+  private boolean tryInline(RequestContext request, Step step) {
+    if (!request.scope().hasInlineBudget() || backoff.skips()) {
+      return false;
+    }
+    long began = clock.monotonicNanos();
+    step.run(true);
+    request.scope().chargeInline(clock.monotonicNanos() - began);
+    return true;
   }
 
   public void onInlineCompleted() {

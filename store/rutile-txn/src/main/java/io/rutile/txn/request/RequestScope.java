@@ -1,43 +1,30 @@
 package io.rutile.txn.request;
 
-import java.util.concurrent.Executor;
-import java.util.concurrent.RejectedExecutionException;
-import java.util.concurrent.TimeUnit;
+import java.util.Objects;
 import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the requests of one call share: the state of the client's call, and a budget for inline
- * work. A request that is submitted outside a scope runs on a pool, and is never cancelled.
+ * What the requests of one client message share: the state of the client's call, and the event loop
+ * that may run them. A request that is submitted outside a scope runs on a pool, and is never
+ * cancelled.
  *
- * <p>The inline budget is owned by the submitting thread.
+ * <p>Only the event loop may use its budget.
  */
 public final class RequestScope {
-  /**
-   * Inline work per call and pass of the event loop. It bounds the delay to the loop's other
-   * connections, such as those for Raft and liveness.
-   */
-  private static final long INLINE_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
-
-  /** Renewing the budget takes a task, which is not worth it for less than this. */
-  private static final long RENEWAL_NANOS = INLINE_NANOS / 8;
 
   private static final ScopedValue<RequestScope> CURRENT = ScopedValue.newInstance();
   private static final RequestScope NONE = new RequestScope(() -> false, () -> false, null);
 
   private final BooleanSupplier cancelled;
   private final BooleanSupplier backlogged;
-  private final @Nullable Executor eventLoop;
-  private long inlineNanos;
-  private boolean renewing;
+  private final @Nullable InlineLoop eventLoop;
 
-  /** The scope of a stream. See {@link #run} for the parameters. */
-  public RequestScope(
-      BooleanSupplier cancelled, BooleanSupplier backlogged, @Nullable Executor eventLoop) {
+  private RequestScope(
+      BooleanSupplier cancelled, BooleanSupplier backlogged, @Nullable InlineLoop eventLoop) {
     this.cancelled = cancelled;
     this.backlogged = backlogged;
     this.eventLoop = eventLoop;
-    this.inlineNanos = eventLoop == null ? 0 : INLINE_NANOS;
   }
 
   /**
@@ -52,44 +39,19 @@ public final class RequestScope {
   public static void run(
       BooleanSupplier cancelled,
       BooleanSupplier backlogged,
-      @Nullable Executor eventLoop,
+      @Nullable InlineLoop eventLoop,
       Runnable requests) {
     ScopedValue.where(CURRENT, new RequestScope(cancelled, backlogged, eventLoop)).run(requests);
-  }
-
-  /**
-   * Submits the requests of a stream's next message. One read from a busy connection brings
-   * hundreds of messages, so they share the budget until the event loop has served its other
-   * connections.
-   */
-  public void submit(Runnable requests) {
-    ScopedValue.where(CURRENT, this).run(requests);
-    if (eventLoop != null && !renewing && INLINE_NANOS - inlineNanos >= RENEWAL_NANOS) {
-      renewing = true;
-      eventLoop.execute(this::renew);
-    }
-  }
-
-  private void renew() {
-    renewing = false;
-    inlineNanos = INLINE_NANOS;
   }
 
   static RequestScope current() {
     return CURRENT.orElse(NONE);
   }
 
-  /** Runs a task on the client's event loop, in a new scope; false if there is no event loop. */
+  /** Runs a task in this scope on the client's event loop; false if there is none. */
   boolean resumeOnEventLoop(Runnable task) {
-    if (eventLoop == null) {
-      return false;
-    }
-    try {
-      eventLoop.execute(() -> run(cancelled, backlogged, eventLoop, task));
-      return true;
-    } catch (RejectedExecutionException e) {
-      return false;
-    }
+    return eventLoop != null
+        && eventLoop.tryExecute(() -> ScopedValue.where(CURRENT, this).run(task));
   }
 
   boolean isCancelled() {
@@ -101,10 +63,10 @@ public final class RequestScope {
   }
 
   boolean hasInlineBudget() {
-    return inlineNanos > 0;
+    return eventLoop != null && eventLoop.hasBudget();
   }
 
   void chargeInline(long nanos) {
-    inlineNanos -= nanos;
+    Objects.requireNonNull(eventLoop).charge(nanos);
   }
 }

@@ -30,6 +30,7 @@ import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.txn.deadlock.DeadlockTransport;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.request.InlineLoop;
 import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.testing.SingleEngineKv;
 import java.nio.file.Path;
@@ -57,16 +58,18 @@ class InlineReadTest {
   private final HeldPool pool = new HeldPool();
   private final MemoryQuota memory = new MemoryQuota(64 << 20);
   private RocksKvEngine engine;
+  private SingleEngineKv kv;
   private TxnStorage storage;
 
   @BeforeEach
   void open(@TempDir Path directory) {
     engine = RocksKvEngine.open(directory, RocksConfig.small());
+    kv = new SingleEngineKv(engine);
     storage =
         TxnStorage.start(
             new StorageOptions(
                 StorageOptions.Settings.defaults(APIVersion.V1, 2),
-                new SingleEngineKv(engine),
+                kv,
                 engine,
                 count -> CompletableFuture.completedFuture(READ_TS),
                 DeadlockTransport.NONE,
@@ -148,12 +151,9 @@ class InlineReadTest {
   void theRestOfAMessageQueuesWhenItsTimeIsUsedUp() {
     List<CompletableFuture<GetResponse>> responses = new ArrayList<>();
     RequestScope.run(
-        () -> {
-          clock.advanceNanos(1_000_000); // The executor asks this while it runs a read.
-          return false;
-        },
+        this::spendAMillisecond,
         () -> false,
-        Runnable::run,
+        new InlineLoop(Runnable::run, _ -> {}),
         () -> {
           responses.add(get(CONTEXT, 0).toCompletableFuture());
           responses.add(get(CONTEXT, 1).toCompletableFuture());
@@ -163,6 +163,32 @@ class InlineReadTest {
     assertThat(responses.get(1)).isNotDone();
     pool.runAll();
     assertThat(responses.get(1)).isDone();
+  }
+
+  @Test
+  void aCommandThatWaitedForALatchQueuesOnceAnotherCallHasUsedUpTheTime() {
+    InlineLoop loop = new InlineLoop(Runnable::run, _ -> {});
+    List<CompletionStage<PessimisticLockResponse>> waiting = new ArrayList<>();
+    kv.holdProposals();
+    CompletableFuture<PrewriteResponse> holder =
+        submit(() -> startPrewrite(Op.Put, keys(0, 1), VALUE, 20));
+    RequestScope.run(() -> false, () -> false, loop, () -> waiting.add(lock(0, 30)));
+    RequestScope.run(this::spendAMillisecond, () -> false, loop, () -> await(get(CONTEXT, 5)));
+    assertThat(pool.queued()).isZero();
+
+    kv.releaseProposals();
+
+    assertThat(holder).isDone();
+    assertThat(pool.queued()).isOne();
+    pool.runAll();
+    clock.advanceNanos(2_000_000_000L);
+    assertThat(settle(waiting.getFirst()).getErrors(0).hasLocked()).isTrue();
+  }
+
+  /** Stands in for the check for cancellation, which the executor makes while it runs a read. */
+  private boolean spendAMillisecond() {
+    clock.advanceNanos(1_000_000);
+    return false;
   }
 
   @Test
@@ -243,7 +269,11 @@ class InlineReadTest {
   private <R> CompletableFuture<R> submit(Supplier<CompletionStage<R>> read) {
     List<CompletionStage<R>> response = new ArrayList<>();
     long blockReads = engine.readCounters().blockReads();
-    RequestScope.run(() -> false, () -> false, Runnable::run, () -> response.add(read.get()));
+    RequestScope.run(
+        () -> false,
+        () -> false,
+        new InlineLoop(Runnable::run, _ -> {}),
+        () -> response.add(read.get()));
     assertThat(engine.readCounters().blockReads()).isEqualTo(blockReads);
     return response.getFirst().toCompletableFuture();
   }

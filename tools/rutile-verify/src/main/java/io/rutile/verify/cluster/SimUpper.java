@@ -21,6 +21,7 @@ import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.request.InlineLoop;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.txn.testing.CompactingEngine;
@@ -33,7 +34,6 @@ import java.util.OptionalLong;
 import java.util.PriorityQueue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
-import java.util.concurrent.Executor;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -264,9 +264,9 @@ final class SimUpper implements SimCluster.Upper {
   }
 
   /** The event loop shares the queue of the pools. */
-  Executor eventLoop() {
+  InlineLoop eventLoop() {
     Pool pool = new Pool();
-    return task -> pool.resume(Priority.NORMAL, task);
+    return new InlineLoop(task -> pool.resume(Priority.NORMAL, task), Runnable::run);
   }
 
   /** All pools of a store are one queue here. */

@@ -48,6 +48,7 @@ import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.raw.TtlFilter;
+import io.rutile.txn.request.InlineLoop;
 import io.rutile.txn.request.RequestScope;
 import io.rutile.txn.storage.BatchSink;
 import io.rutile.txn.storage.RawKv;
@@ -196,7 +197,10 @@ final class StackUnderTest implements AutoCloseable {
   void asClient(Runnable requests) {
     if (inline) {
       RequestScope.run(
-          () -> false, () -> false, task -> pool.resume(Priority.NORMAL, task), requests);
+          () -> false,
+          () -> false,
+          new InlineLoop(task -> pool.resume(Priority.NORMAL, task), Runnable::run),
+          requests);
     } else {
       requests.run();
     }

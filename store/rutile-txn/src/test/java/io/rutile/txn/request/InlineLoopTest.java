@@ -7,11 +7,11 @@ import java.util.Queue;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-class RequestScopeTest {
+class InlineLoopTest {
   private static final long REQUEST_NANOS = TimeUnit.MICROSECONDS.toNanos(50);
 
-  private final Queue<Runnable> eventLoop = new ArrayDeque<>();
-  private final RequestScope stream = new RequestScope(() -> false, () -> false, eventLoop::add);
+  private final Queue<Runnable> afterPass = new ArrayDeque<>();
+  private final InlineLoop loop = new InlineLoop(Runnable::run, afterPass::add);
   private int inline;
 
   @Test
@@ -33,11 +33,11 @@ class RequestScopeTest {
 
   private void pass(int messages) {
     for (int i = 0; i < messages; i++) {
-      stream.submit(this::request);
+      RequestScope.run(() -> false, () -> false, loop, this::request);
     }
-    assertThat(eventLoop).hasSizeLessThan(2);
-    while (!eventLoop.isEmpty()) {
-      eventLoop.remove().run();
+    assertThat(afterPass).hasSizeLessThan(2);
+    while (!afterPass.isEmpty()) {
+      afterPass.remove().run();
     }
   }
 
