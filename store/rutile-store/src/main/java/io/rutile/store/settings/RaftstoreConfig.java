@@ -446,8 +446,8 @@ public record RaftstoreConfig(
           int snapshotBuilders,
       @Setting(
               about =
-                  "Maximum number of requests queued for one raftstore thread. It also queues this many Raft"
-                      + " messages, plus four for each of its regions.",
+                  "Queue length at which a raftstore thread refuses requests. It drops Raft messages"
+                      + " beyond this many, plus four for each of its regions.",
               byDefault = "40960",
               min = "1")
           int notifyCapacity,
