@@ -49,6 +49,12 @@ public interface RaftLogBatch {
   /** Forgets the group altogether. */
   void remove(long groupId);
 
+  /** Adds the changes of another batch of the same log, which another thread may have encoded. */
+  void addAll(RaftLogBatch other);
+
+  /** Makes room for that many more bytes, which saves growing in steps. */
+  void reserve(long bytes);
+
   /** Forgets what was added. */
   void clear();
 

@@ -68,6 +68,7 @@ final class ChangeApplier implements LogChange.Visitor {
   }
 
   private GroupIndex group(long groupId) {
-    return groups.computeIfAbsent(groupId, GroupIndex::new);
+    GroupIndex known = groups.get(groupId); // computeIfAbsent would lock a shared bucket
+    return known != null ? known : groups.computeIfAbsent(groupId, GroupIndex::new);
   }
 }

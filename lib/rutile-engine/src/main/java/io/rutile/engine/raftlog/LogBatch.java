@@ -31,7 +31,7 @@ public final class LogBatch implements RaftLogBatch {
   static final VarHandle LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.BIG_ENDIAN);
 
-  private static final int INITIAL_BYTES = 4 << 10;
+  private static final int INITIAL_BYTES = FRAME_HEADER_BYTES;
   private static final int RETAINED_BYTES = 16 << 20;
   private static final int MAX_BYTES = 1 << 30;
 
@@ -48,6 +48,14 @@ public final class LogBatch implements RaftLogBatch {
 
   LogBatch(EntryCompressor compressor) {
     this.compressor = compressor;
+  }
+
+  static LogBatch of(RaftLogBatch batch) {
+    if (batch instanceof LogBatch changes) {
+      return changes;
+    }
+    throw new EngineException(
+        EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different raft log");
   }
 
   /** The oldest segment format that can hold this batch. */
@@ -88,6 +96,16 @@ public final class LogBatch implements RaftLogBatch {
   @Override
   public void remove(long groupId) {
     begin(LogChange.REMOVE, groupId, 0);
+  }
+
+  @Override
+  public void addAll(RaftLogBatch other) {
+    LogBatch changes = of(other);
+    int length = changes.size - FRAME_HEADER_BYTES;
+    reserve((long) length + ALIGNMENT);
+    System.arraycopy(changes.buffer, FRAME_HEADER_BYTES, buffer, size, length);
+    size += length;
+    formatVersion = Math.max(formatVersion, changes.formatVersion);
   }
 
   /** Says again, in a newer segment, what the group's range is, and holds these of its entries. */
@@ -206,7 +224,8 @@ public final class LogBatch implements RaftLogBatch {
     size += bytes.length;
   }
 
-  private void reserve(long more) {
+  @Override
+  public void reserve(long more) {
     long needed = size + more;
     if (needed > buffer.length) {
       if (needed > MAX_BYTES) {

@@ -220,10 +220,7 @@ public final class SegmentRaftLog implements RaftLog {
 
   @Override
   public void write(RaftLogBatch batch, boolean sync) {
-    if (!(batch instanceof LogBatch changes)) {
-      throw new EngineException(
-          EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different raft log");
-    }
+    LogBatch changes = LogBatch.of(batch);
     int slot = enter();
     writeLock.lock();
     try {
@@ -299,7 +296,6 @@ public final class SegmentRaftLog implements RaftLog {
     } catch (IOException e) {
       throw translated(directory.path() + ": failed to close the raft log", e);
     } finally {
-      compressor.close();
       writeLock.unlock();
     }
   }

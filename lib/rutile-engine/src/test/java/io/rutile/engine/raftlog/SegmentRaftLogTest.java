@@ -103,6 +103,27 @@ class SegmentRaftLogTest {
   }
 
   @Test
+  void mergedBatchesKeepTheirOrderAndTheNewestFormat() {
+    Path directory = temporary.resolve("log");
+    try (SegmentRaftLog log = SegmentRaftLog.open(directory, COMPRESSING)) {
+      RaftLogBatch compressed = log.newBatch();
+      compressed.append(1, 1, List.of(entry(1, 1, 100_000), entry(1, 2, 10)));
+      RaftLogBatch plain = log.newBatch();
+      plain.append(1, 2, List.of(entry(1, 2, 20)));
+      RaftLogBatch merged = log.newBatch();
+      List.of(compressed, log.newBatch(), plain).forEach(merged::addAll);
+
+      log.write(merged, true);
+
+      assertThat(log.activeSegment().formatVersion).isEqualTo(Segment.COMPRESSED_FORMAT);
+    }
+    try (SegmentRaftLog log = open(directory)) {
+      assertThat(log.entries(1, 1, 3, Long.MAX_VALUE))
+          .containsExactly(entry(1, 1, 100_000), entry(1, 2, 20));
+    }
+  }
+
+  @Test
   void readsAreBoundedByUncompressedSize() {
     try (SegmentRaftLog log = SegmentRaftLog.open(temporary.resolve("log"), COMPRESSING)) {
       for (int index = 1; index <= 8; index++) {

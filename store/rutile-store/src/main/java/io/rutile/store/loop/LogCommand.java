@@ -1,12 +1,9 @@
 package io.rutile.store.loop;
 
-import io.rutile.store.peer.LogAppend;
-import java.util.List;
-
 /** What the log writer is asked to do. Handled in order; never lost. */
 public sealed interface LogCommand {
   /** Everything that one turn of a store loop has to make durable, handed over at that time. */
-  record Append(StoreLoop loop, List<LogAppend> appends, long nanos) implements LogCommand {}
+  record Append(StoreLoop loop, EncodedAppends encoded, long nanos) implements LogCommand {}
 
   /** Forgets entries of a group below an index; their changes are durable in the engine. */
   record Compact(long regionId, long firstKeptIndex) implements LogCommand {}

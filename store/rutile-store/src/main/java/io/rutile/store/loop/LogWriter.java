@@ -59,7 +59,7 @@ public final class LogWriter implements Agent {
     metrics.logGathered(clock.monotonicNanos() - began);
     writes.writePatiently(sync);
     for (LogCommand.Append append : written) {
-      append.loop().mailbox().passOn(new StoreCommand.Persisted(append.appends()));
+      append.loop().mailbox().passOn(new StoreCommand.Persisted(append.encoded().appends()));
     }
     written.clear();
     done.forEach(Runnable::run);
@@ -71,7 +71,7 @@ public final class LogWriter implements Agent {
   private boolean gather(LogCommand command) {
     return switch (command) {
       case LogCommand.Append append -> {
-        append.appends().forEach(writes::put);
+        writes.put(append.encoded());
         written.add(append);
         yield true;
       }

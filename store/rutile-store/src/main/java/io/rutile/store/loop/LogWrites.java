@@ -1,17 +1,14 @@
 package io.rutile.store.loop;
 
-import com.google.protobuf.CodedOutputStream;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.flight.FlightEvents;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
-import io.rutile.proto.eraftpb.Entry;
 import io.rutile.store.disk.DiskActivity;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.peer.LogAppend;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.settings.StoreMetrics;
-import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
 
@@ -23,24 +20,6 @@ import java.util.List;
 final class LogWrites {
   /** Bytes in one write after which no more should be added. */
   private static final long BATCH_BYTES = 4L << 20;
-
-  private static final RaftLogBatch.Encoder<Entry> ENTRIES =
-      new RaftLogBatch.Encoder<>() {
-        @Override
-        public int size(Entry entry) {
-          return entry.getSerializedSize();
-        }
-
-        @Override
-        public void write(Entry entry, byte[] target, int offset) {
-          try {
-            entry.writeTo(CodedOutputStream.newInstance(target, offset, size(entry)));
-          } catch (IOException e) {
-            throw new IllegalStateException(
-                "unexpected I/O error while writing to a byte array", e);
-          }
-        }
-      };
 
   private final RaftLog log;
   private final RaftLogBatch batch;
@@ -63,18 +42,9 @@ final class LogWrites {
     return batch.sizeBytes() >= BATCH_BYTES;
   }
 
-  void put(LogAppend append) {
-    appends.add(append);
-    if (append.restartAt() > 0) {
-      batch.reset(append.regionId(), append.restartAt());
-    }
-    if (!append.entries().isEmpty()) {
-      long first = append.entries().getFirst().getIndex();
-      batch.append(append.regionId(), first, append.entries(), ENTRIES);
-    }
-    if (append.state() != null) {
-      batch.putState(append.regionId(), append.state().toByteArray());
-    }
+  void put(EncodedAppends encoded) {
+    appends.addAll(encoded.appends());
+    batch.addAll(encoded.changes());
   }
 
   void compact(LogCommand.Compact compact) {

@@ -2,6 +2,7 @@ package io.rutile.store.loop;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.RaftLog;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.peer.LogAppend;
@@ -21,6 +22,7 @@ import org.jspecify.annotations.Nullable;
 final class LoopLog {
   private final StoreLoop loop;
   private final LoopLinks links;
+  private final RaftLog log;
   private final @Nullable LogWrites own;
   private List<LogAppend> gathered = new ArrayList<>();
   private List<LogAppend> written = List.of();
@@ -31,6 +33,7 @@ final class LoopLog {
   LoopLog(StoreLoop loop, StoreContext store, LoopLinks links) {
     this.loop = loop;
     this.links = links;
+    this.log = store.raftLog();
     this.clock = store.clock();
     this.own = store.config().pools().logWriters() == 0 ? new LogWrites(store) : null;
   }
@@ -49,27 +52,22 @@ final class LoopLog {
     if (gathered.isEmpty()) {
       return;
     }
-    List<LogAppend> made = gathered;
+    EncodedAppends made = EncodedAppends.of(gathered, log);
     if (own == null || handedOver > 0 || !writeByItself(own, made)) {
       handedOver++;
-      unpersistedBytes += bytesOf(made);
+      unpersistedBytes += heapBytes(gathered);
       links.logWriter().passOn(new LogCommand.Append(loop, made, clock.monotonicNanos()));
     } else {
-      written = made;
+      written = gathered;
     }
     gathered = new ArrayList<>();
   }
 
-  /** False when the disk is full: what may be written in part is to be written again as a whole. */
-  private boolean writeByItself(LogWrites writes, List<LogAppend> made) {
+  /** False when the disk is full. */
+  private boolean writeByItself(LogWrites writes, EncodedAppends made) {
     links.applies().forEach(Mailbox::wake); // what is committed does not wait for this sync
     try {
-      for (LogAppend append : made) {
-        writes.put(append);
-        if (writes.isFull()) {
-          writes.write(true);
-        }
-      }
+      writes.put(made);
       writes.write(true);
       return true;
     } catch (EngineException e) {
@@ -89,19 +87,20 @@ final class LoopLog {
   /** The log writer has done what it was handed. */
   void onPersisted(List<LogAppend> appends) {
     handedOver--;
-    unpersistedBytes -= bytesOf(appends);
+    unpersistedBytes -= heapBytes(appends);
   }
 
   long unpersistedBytes() {
     return unpersistedBytes;
   }
 
-  private static long bytesOf(List<LogAppend> appends) {
+  /** A queued entry is held twice: as a message, and encoded. */
+  private static long heapBytes(List<LogAppend> appends) {
     long bytes = 0;
     for (LogAppend append : appends) {
       bytes += append.bytes();
     }
-    return bytes;
+    return 2 * bytes;
   }
 
   /**

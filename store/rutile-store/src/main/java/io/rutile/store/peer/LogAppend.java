@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One Ready of one peer on its way to the log, with the promises that wait for it. Owned by: the
- * store loop; the log writer reads only what goes to the log, which no longer changes then.
+ * store loop; the log writer only records when it was written.
  *
  * <p>Once it is durable the loop sends the promises. Its peer learns of it when it is looked at for
  * another reason, since for most there is nothing to be done about it; where there is, the peer

@@ -232,7 +232,7 @@ class StoreLoopTest {
   /** What the loop has handed to the log writer, as that reports it. */
   private StoreCommand written() {
     if (logWriter.poll() instanceof LogCommand.Append append) {
-      return new StoreCommand.Persisted(append.appends());
+      return new StoreCommand.Persisted(append.encoded().appends());
     }
     throw new AssertionError("nothing was to be written");
   }

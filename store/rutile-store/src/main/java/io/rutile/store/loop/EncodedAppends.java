@@ -1,0 +1,67 @@
+package io.rutile.store.loop;
+
+import com.google.protobuf.CodedOutputStream;
+import io.rutile.engine.api.RaftLog;
+import io.rutile.engine.api.RaftLogBatch;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.store.peer.LogAppend;
+import java.io.IOException;
+import java.util.List;
+
+/**
+ * The appends of one store loop iteration, as the log stores them. Each loop serializes, compresses
+ * and checksums its own entries, so that the one log writer only copies bytes.
+ */
+public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes) {
+  /** Estimates of what the log adds to the entries. */
+  private static final int APPEND_OVERHEAD_BYTES = 64;
+
+  private static final int ENTRY_OVERHEAD_BYTES = 8;
+
+  private static final RaftLogBatch.Encoder<Entry> ENTRIES =
+      new RaftLogBatch.Encoder<>() {
+        @Override
+        public int size(Entry entry) {
+          return entry.getSerializedSize();
+        }
+
+        @Override
+        public void write(Entry entry, byte[] target, int offset) {
+          try {
+            entry.writeTo(CodedOutputStream.newInstance(target, offset, size(entry)));
+          } catch (IOException e) {
+            throw new IllegalStateException(
+                "unexpected I/O error while writing to a byte array", e);
+          }
+        }
+      };
+
+  static EncodedAppends of(List<LogAppend> appends, RaftLog log) {
+    long bytes = 0;
+    for (LogAppend append : appends) {
+      bytes +=
+          append.bytes()
+              + APPEND_OVERHEAD_BYTES
+              + (long) ENTRY_OVERHEAD_BYTES * append.entries().size();
+    }
+    RaftLogBatch changes = log.newBatch();
+    changes.reserve(bytes);
+    for (LogAppend append : appends) {
+      encode(append, changes);
+    }
+    return new EncodedAppends(appends, changes);
+  }
+
+  private static void encode(LogAppend append, RaftLogBatch batch) {
+    if (append.restartAt() > 0) {
+      batch.reset(append.regionId(), append.restartAt());
+    }
+    if (!append.entries().isEmpty()) {
+      long first = append.entries().getFirst().getIndex();
+      batch.append(append.regionId(), first, append.entries(), ENTRIES);
+    }
+    if (append.state() != null) {
+      batch.putState(append.regionId(), append.state().toByteArray());
+    }
+  }
+}
