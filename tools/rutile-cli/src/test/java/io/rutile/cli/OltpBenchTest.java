@@ -37,4 +37,12 @@ class OltpBenchTest {
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("name a cluster with --dist or --pd");
   }
+
+  @Test
+  void theCeilingNeedsADistribution(@TempDir Path empty) {
+    CommandRun run = CommandRun.of("bench", "ceiling", empty.toString());
+
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains("has no bin/rutile");
+  }
 }

@@ -42,6 +42,14 @@ public final class CeilingBench implements Callable<Integer> {
   private static final int STORES = 3;
   private static final int ROWS = 100_000;
 
+  /** With far more threads than cores, a wait for the CPU must not cause a failover. */
+  private static final String LONG_TIMEOUTS =
+      """
+      [raftstore]
+      disk-stall-timeout = "10s"
+      store-liveness-timeout = "5s"
+      """;
+
   @Spec @Nullable CommandSpec spec;
 
   @Parameters(paramLabel = "DIR", description = "The distribution to measure.")
@@ -89,13 +97,15 @@ public final class CeilingBench implements Callable<Integer> {
         port > 0 && port <= (1 << 16) - LocalCluster.portsFor(STORES), "--port is out of range");
 
     // The JVM's own threads are sized for the cores that it really has.
-    String options =
+    String flags =
         "-XX:ActiveProcessorCount="
             + cores
             + " -XX:CICompilerCount=2 -XX:ParallelGCThreads="
             + Runtime.getRuntime().availableProcessors();
     try (Scratch scratch = new Scratch("rutile-ceiling")) {
-      LocalCluster cluster = scratch.startCluster(distribution, port, STORES, options);
+      LocalCluster cluster =
+          scratch.startCluster(
+              distribution, port, STORES, new LocalCluster.StoreOptions(flags, LONG_TIMEOUTS));
       cluster.awaitStarted();
       run(cluster);
     }

@@ -25,18 +25,23 @@ final class LocalCluster implements AutoCloseable {
       capacity = "1GB"
       """;
 
+  /** What the stores get in addition to the defaults. */
+  record StoreOptions(String jvmFlags, String toml) {
+    static final StoreOptions NONE = new StoreOptions("", "");
+  }
+
   private final Path launcher;
   private final Path directory;
   private final int firstPort;
   private final int stores;
-  private final String storeJavaOptions;
+  private final StoreOptions storeOptions;
 
   /** PD, then the stores. Also read by the shutdown hook. */
   private final List<Process> processes = new CopyOnWriteArrayList<>();
 
   LocalCluster(
-      Path distribution, Path directory, int firstPort, int stores, String storeJavaOptions) {
-    this.storeJavaOptions = storeJavaOptions;
+      Path distribution, Path directory, int firstPort, int stores, StoreOptions storeOptions) {
+    this.storeOptions = storeOptions;
     this.launcher = distribution.resolve("bin").resolve("rutile");
     this.directory = directory;
     this.firstPort = firstPort;
@@ -58,7 +63,8 @@ final class LocalCluster implements AutoCloseable {
     Files.createDirectories(directory);
     Path pdConfig = directory.resolve("pd.toml");
     Files.writeString(pdConfig, "[replication]\nmax-replicas = " + Math.min(stores, 3) + "\n");
-    Path storeConfig = Files.writeString(directory.resolve("store.toml"), STORE_CONFIG);
+    Path storeConfig =
+        Files.writeString(directory.resolve("store.toml"), STORE_CONFIG + storeOptions.toml());
     spawn(
         "pd-server",
         "--config=" + pdConfig,
@@ -83,7 +89,7 @@ final class LocalCluster implements AutoCloseable {
     if (!processes.isEmpty()) {
       builder
           .environment()
-          .merge("RUTILE_JAVA_OPTS", storeJavaOptions, (own, added) -> added + " " + own);
+          .merge("RUTILE_JAVA_OPTS", storeOptions.jvmFlags(), (own, added) -> added + " " + own);
     }
     processes.add(builder.redirectOutput(log(processes.size()).toFile()).start());
   }

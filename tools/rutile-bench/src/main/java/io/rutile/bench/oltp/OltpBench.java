@@ -178,7 +178,7 @@ public final class OltpBench implements Callable<Integer> {
     List<LocalCluster> started = new ArrayList<>();
     for (Path home : distributions.values()) {
       int firstPort = port + started.size() * LocalCluster.portsFor(stores);
-      started.add(scratch.startCluster(home, firstPort, stores, ""));
+      started.add(scratch.startCluster(home, firstPort, stores, LocalCluster.StoreOptions.NONE));
     }
     for (String name : distributions.keySet()) {
       LocalCluster cluster = started.get(contenders.size());

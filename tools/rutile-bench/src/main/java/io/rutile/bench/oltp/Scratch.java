@@ -24,10 +24,11 @@ final class Scratch implements AutoCloseable {
 
   /** Does not wait for the servers. */
   synchronized LocalCluster startCluster(
-      Path distribution, int firstPort, int stores, String storeJavaOptions) throws IOException {
+      Path distribution, int firstPort, int stores, LocalCluster.StoreOptions options)
+      throws IOException {
     LocalCluster cluster =
         new LocalCluster(
-            distribution, directory.resolve("at" + firstPort), firstPort, stores, storeJavaOptions);
+            distribution, directory.resolve("at" + firstPort), firstPort, stores, options);
     stops.add(cluster::close);
     cluster.start();
     return cluster;
