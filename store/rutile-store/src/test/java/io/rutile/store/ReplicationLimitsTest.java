@@ -83,7 +83,7 @@ class ReplicationLimitsTest {
   }
 
   @ParameterizedTest
-  @CsvSource({"DATA, 1", "LOG, 0"})
+  @CsvSource({"DATA, 1", "LOG, 0", "LOG, 1"})
   void aSlowFollowersQueuesDoNotGrowWithItsRegions(Io disk, int logWriters) {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
@@ -124,6 +124,58 @@ class ReplicationLimitsTest {
                     60 * SECOND))
             .isTrue();
       }
+    }
+  }
+
+  @Test
+  void oneLoopMayUseTheWholeStoresLogBacklog() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.store-pool-size", 8)
+            .with("raftstore.append-backlog-bytes", 640_000);
+    try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      cluster.runNanos(3 * SECOND);
+      for (int store = 0; store < cluster.size(); store++) {
+        cluster.latency(store).set(Io.LOG, SECOND / 20);
+      }
+      for (int round = 0; round < 5; round++) {
+        CompletableFuture<Applied> large = client.tryPut("b", "x".repeat(100_000));
+        cluster.runNanos(SECOND / 50);
+        CompletableFuture<Applied> small = client.tryPut("c", "x");
+        cluster.runNanos(SECOND / 4);
+        assertThat(large).isCompleted();
+        assertThat(small).isCompleted();
+      }
+    }
+  }
+
+  @ParameterizedTest
+  @CsvSource({"0", "1"})
+  void anIterationWithSeveralLogBatchesIsDurable(int logWriters) {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.store-pool-size", 1)
+            .with("raftstore.store-io-pool-size", logWriters);
+    try (SimCluster cluster = new SimCluster(87, 1, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      List<String> keys = List.of("d", "c", "b");
+      for (String key : keys) {
+        client.put("a", key);
+        MergeTest.split(cluster, "a", key);
+        client.put(key, "1");
+      }
+      String value = "x".repeat(2 << 20);
+      List<CompletableFuture<Applied>> writes =
+          keys.stream().map(key -> client.tryPut(key, value)).toList();
+      cluster.runNanos(SECOND);
+      assertThat(writes).allSatisfy(write -> assertThat(write).isCompleted());
+
+      cluster.crash(0);
+      cluster.start(0);
+      assertThat(keys).allMatch(key -> value.equals(client.get(key)));
     }
   }
 

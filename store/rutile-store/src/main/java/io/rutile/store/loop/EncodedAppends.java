@@ -6,15 +6,18 @@ import io.rutile.engine.api.RaftLogBatch;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.store.peer.LogAppend;
 import java.io.IOException;
+import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The appends of one store loop iteration, as the log stores them. Each loop serializes, compresses
- * and checksums its own entries, so that the one log writer only copies bytes.
+ * Appends of one store loop, as the log stores them. Each loop serializes, compresses and checksums
+ * its own entries, so that the one log writer only copies bytes.
+ *
+ * @param heapBytes counts each entry twice: as a message, and encoded
  */
-public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes) {
+public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes, long heapBytes) {
   /** Estimates of what the log adds to the entries. */
-  private static final int APPEND_OVERHEAD_BYTES = 64;
+  private static final int APPEND_OVERHEAD_BYTES = 96;
 
   private static final int ENTRY_OVERHEAD_BYTES = 8;
 
@@ -36,9 +39,13 @@ public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes) {
         }
       };
 
-  static EncodedAppends of(List<LogAppend> appends, RaftLog log) {
+  /** Encodes as many of the pending appends as fill one write. */
+  static EncodedAppends firstOf(List<LogAppend> pending, RaftLog log) {
+    List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;
-    for (LogAppend append : appends) {
+    while (appends.size() < pending.size() && bytes < LogWrites.BATCH_BYTES) {
+      LogAppend append = pending.get(appends.size());
+      appends.add(append);
       bytes +=
           append.bytes()
               + APPEND_OVERHEAD_BYTES
@@ -49,7 +56,7 @@ public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes) {
     for (LogAppend append : appends) {
       encode(append, changes);
     }
-    return new EncodedAppends(appends, changes);
+    return new EncodedAppends(appends, changes, 2 * bytes);
   }
 
   private static void encode(LogAppend append, RaftLogBatch batch) {

@@ -2,7 +2,7 @@ package io.rutile.store.loop;
 
 /** What the log writer is asked to do. Handled in order; never lost. */
 public sealed interface LogCommand {
-  /** Everything that one turn of a store loop has to make durable, handed over at that time. */
+  /** Appends that a store loop needs made durable, and when it handed them over. */
   record Append(StoreLoop loop, EncodedAppends encoded, long nanos) implements LogCommand {}
 
   /** Forgets entries of a group below an index; their changes are durable in the engine. */

@@ -21,7 +21,9 @@ public final class LogWriter implements Agent {
   private final LogWrites writes;
   private final Clock clock;
   private final LoopMetrics metrics;
-  private final Mailbox<LogCommand> mailbox = new Mailbox<>();
+  private final Mailbox<LogCommand> mailbox =
+      new Mailbox<>(command ->
+          command instanceof LogCommand.Append append ? append.encoded().heapBytes() : 0);
   private final List<LogCommand.Append> written = new ArrayList<>();
   private final List<Runnable> done = new ArrayList<>();
 

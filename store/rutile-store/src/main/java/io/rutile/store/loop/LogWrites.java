@@ -19,7 +19,7 @@ import java.util.List;
  */
 final class LogWrites {
   /** Bytes in one write after which no more should be added. */
-  private static final long BATCH_BYTES = 4L << 20;
+  static final long BATCH_BYTES = 4L << 20;
 
   private final RaftLog log;
   private final RaftLogBatch batch;

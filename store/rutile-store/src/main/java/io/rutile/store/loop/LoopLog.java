@@ -24,10 +24,10 @@ final class LoopLog {
   private final LoopLinks links;
   private final RaftLog log;
   private final @Nullable LogWrites own;
-  private List<LogAppend> gathered = new ArrayList<>();
-  private List<LogAppend> written = List.of();
+  private final List<LogAppend> gathered = new ArrayList<>();
+  private final List<LogAppend> written = new ArrayList<>();
   private int handedOver;
-  private long unpersistedBytes;
+
   private final Clock clock;
 
   LoopLog(StoreLoop loop, StoreContext store, LoopLinks links) {
@@ -47,20 +47,20 @@ final class LoopLog {
     gathered.removeIf(append -> append.regionId() == regionId);
   }
 
-  /** Ends a turn; who waits for what it wrote hears of it in a later one. */
+  /** Ends an iteration. The peers learn in a later one what became durable. */
   void flush() {
-    if (gathered.isEmpty()) {
-      return;
+    int from = 0;
+    while (from < gathered.size()) {
+      EncodedAppends batch = EncodedAppends.firstOf(gathered.subList(from, gathered.size()), log);
+      from += batch.appends().size();
+      if (own != null && handedOver == 0 && writeByItself(own, batch)) {
+        written.addAll(batch.appends());
+      } else {
+        handedOver++;
+        links.logWriter().passOn(new LogCommand.Append(loop, batch, clock.monotonicNanos()));
+      }
     }
-    EncodedAppends made = EncodedAppends.of(gathered, log);
-    if (own == null || handedOver > 0 || !writeByItself(own, made)) {
-      handedOver++;
-      unpersistedBytes += heapBytes(gathered);
-      links.logWriter().passOn(new LogCommand.Append(loop, made, clock.monotonicNanos()));
-    } else {
-      written = gathered;
-    }
-    gathered = new ArrayList<>();
+    gathered.clear();
   }
 
   /** False when the disk is full. */
@@ -85,30 +85,16 @@ final class LoopLog {
   }
 
   /** The log writer has done what it was handed. */
-  void onPersisted(List<LogAppend> appends) {
+  void onPersisted() {
     handedOver--;
-    unpersistedBytes -= heapBytes(appends);
-  }
-
-  long unpersistedBytes() {
-    return unpersistedBytes;
-  }
-
-  /** A queued entry is held twice: as a message, and encoded. */
-  private static long heapBytes(List<LogAppend> appends) {
-    long bytes = 0;
-    for (LogAppend append : appends) {
-      bytes += append.bytes();
-    }
-    return 2 * bytes;
   }
 
   /**
    * What the loop itself has made durable since the last call; to be read before the next flush.
    */
   List<LogAppend> takeWritten() {
-    List<LogAppend> done = written;
-    written = List.of();
+    List<LogAppend> done = List.copyOf(written);
+    written.clear();
     return done;
   }
 }

@@ -198,7 +198,7 @@ public final class StoreLoop implements Agent, PeerHost {
       }
       case StoreCommand.Messages frame -> frame.messages().forEach(this::onMessage);
       case StoreCommand.Persisted persisted -> {
-        log.onPersisted(persisted.appends());
+        log.onPersisted();
         onPersisted(persisted.appends());
       }
       case StoreCommand.Applied applied -> onApplied(applied.results());
@@ -442,7 +442,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public long unpersistedBytes() {
-    return log.unpersistedBytes();
+    return links.logWriter().bytes();
   }
 
   @Override

@@ -17,7 +17,7 @@ public interface PeerHost {
 
   void append(LogAppend append);
 
-  /** Heap used by this loop's entries that wait for the log writer. */
+  /** Heap used by all loops' entries that wait for the log writer. */
   long unpersistedBytes();
 
   /** Bytes of the entries in this loop's mailbox. Any thread. */

@@ -163,7 +163,7 @@ final class ReadyHandler {
       return false;
     }
     StoreContext store = replica.store();
-    return replica.host().unpersistedBytes() > store.config().loopBacklogBytes()
+    return replica.host().unpersistedBytes() > store.config().log().appendBacklogBytes()
         || (store.health().condition().isDiskStalled() && isBacklogged());
   }
 

@@ -500,8 +500,8 @@ public record RaftstoreConfig(
   }
 
   /**
-   * The backlog above which a store loop drops appends. A leader's flow control is per region, so
-   * only the follower can bound the sum.
+   * A store loop's share of the backlog above which appends are dropped. A leader's flow control is
+   * per region, so only the follower can bound the sum.
    */
   public long loopBacklogBytes() {
     return log.appendBacklogBytes() / pools.storeLoops();
