@@ -1,21 +1,19 @@
-"""The local cluster that bench-duel and bench-tail measure."""
+"""The local cluster that the bench-* scripts measure."""
 
 import contextlib
+import json
+import ssl
 import subprocess
 import sys
 import time
 import urllib.request
 
 START_SECONDS = 300
-HTTP = urllib.request.build_opener(urllib.request.ProxyHandler({}))
 
-STORE_CONFIG = """[storage]
-reserve-space = "0MB"
-reserve-raft-space = "0MB"
-[storage.block-cache]
-capacity = "1024MB"
-[rocksdb]
-max-open-files = 4096
+STORE_CONFIG = """storage.reserve-space = "0MB"
+storage.reserve-raft-space = "0MB"
+storage.block-cache.capacity = "1024MB"
+rocksdb.max-open-files = 4096
 """
 
 
@@ -32,29 +30,64 @@ def run_main(main):
         sys.exit(f"{missing.filename}: no such file")
 
 
+def create_certificates(directory):
+    """Writes ca.pem, and the cert.pem and key.pem that all servers and clients share."""
+    new = "openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes".split()
+    run(*new, "-subj", "/CN=ca", "-keyout", directory / "ca.key", "-out", directory / "ca.pem")
+    run(*new, "-subj", "/CN=node", "-CA", directory / "ca.pem", "-CAkey", directory / "ca.key",
+        "-addext", "subjectAltName=IP:127.0.0.1", "-addext", "basicConstraints=CA:false",
+        "-keyout", directory / "key.pem", "-out", directory / "cert.pem")
+
+
 class Cluster:
     """One PD and some stores, on the loopback interface."""
 
-    def __init__(self, name, binaries, directory, port, options):
+    def __init__(self, name, binaries, directory, port, options, certificates=None):
         self.name, self.binaries, self.port, self.options = name, binaries, port, options
         self.directory = directory / name
+        self.certificates = certificates
+        self.scheme = "https" if certificates else "http"
         self.pd = f"127.0.0.1:{port}"
         self.processes, self.stores = [], []
 
-    def start(self):
+    def start(self, settings=()):
+        """Each of the stores' extra settings is a line of TOML with a dotted key."""
+        replicas = 3 if self.options.stores >= 3 else 1
         self.directory.mkdir(parents=True, exist_ok=True)
-        (self.directory / "kv.toml").write_text(STORE_CONFIG)
-        self.spawn("pd", *self.server("pd-server"), "--name=pd", "--data-dir=pd",
-                   f"--client-urls=http://{self.pd}", f"--peer-urls=http://127.0.0.1:{self.port + 1}")
+        (self.directory / "kv.toml").write_text(
+            STORE_CONFIG + self.security("ca-path") + "\n".join(settings))
+        (self.directory / "pd.toml").write_text(
+            f"replication.max-replicas = {replicas}\n" + self.security("cacert-path"))
+        self.spawn("pd", *self.server("pd-server"), "--name=pd", "--data-dir=pd", "--config=pd.toml",
+                   f"--client-urls={self.scheme}://{self.pd}",
+                   f"--peer-urls={self.scheme}://127.0.0.1:{self.port + 1}")
         for i in range(1, self.options.stores + 1):
             address, status = (f"127.0.0.1:{self.port + 10 * i + offset}" for offset in (0, 1))
             self.stores.append(self.spawn(
                 f"kv{i}", *self.server("tikv-server"), f"--pd-endpoints={self.pd}", f"--addr={address}",
                 f"--status-addr={status}", f"--data-dir=kv{i}", "--config=kv.toml"))
-            self.wait_for(lambda: HTTP.open(f"http://{status}/status", timeout=10).close())
-        if self.options.stores < 3:
-            self.wait_for(lambda: HTTP.open(
-                f"http://{self.pd}/pd/api/v1/config", b'{"max-replicas":1}', timeout=10).close())
+            self.wait_for(lambda: self.get(f"{status}/status"))
+        self.wait_for(lambda: self.is_replicated(replicas))
+
+    def security(self, ca_key):
+        files = {ca_key: "ca", "cert-path": "cert", "key-path": "key"} if self.certificates else {}
+        return "".join(
+            f"security.{key} = '{self.certificates}/{name}.pem'\n" for key, name in files.items())
+
+    def get(self, location):
+        handlers = [urllib.request.ProxyHandler({})]
+        if self.certificates:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
+            context.load_verify_locations(self.certificates / "ca.pem")
+            context.load_cert_chain(self.certificates / "cert.pem", self.certificates / "key.pem")
+            handlers.append(urllib.request.HTTPSHandler(context=context))
+        opener = urllib.request.build_opener(*handlers)
+        with opener.open(f"{self.scheme}://{location}", timeout=10) as page:
+            return page.read()
+
+    def is_replicated(self, replicas):
+        regions = json.loads(self.get(f"{self.pd}/pd/api/v1/regions"))["regions"]
+        return bool(regions) and all(len(region["peers"]) >= replicas for region in regions)
 
     def server(self, program):
         launcher = self.binaries / "rutile"
@@ -68,10 +101,12 @@ class Cluster:
         return process
 
     def wait_for(self, probe):
+        """Repeats the probe while it fails or returns False."""
         deadline = time.monotonic() + START_SECONDS
         while time.monotonic() < deadline and all(p.poll() is None for p in self.processes):
             with contextlib.suppress(OSError, subprocess.CalledProcessError):
-                return probe()
+                if probe() is not False:
+                    return
             time.sleep(1)
         sys.exit(f"{self.name} did not start; its logs are in {self.directory} (see --dir)")
 

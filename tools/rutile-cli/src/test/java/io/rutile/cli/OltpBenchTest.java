@@ -9,6 +9,8 @@ import java.util.Map;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
 class OltpBenchTest {
   @Test
@@ -16,7 +18,8 @@ class OltpBenchTest {
   void everyLoadCompletesTransactions(@TempDir Path directory) {
     CommandRun run;
     try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
-      String options = " --rows 500 --threads 4 --warmup 1 --duration 1 --rounds 1 --floor";
+      String options =
+          " --rows 500 --regions 8 --threads 4 --warmup 1 --duration 1 --rounds 1 --floor";
       run = CommandRun.of(("bench oltp --pd small=" + cluster.endpoint() + options).split(" "));
     }
 
@@ -44,5 +47,18 @@ class OltpBenchTest {
 
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains("has no bin/rutile");
+  }
+
+  @ParameterizedTest
+  @CsvSource({
+    "--pid a=x, --pid takes process IDs",
+    "--regions -1, must not be negative",
+    "--tls certs --floor, --tls cannot be used"
+  })
+  void badOptionsAreRefusedBeforeConnecting(String options, String message) {
+    CommandRun run = CommandRun.of(("bench oltp --pd a=127.0.0.1:1 " + options).split(" "));
+
+    assertThat(run.exitCode()).isEqualTo(2);
+    assertThat(run.err()).contains(message);
   }
 }

@@ -4,6 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.client.internal.route.Futures;
+import io.rutile.rpc.channel.ChannelOptions;
 import java.io.IOException;
 import java.io.InputStream;
 import java.io.PrintWriter;
@@ -119,7 +120,7 @@ public final class CeilingBench implements Callable<Integer> {
   }
 
   private void run(LocalCluster cluster) {
-    try (Database database = new Database(cluster.pdAddress(), null);
+    try (Database database = new Database(cluster.pdAddress(), ChannelOptions.DEFAULT, null);
         ExecutorService watchers = Executors.newVirtualThreadPerTaskExecutor()) {
       new Sessions(database, 8, ROWS, 1).createTables();
       Sessions sessions = new Sessions(database, threads, ROWS, 2);

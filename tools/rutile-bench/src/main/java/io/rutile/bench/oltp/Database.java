@@ -53,7 +53,7 @@ final class Database implements AutoCloseable {
 
   private record Sent(Route route, List<ByteString> keys, CompletableFuture<Response> response) {}
 
-  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ChannelPool channels;
   private final Map<Long, StoreConnection> connections = new ConcurrentHashMap<>();
   private final PdClient pd;
   private final Cluster cluster;
@@ -63,7 +63,8 @@ final class Database implements AutoCloseable {
   /**
    * @param echo the address of an {@link EchoStore} that stands in for all stores, or null
    */
-  Database(String pdAddress, @Nullable String echo) {
+  Database(String pdAddress, ChannelOptions options, @Nullable String echo) {
+    this.channels = new ChannelPool(options);
     this.echo = echo;
     try {
       pd = GrpcPdClient.connect(channels, List.of(pdAddress), Clock.system(), TIMEOUT);

@@ -1,10 +1,14 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.tls.AllowedNames;
+import io.rutile.base.tls.TlsFiles;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
 import io.rutile.client.internal.route.Futures;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.tls.TlsIdentity;
 import java.io.IOException;
 import java.io.PrintWriter;
 import java.nio.file.Files;
@@ -20,6 +24,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
@@ -60,9 +65,19 @@ public final class OltpBench implements Callable<Integer> {
 
   @Option(
       names = "--pid",
-      paramLabel = "NAME=PID",
-      description = "Process ID of the store to measure in a running cluster. Repeatable.")
-  Map<String, Long> pids = new LinkedHashMap<>();
+      paramLabel = "NAME=PID[,PID...]",
+      description = "Process IDs of the stores to measure in a running cluster. Repeatable.")
+  Map<String, String> pids = new LinkedHashMap<>();
+
+  @Option(
+      names = "--tls",
+      paramLabel = "DIR",
+      description =
+          "Directory with ca.pem, cert.pem and key.pem, for running clusters that use TLS.")
+  @Nullable Path certificates;
+
+  @Option(names = "--regions", description = "Splits the tables into about this many regions.")
+  int regions;
 
   @Option(
       names = "--stores",
@@ -118,6 +133,7 @@ public final class OltpBench implements Callable<Integer> {
               + " writes to a log. It uses the first cluster's PD.")
   boolean floor;
 
+  private ChannelOptions channels = ChannelOptions.DEFAULT;
   private @Nullable String firstPd;
 
   private final List<Contender> contenders = new ArrayList<>();
@@ -125,23 +141,39 @@ public final class OltpBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     validate();
-    try (Scratch scratch = new Scratch("rutile-oltp")) {
+    try (TlsIdentity tls = certificates == null ? null : identityIn(certificates);
+        Scratch scratch = new Scratch("rutile-oltp")) {
+      channels = ChannelOptions.of(tls);
       run(scratch);
     }
     return 0;
   }
 
+  private static TlsIdentity identityIn(Path directory) {
+    return TlsIdentity.load(
+        new TlsFiles(
+            directory.resolve("ca.pem"),
+            directory.resolve("cert.pem"),
+            directory.resolve("key.pem"),
+            AllowedNames.ANY));
+  }
+
+  private List<Long> pidsOf(String name) {
+    String given = pids.get(name);
+    return given == null ? List.of() : Stream.of(given.split(",")).map(Long::valueOf).toList();
+  }
+
   private void run(Scratch scratch) throws IOException {
     try {
       startClusters(scratch);
-      running.forEach((name, pd) ->
-          connect(name, pd, pids.containsKey(name) ? List.of(pids.get(name)) : List.of()));
-      if (!noLoad) {
-        together(contender -> {
+      running.forEach((name, pd) -> connect(name, pd, pidsOf(name)));
+      together(contender -> {
+        if (!noLoad) {
           contender.sessions().createTables();
-          return contender;
-        });
-      }
+        }
+        contender.sessions().split(regions);
+        return contender;
+      });
       if (floor) {
         startFloor(scratch.startEchoStore());
       }
@@ -159,7 +191,15 @@ public final class OltpBench implements Callable<Integer> {
     require(
         stores > 0 && rows > 0 && threads > 0 && durationSeconds > 0 && rounds > 0,
         "--stores, --rows, --threads, --duration and --rounds must be positive");
-    require(rate >= 0 && warmupSeconds >= 0, "--rate and --warmup must not be negative");
+    require(
+        rate >= 0 && warmupSeconds >= 0 && regions >= 0,
+        "--rate, --warmup and --regions must not be negative");
+    require(
+        pids.values().stream().allMatch(given -> given.matches("\\d{1,18}(,\\d{1,18})*")),
+        "--pid takes process IDs, separated by commas");
+    require(
+        certificates == null || (distributions.isEmpty() && !floor),
+        "--tls cannot be used with --dist or --floor");
     require(
         port > 0 && port + (long) distributions.size() * LocalCluster.portsFor(stores) <= 1 << 16,
         "--port is out of range");
@@ -192,13 +232,14 @@ public final class OltpBench implements Callable<Integer> {
     if (echoPort == null) {
       throw new BenchException(ErrorCategory.BUG, "the floor's server failed to start");
     }
-    Database database = new Database(Objects.requireNonNull(firstPd), "127.0.0.1:" + echoPort);
+    Database database =
+        new Database(Objects.requireNonNull(firstPd), channels, "127.0.0.1:" + echoPort);
     add("floor", database, List.of(echo.pid()));
   }
 
   private void connect(String name, String pd, List<Long> storePids) {
     firstPd = Objects.requireNonNullElse(firstPd, pd);
-    add(name, new Database(pd, null), storePids);
+    add(name, new Database(pd, channels, null), storePids);
   }
 
   private void add(String name, Database database, List<Long> storePids) {
