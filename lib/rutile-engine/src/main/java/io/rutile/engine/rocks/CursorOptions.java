@@ -45,9 +45,9 @@ final class CursorOptions {
     if (use == Use.NEARBY || cacheOnly) {
       reads.setMaxSkippableInternalKeys(NEARBY_SKIPPED_MAX);
     }
-    if (use == Use.ROW) {
-      reads.setPrefixSameAsStart(true);
-    }
+    // RocksDB's prefix_seek_opt_in_only would force total order on row cursors too. After a filter
+    // excludes a file, such a cursor reads the first block of the level's next file.
+    reads.setTotalOrderSeek(use != Use.ROW).setPrefixSameAsStart(use == Use.ROW);
     if (snapshot != null) {
       reads.setSnapshot(snapshot);
     }

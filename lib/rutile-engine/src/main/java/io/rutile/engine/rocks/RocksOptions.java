@@ -211,8 +211,6 @@ final class RocksOptions implements AutoCloseable {
 
   static DBOptions emptyDatabase() {
     Properties options = new Properties();
-    // Only iterators that ask for it use the prefix extractor; all others see every key.
-    options.setProperty("prefix_seek_opt_in_only", "true");
     // Otherwise recovery skips a WAL that is missing or cut short, and replays the later ones.
     options.setProperty("track_and_verify_wals_in_manifest", "true");
     return DBOptions.getDBOptionsFromProps(options);

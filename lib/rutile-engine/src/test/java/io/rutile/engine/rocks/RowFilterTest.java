@@ -58,6 +58,25 @@ class RowFilterTest {
   }
 
   @Test
+  void aLookupOfAnAbsentRowDoesNotOpenTheLevelsNextFile() {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), UNCOMPACTED)) {
+      for (int first = 0; first < ROWS; first += ROWS / FILES) {
+        Path file = directory.resolve(first + ".sst");
+        try (SstWriter writer = engine.newSstWriter(Cf.WRITE, file)) {
+          for (int row = first; row < first + ROWS / FILES; row++) {
+            writer.put(version(2L * row, 10), Bytes.EMPTY);
+          }
+          writer.finish();
+        }
+        engine.ingest(Cf.WRITE, KeyRange.ALL, List.of(file), true);
+      }
+
+      assertThat(blocksPerLookup(engine, 0)).isBetween(0.9, 1.1);
+      assertThat(blocksPerLookup(engine, 1)).isLessThan(0.1);
+    }
+  }
+
+  @Test
   void aFilterLargerThanACacheShardIsNotReadWholeByEachLookup() {
     int rows = 600_000;
     int lookups = 1_000;

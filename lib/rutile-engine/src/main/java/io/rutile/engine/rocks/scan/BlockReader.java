@@ -229,7 +229,7 @@ public final class BlockReader implements AutoCloseable {
       List<AutoCloseable> with) {
     org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
     with.add(reads);
-    reads.setReadTier(ReadTier.MEMTABLE_TIER).setSnapshot(snapshot);
+    reads.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
     Slice from = new Slice(lower);
     with.add(from);
     reads.setIterateLowerBound(from);
