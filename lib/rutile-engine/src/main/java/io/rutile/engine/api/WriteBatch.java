@@ -30,7 +30,11 @@ public interface WriteBatch extends AutoCloseable {
 
   void delete(Cf cf, byte[] key);
 
-  /** Deletes [start, end). An empty end is refused: name the bound. */
+  /**
+   * Deletes [start, end). An empty end is refused: name the bound. In the write CF, a bound among a
+   * row's versions must be a version's key: RocksDB seeks to it, and Bloom filters would take any
+   * other key for another row.
+   */
   void deleteRange(Cf cf, byte[] start, byte[] end);
 
   /** Number of operations. */

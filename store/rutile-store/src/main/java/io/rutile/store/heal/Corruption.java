@@ -4,7 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.CorruptFile;
+import io.rutile.engine.api.WriteBatch;
 import io.rutile.store.region.DataKeys;
+import java.util.Arrays;
 import java.util.Optional;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -42,6 +44,19 @@ sealed interface Corruption {
 
   /** An SST file of region data. */
   record OfFile(CorruptFile file, KeyRange range) implements Corruption {
+    /** The file's largest key is deleted by itself, since its successor is no valid bound. */
+    void deleteKeys(WriteBatch batch) {
+      byte[] start = DataKeys.of(range.start());
+      byte[] end = DataKeys.endOf(range.end());
+      if (end[end.length - 1] == 0) {
+        end = Arrays.copyOf(end, end.length - 1);
+        batch.delete(file.cf(), end);
+      }
+      if (Bytes.compare(start, end) < 0) {
+        batch.deleteRange(file.cf(), start, end);
+      }
+    }
+
     @Override
     public String cause() {
       return file.reason();

@@ -401,8 +401,7 @@ public final class Healer implements Agent {
       return;
     }
     try (WriteBatch batch = engine.newWriteBatch()) {
-      KeyRange range = corruption.range();
-      batch.deleteRange(file.cf(), DataKeys.of(range.start()), DataKeys.endOf(range.end()));
+      corruption.deleteKeys(batch);
       engine.write(batch, true);
     }
     if (outcome == FileIntegrity.Drop.DONE) {
