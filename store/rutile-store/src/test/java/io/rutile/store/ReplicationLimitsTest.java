@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.proto.eraftpb.ConfChangeType;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
 import io.rutile.region.Applied;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.disk.DiskActivity.Io;
@@ -176,6 +177,41 @@ class ReplicationLimitsTest {
       cluster.crash(0);
       cluster.start(0);
       assertThat(keys).allMatch(key -> value.equals(client.get(key)));
+    }
+  }
+
+  @Test
+  void aFollowersLogBacklogDoesNotDelayTheStoresLeaders() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults()
+            .with("raftstore.entry-cache-bytes", 300_000)
+            .with("raftstore.append-backlog-bytes", 400_000)
+            .with("raftstore.raft-max-size-per-msg", 16_000);
+    try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      client.put("a", "1");
+      ReplicationTest.replicate(cluster, "a");
+      MergeTest.split(cluster, "a", "m");
+      cluster.runNanos(3 * SECOND);
+      long slow = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
+      Region busy = ReplicationTest.where(cluster, "n").getRegion();
+      ReplicationTest.transferLeader(
+          cluster,
+          busy.getId(),
+          busy.getPeersList().stream()
+              .filter(peer -> peer.getStoreId() != slow)
+              .findFirst()
+              .orElseThrow());
+      cluster.runNanos(3 * SECOND);
+      client.put("a", "2");
+      cluster.latency(cluster.indexOf(slow)).set(Io.LOG, SECOND * 8 / 10);
+
+      for (int i = 0; i < 100; i++) {
+        client.put("n", "x".repeat(10_000));
+        long start = cluster.clock().monotonicNanos();
+        client.put("a", "y");
+        assertThat(cluster.clock().monotonicNanos() - start).isLessThan(SECOND / 10);
+      }
     }
   }
 

@@ -117,14 +117,13 @@ class StoreHealthTest {
     assertThat(nanosToPut("1")).isGreaterThanOrEqualTo(400 * MILLI);
   }
 
-  /** Also bounds the entries that wait for the log. */
-  private static RaftstoreConfig withTinyCache() {
-    return RaftstoreConfig.defaults().with("raftstore.entry-cache-bytes", 4_096);
+  private static RaftstoreConfig withTinyBacklog() {
+    return RaftstoreConfig.defaults().with("raftstore.append-backlog-bytes", 4_096);
   }
 
   @Test
   void entriesThatWaitForTheLeadersLogAreBoundedByBytes() {
-    start(3, withTinyCache().with("raftstore.disk-stall-timeout", "0s"));
+    start(3, withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
     cluster.latency(leader).set(Io.LOG, SimLatency.HUNG);
     client.put(KEY, "x".repeat(5_000));
     CompletableFuture<Applied> held = client.tryPut(KEY, "held");
@@ -135,15 +134,12 @@ class StoreHealthTest {
 
   @Test
   void aStalledFollowerDropsEntriesAndGetsThemLater() {
-    dropsEntriesAndGetsThemLater(withTinyCache());
+    dropsEntriesAndGetsThemLater(withTinyBacklog());
   }
 
   @Test
   void soDoesAFollowerThatDoesNotCountAsStalled() {
-    dropsEntriesAndGetsThemLater(
-        RaftstoreConfig.defaults()
-            .with("raftstore.append-backlog-bytes", 4_096)
-            .with("raftstore.disk-stall-timeout", "0s"));
+    dropsEntriesAndGetsThemLater(withTinyBacklog().with("raftstore.disk-stall-timeout", "0s"));
   }
 
   private void dropsEntriesAndGetsThemLater(RaftstoreConfig config) {
@@ -169,7 +165,11 @@ class StoreHealthTest {
 
   @Test
   void oldEntriesForAFollowerAreReadWhileTheLeaderServes() {
-    start(3, withTinyCache().with("raftstore.disk-stall-timeout", "0s"));
+    start(
+        3,
+        RaftstoreConfig.defaults()
+            .with("raftstore.entry-cache-bytes", 4_096)
+            .with("raftstore.disk-stall-timeout", "0s"));
     int back = follower(1);
     cluster.stop(back);
     long missing = status(leader).appliedIndex() + 1;

@@ -43,7 +43,7 @@ public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes, long
   static EncodedAppends firstOf(List<LogAppend> pending, RaftLog log) {
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;
-    while (appends.size() < pending.size() && bytes < LogWrites.BATCH_BYTES) {
+    while (appends.size() < pending.size() && 2 * bytes < LogWrites.BATCH_HEAP_BYTES) {
       LogAppend append = pending.get(appends.size());
       appends.add(append);
       bytes +=

@@ -18,8 +18,8 @@ import java.util.List;
  * writes by itself.
  */
 final class LogWrites {
-  /** Bytes in one write after which no more should be added. */
-  static final long BATCH_BYTES = 4L << 20;
+  /** The heap that the entries of one write may hold, give or take the last append. */
+  static final long BATCH_HEAP_BYTES = 8L << 20;
 
   private final RaftLog log;
   private final RaftLogBatch batch;
@@ -28,6 +28,7 @@ final class LogWrites {
   private final StoreMetrics metrics;
   private final DiskActivity activity;
   private final List<LogAppend> appends = new ArrayList<>();
+  private long heapBytes;
 
   LogWrites(StoreContext store) {
     this.log = store.raftLog();
@@ -39,12 +40,13 @@ final class LogWrites {
   }
 
   boolean isFull() {
-    return batch.sizeBytes() >= BATCH_BYTES;
+    return heapBytes >= BATCH_HEAP_BYTES;
   }
 
   void put(EncodedAppends encoded) {
     appends.addAll(encoded.appends());
     batch.addAll(encoded.changes());
+    heapBytes += encoded.heapBytes();
   }
 
   void compact(LogCommand.Compact compact) {
@@ -59,6 +61,7 @@ final class LogWrites {
   void clear() {
     batch.clear();
     appends.clear();
+    heapBytes = 0;
   }
 
   /** As {@link #write}, but when the disk is full this waits until it is not. */
@@ -90,5 +93,6 @@ final class LogWrites {
       append.onWritten(started, ended);
     }
     appends.clear();
+    heapBytes = 0;
   }
 }

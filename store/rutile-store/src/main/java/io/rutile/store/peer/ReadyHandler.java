@@ -154,17 +154,18 @@ final class ReadyHandler {
   }
 
   private boolean isBacklogged() {
-    return replica.host().unpersistedBytes() > replica.store().config().log().entryCacheBytes();
+    return replica.host().unpersistedBytes() > replica.store().config().log().appendBacklogBytes();
   }
 
-  /** Whether a message brings entries that would only pile up in front of a slow disk. */
+  /**
+   * Whether a message brings entries that would only pile up in front of a slow disk. A quarter of
+   * the backlog is left to the store's leaders, so that they can still apply ahead of the log.
+   */
   boolean overflows(Message message) {
-    if (message.getMsgType() != MessageType.MsgAppend || message.getEntriesCount() == 0) {
-      return false;
-    }
-    StoreContext store = replica.store();
-    return replica.host().unpersistedBytes() > store.config().log().appendBacklogBytes()
-        || (store.health().condition().isDiskStalled() && isBacklogged());
+    return message.getMsgType() == MessageType.MsgAppend
+        && message.getEntriesCount() > 0
+        && replica.host().unpersistedBytes()
+            > replica.store().config().log().appendBacklogBytes() / 4 * 3;
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */

@@ -108,7 +108,7 @@ public record RaftstoreConfig(
               internal = true)
           long entryCacheBytes,
       @Setting(
-              about = "Size of the entries that wait for the Raft log; 0 for the default.",
+              about = "Heap for the entries that wait for the Raft log; 0 for the default.",
               byDefault = "0KB",
               bytes = true,
               internal = true)

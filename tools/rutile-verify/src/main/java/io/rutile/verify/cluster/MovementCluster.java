@@ -80,7 +80,8 @@ final class MovementCluster implements AutoCloseable {
             size,
             random.nextBoolean() ? DRIFT_MAX : 0,
             ClusterSim.config(random.nextBoolean(), random.nextInt(2), false)
-                .with("raftstore.entry-cache-bytes", MovementStore.Settings.quota(random)),
+                .with("raftstore.entry-cache-bytes", MovementStore.Settings.quota(random))
+                .with("raftstore.append-backlog-bytes", MovementStore.Settings.quota(random)),
             directory,
             layers,
             layers);
