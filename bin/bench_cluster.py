@@ -1,13 +1,16 @@
 """The local cluster that the bench-* scripts measure."""
 
+import argparse
 import contextlib
 import json
+import resource
 import ssl
 import subprocess
 import sys
 import time
 import urllib.request
 
+PORTS_PER_CLUSTER = 200
 START_SECONDS = 300
 
 STORE_CONFIG = """storage.reserve-space = "0MB"
@@ -21,7 +24,15 @@ def run(*command):
     return subprocess.run(list(map(str, command)), check=True, capture_output=True, text=True).stdout
 
 
+def parse_named(text):
+    if "=" not in text:
+        raise argparse.ArgumentTypeError(f"{text} does not start with NAME=")
+    return text.split("=", 1)
+
+
 def run_main(main):
+    _, most_files = resource.getrlimit(resource.RLIMIT_NOFILE)
+    resource.setrlimit(resource.RLIMIT_NOFILE, (most_files, most_files))
     try:
         main()
     except subprocess.CalledProcessError as failure:

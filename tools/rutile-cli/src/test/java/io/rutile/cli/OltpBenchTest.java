@@ -53,12 +53,30 @@ class OltpBenchTest {
   @CsvSource({
     "--pid a=x, --pid takes process IDs",
     "--regions -1, must not be negative",
-    "--tls certs --floor, --tls cannot be used"
+    "--cacert ca.pem, Missing required argument",
+    "--cacert ca.pem --cert cert.pem --key key.pem --floor, TLS cannot be used"
   })
   void badOptionsAreRefusedBeforeConnecting(String options, String message) {
     CommandRun run = CommandRun.of(("bench oltp --pd a=127.0.0.1:1 " + options).split(" "));
 
     assertThat(run.exitCode()).isEqualTo(2);
     assertThat(run.err()).contains(message);
+  }
+
+  @Test
+  void aMissingCertificateIsNamed(@TempDir Path empty) {
+    String missing = empty.resolve("missing.pem").toString();
+
+    CommandRun run =
+        CommandRun.of(
+            "bench",
+            "oltp",
+            "--pd=a=127.0.0.1:1",
+            "--cacert=" + missing,
+            "--cert=" + missing,
+            "--key=" + missing);
+
+    assertThat(run.exitCode()).isNotZero();
+    assertThat(run.err()).contains(missing).hasLineCount(1);
   }
 }

@@ -1,8 +1,6 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
-import io.rutile.base.tls.AllowedNames;
-import io.rutile.base.tls.TlsFiles;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
@@ -26,6 +24,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
 import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
+import picocli.CommandLine.ArgGroup;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.Model.CommandSpec;
 import picocli.CommandLine.Option;
@@ -69,12 +68,8 @@ public final class OltpBench implements Callable<Integer> {
       description = "Process IDs of the stores to measure in a running cluster. Repeatable.")
   Map<String, String> pids = new LinkedHashMap<>();
 
-  @Option(
-      names = "--tls",
-      paramLabel = "DIR",
-      description =
-          "Directory with ca.pem, cert.pem and key.pem, for running clusters that use TLS.")
-  @Nullable Path certificates;
+  @ArgGroup(exclusive = false)
+  @Nullable Certificates certificates;
 
   @Option(names = "--regions", description = "Splits the tables into about this many regions.")
   int regions;
@@ -141,21 +136,12 @@ public final class OltpBench implements Callable<Integer> {
   @Override
   public Integer call() throws IOException {
     validate();
-    try (TlsIdentity tls = certificates == null ? null : identityIn(certificates);
+    try (TlsIdentity tls = certificates == null ? null : certificates.load();
         Scratch scratch = new Scratch("rutile-oltp")) {
       channels = ChannelOptions.of(tls);
       run(scratch);
     }
     return 0;
-  }
-
-  private static TlsIdentity identityIn(Path directory) {
-    return TlsIdentity.load(
-        new TlsFiles(
-            directory.resolve("ca.pem"),
-            directory.resolve("cert.pem"),
-            directory.resolve("key.pem"),
-            AllowedNames.ANY));
   }
 
   private List<Long> pidsOf(String name) {
@@ -199,7 +185,7 @@ public final class OltpBench implements Callable<Integer> {
         "--pid takes process IDs, separated by commas");
     require(
         certificates == null || (distributions.isEmpty() && !floor),
-        "--tls cannot be used with --dist or --floor");
+        "TLS cannot be used with --dist or --floor");
     require(
         port > 0 && port + (long) distributions.size() * LocalCluster.portsFor(stores) <= 1 << 16,
         "--port is out of range");
