@@ -93,7 +93,7 @@ final class CdcFixture {
   /** Every region id names the same data. */
   private Store store() {
     Peer peer = Peer.getDefaultInstance();
-    RegionStatus status = new RegionStatus(REGION, peer, peer, 1, 1, false, List.of());
+    RegionStatus status = new RegionStatus(REGION, peer, peer, 1, 1, 1, false, List.of());
     return (Store)
         Proxy.newProxyInstance(
             Store.class.getClassLoader(),

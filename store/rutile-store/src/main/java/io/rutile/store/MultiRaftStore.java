@@ -324,9 +324,13 @@ final class MultiRaftStore implements Store {
     }
     Map<Mailbox<StoreCommand>, List<RaftMessage>> shares = new IdentityHashMap<>();
     for (RaftMessage message : messages) {
-      if (message.getToPeer().getStoreId() == store.storeId()
-          && message.getMessage().getMsgType() != MessageType.MsgSnapshot
-          && !overflows(message)) {
+      if (message.getToPeer().getStoreId() != store.storeId()
+          || message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
+        continue;
+      }
+      if (overflows(message)) {
+        store.metrics().loops().dropped("mailbox_full");
+      } else {
         shares
             .computeIfAbsent(agents.loopOf(message.getRegionId()), loop -> new ArrayList<>())
             .add(message);
@@ -515,6 +519,7 @@ final class MultiRaftStore implements Store {
             view.image().peer(view.leaderId()),
             view.term(),
             handle.appliedIndex(),
+            handle.dataIndex(),
             handle.hibernating(),
             buckets == null ? List.of() : buckets.bounds()));
   }

@@ -13,6 +13,7 @@ import org.jspecify.annotations.Nullable;
  * @param leader the leader it knows, null when it knows none
  * @param term Raft term
  * @param appliedIndex index of the newest applied entry
+ * @param dataIndex no applied entry after this one has changed the region's data or range
  * @param hibernating whether the peer keeps no timers
  * @param bucketBounds encoded keys at which its buckets begin, and the region's end; empty when it
  *     has none
@@ -23,6 +24,7 @@ public record RegionStatus(
     @Nullable Peer leader,
     long term,
     long appliedIndex,
+    long dataIndex,
     boolean hibernating,
     List<byte[]> bucketBounds) {
   public boolean isLeader() {

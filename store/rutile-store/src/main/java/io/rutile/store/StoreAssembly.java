@@ -13,6 +13,7 @@ import io.rutile.store.loop.PeerBurial;
 import io.rutile.store.loop.PeerStarts;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
+import io.rutile.store.peer.LogBacklog;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.Remnants;
@@ -75,6 +76,7 @@ public record StoreAssembly(
             new StoreMetrics(options.metrics()),
             new StoreHealth(activity),
             new AtomicLong(),
+            new LogBacklog(),
             options.seed(),
             workers,
             options.imports());

@@ -180,6 +180,48 @@ class ReplicationLimitsTest {
     }
   }
 
+  /** Gives the keys "a" and "n" different leaders, and returns the store that leads "a". */
+  private static long splitAcrossStores(SimCluster cluster, SimClient client) {
+    client.put("a", "1");
+    ReplicationTest.replicate(cluster, "a");
+    MergeTest.split(cluster, "a", "m");
+    cluster.runNanos(3 * SECOND);
+    long first = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
+    Region right = ReplicationTest.where(cluster, "n").getRegion();
+    ReplicationTest.transferLeader(
+        cluster,
+        right.getId(),
+        right.getPeersList().stream()
+            .filter(peer -> peer.getStoreId() != first)
+            .findFirst()
+            .orElseThrow());
+    cluster.runNanos(3 * SECOND);
+    client.put("a", "2");
+    return first;
+  }
+
+  @Test
+  void theLeadersLogBacklogDoesNotStarveTheStoresFollowers() {
+    RaftstoreConfig config =
+        RaftstoreConfig.defaults().with("raftstore.append-backlog-bytes", 400_000);
+    try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
+      SimClient client = new SimClient(cluster);
+      int slow = cluster.indexOf(splitAcrossStores(cluster, client));
+      int other = cluster.indexOf(ReplicationTest.where(cluster, "n").getLeader().getStoreId());
+      cluster.stop(3 - slow - other);
+      cluster.latency(slow).set(Io.LOG, SECOND * 3 / 10);
+
+      for (int round = 0; round < 5; round++) {
+        CompletableFuture<Applied> bulk = client.tryPut("a", "x".repeat(300_000));
+        cluster.runNanos(SECOND / 50);
+        CompletableFuture<Applied> small = client.tryPut("n", "y");
+        cluster.runNanos(SECOND * 7 / 10);
+        assertThat(bulk).isCompleted();
+        assertThat(small).isCompleted();
+      }
+    }
+  }
+
   @Test
   void aFollowersLogBacklogDoesNotDelayTheStoresLeaders() {
     RaftstoreConfig config =
@@ -189,21 +231,7 @@ class ReplicationLimitsTest {
             .with("raftstore.raft-max-size-per-msg", 16_000);
     try (SimCluster cluster = new SimCluster(86, 3, config, directory)) {
       SimClient client = new SimClient(cluster);
-      client.put("a", "1");
-      ReplicationTest.replicate(cluster, "a");
-      MergeTest.split(cluster, "a", "m");
-      cluster.runNanos(3 * SECOND);
-      long slow = ReplicationTest.where(cluster, "a").getLeader().getStoreId();
-      Region busy = ReplicationTest.where(cluster, "n").getRegion();
-      ReplicationTest.transferLeader(
-          cluster,
-          busy.getId(),
-          busy.getPeersList().stream()
-              .filter(peer -> peer.getStoreId() != slow)
-              .findFirst()
-              .orElseThrow());
-      cluster.runNanos(3 * SECOND);
-      client.put("a", "2");
+      long slow = splitAcrossStores(cluster, client);
       cluster.latency(cluster.indexOf(slow)).set(Io.LOG, SECOND * 8 / 10);
 
       for (int i = 0; i < 100; i++) {

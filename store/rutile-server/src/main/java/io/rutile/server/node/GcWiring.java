@@ -153,7 +153,7 @@ final class GcWiring {
   private static List<LocalRegions.LocalRegion> local(Store store) {
     return store.regions().stream()
         .map(region ->
-            LocalRegions.LocalRegion.of(region.region(), store.storeId(), region.appliedIndex()))
+            LocalRegions.LocalRegion.of(region.region(), store.storeId(), region.dataIndex()))
         .toList();
   }
 
@@ -165,7 +165,7 @@ final class GcWiring {
                 region.context(),
                 region.region().getStartKey().toByteArray(),
                 region.region().getEndKey().toByteArray(),
-                region.appliedIndex()))
+                region.dataIndex()))
         .toList();
   }
 }

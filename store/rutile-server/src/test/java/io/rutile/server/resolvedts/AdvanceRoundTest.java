@@ -122,7 +122,7 @@ class AdvanceRoundTest {
     RegionHandle handle = new RegionHandle(region.getId(), 1, 0);
     RegionImage image = new RegionImage(region, region.getPeers(0));
     SafeTs safeTs = new SafeTs(handle::appliedIndex);
-    handle.publishApplied(42);
+    handle.publishApplied(42, 42);
     if (observed) {
       handle.publishObserved();
     }

@@ -164,7 +164,7 @@ class DebugServiceTest {
   private Object store(String method, Object[] arguments) {
     Peer peer = Peer.newBuilder().setId(4).setStoreId(1).build();
     Region region = Region.newBuilder().setId(2).setStartKey(utf8("a")).addPeers(peer).build();
-    RegionStatus status = new RegionStatus(region, peer, peer, 6, 11, false, List.of());
+    RegionStatus status = new RegionStatus(region, peer, peer, 6, 11, 11, false, List.of());
     return switch (method) {
       case "storeId" -> 1L;
       case "clusterId" -> 77L;

@@ -177,7 +177,7 @@ class StatusRoutesTest {
             .setRegionEpoch(RegionEpoch.newBuilder().setVersion(7).setConfVer(1))
             .addPeers(peer)
             .build();
-    return new RegionStatus(region, peer, peer, 6, 11, false, List.of());
+    return new RegionStatus(region, peer, peer, 6, 11, 11, false, List.of());
   }
 
   private HttpResponse<String> get(String path) throws Exception {

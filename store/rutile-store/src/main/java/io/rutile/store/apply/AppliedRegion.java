@@ -66,6 +66,8 @@ final class AppliedRegion implements EntryReader.Visitor {
   private RaftTruncatedState truncated;
   private long appliedIndex;
   private long appliedTerm;
+  private long dataIndex;
+  private boolean entryChangesData;
   private long toldTerm;
   private long durableIndex;
   private boolean touched;
@@ -92,6 +94,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     this.appliedTerm = start.appliedTerm();
     this.toldTerm = appliedTerm;
     this.durableIndex = appliedIndex;
+    this.dataIndex = appliedIndex;
   }
 
   RegionImage image() {
@@ -220,6 +223,10 @@ final class AppliedRegion implements EntryReader.Visitor {
   private void applied(Entry entry) {
     appliedIndex = entry.getIndex();
     appliedTerm = entry.getTerm();
+    if (entryChangesData) {
+      entryChangesData = false;
+      dataIndex = appliedIndex;
+    }
   }
 
   /** Whether this region waits for {@code sourceId} to take it in. */
@@ -288,7 +295,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     if (hasEvent()) {
       handle.countEvent();
     }
-    handle.publishApplied(appliedIndex);
+    handle.publishApplied(appliedIndex, dataIndex);
     handle.load().onWritten(writes, writtenKeys, writtenBytes);
     writtenBytes = 0;
     writtenKeys = 0;
@@ -336,6 +343,9 @@ final class AppliedRegion implements EntryReader.Visitor {
   }
 
   void changeState(RegionLocalState state, RegionImage changed) {
+    entryChangesData |=
+        changed.region().getRegionEpoch().getVersion()
+            != image.region().getRegionEpoch().getVersion();
     image = changed;
     takeOver(state);
     context.onRegionChanged();
@@ -427,6 +437,7 @@ final class AppliedRegion implements EntryReader.Visitor {
       return e;
     }
     batch.popSavePoint();
+    entryChangesData = true;
     if (!named.isEmpty()) {
       ingesting = new Ingesting(entry, List.copyOf(named));
     }

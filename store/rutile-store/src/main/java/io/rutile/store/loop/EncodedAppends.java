@@ -13,9 +13,10 @@ import java.util.List;
  * Appends of one store loop, as the log stores them. Each loop serializes, compresses and checksums
  * its own entries, so that the one log writer only copies bytes.
  *
- * @param heapBytes counts each entry twice: as a message, and encoded
+ * <p>The sizes count each entry twice: as a message, and encoded.
  */
-public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes, long heapBytes) {
+public record EncodedAppends(
+    List<LogAppend> appends, RaftLogBatch changes, long leaderBytes, long followerBytes) {
   /** Estimates of what the log adds to the entries. */
   private static final int APPEND_OVERHEAD_BYTES = 96;
 
@@ -43,20 +44,27 @@ public record EncodedAppends(List<LogAppend> appends, RaftLogBatch changes, long
   static EncodedAppends firstOf(List<LogAppend> pending, RaftLog log) {
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;
+    long leaderBytes = 0;
     while (appends.size() < pending.size() && 2 * bytes < LogWrites.BATCH_HEAP_BYTES) {
       LogAppend append = pending.get(appends.size());
       appends.add(append);
-      bytes +=
+      long size =
           append.bytes()
               + APPEND_OVERHEAD_BYTES
               + (long) ENTRY_OVERHEAD_BYTES * append.entries().size();
+      bytes += size;
+      leaderBytes += append.owner().isLeader() ? size : 0;
     }
     RaftLogBatch changes = log.newBatch();
     changes.reserve(bytes);
     for (LogAppend append : appends) {
       encode(append, changes);
     }
-    return new EncodedAppends(appends, changes, 2 * bytes);
+    return new EncodedAppends(appends, changes, 2 * leaderBytes, 2 * (bytes - leaderBytes));
+  }
+
+  long heapBytes() {
+    return leaderBytes + followerBytes;
   }
 
   private static void encode(LogAppend append, RaftLogBatch batch) {

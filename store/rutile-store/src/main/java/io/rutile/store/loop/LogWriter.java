@@ -3,6 +3,7 @@ package io.rutile.store.loop;
 import io.rutile.base.clock.Clock;
 import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
+import io.rutile.store.peer.LogBacklog;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.settings.LoopMetrics;
@@ -20,6 +21,7 @@ import java.util.List;
 public final class LogWriter implements Agent {
   private final LogWrites writes;
   private final Clock clock;
+  private final LogBacklog backlog;
   private final LoopMetrics metrics;
   private final Mailbox<LogCommand> mailbox =
       new Mailbox<>(command ->
@@ -30,6 +32,7 @@ public final class LogWriter implements Agent {
   public LogWriter(StoreContext store) {
     this.writes = new LogWrites(store);
     this.clock = store.clock();
+    this.backlog = store.logBacklog();
     this.metrics = store.metrics().loops();
   }
 
@@ -73,7 +76,9 @@ public final class LogWriter implements Agent {
   private boolean gather(LogCommand command) {
     return switch (command) {
       case LogCommand.Append append -> {
-        writes.put(append.encoded());
+        EncodedAppends encoded = append.encoded();
+        backlog.remove(encoded.leaderBytes(), encoded.followerBytes());
+        writes.put(encoded);
         written.add(append);
         yield true;
       }

@@ -18,7 +18,7 @@ import java.util.List;
  * writes by itself.
  */
 final class LogWrites {
-  /** The heap that the entries of one write may hold, give or take the last append. */
+  /** A loop's batch ends once its entries hold this much heap, and so does a write of several. */
   static final long BATCH_HEAP_BYTES = 8L << 20;
 
   private final RaftLog log;

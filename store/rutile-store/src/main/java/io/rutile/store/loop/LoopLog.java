@@ -6,6 +6,7 @@ import io.rutile.engine.api.RaftLog;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.peer.LogAppend;
+import io.rutile.store.peer.LogBacklog;
 import io.rutile.store.peer.StoreContext;
 import java.util.ArrayList;
 import java.util.List;
@@ -29,12 +30,14 @@ final class LoopLog {
   private int handedOver;
 
   private final Clock clock;
+  private final LogBacklog backlog;
 
   LoopLog(StoreLoop loop, StoreContext store, LoopLinks links) {
     this.loop = loop;
     this.links = links;
     this.log = store.raftLog();
     this.clock = store.clock();
+    this.backlog = store.logBacklog();
     this.own = store.config().pools().logWriters() == 0 ? new LogWrites(store) : null;
   }
 
@@ -57,6 +60,7 @@ final class LoopLog {
         written.addAll(batch.appends());
       } else {
         handedOver++;
+        backlog.add(batch.leaderBytes(), batch.followerBytes());
         links.logWriter().passOn(new LogCommand.Append(loop, batch, clock.monotonicNanos()));
       }
     }

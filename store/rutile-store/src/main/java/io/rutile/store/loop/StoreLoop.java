@@ -441,11 +441,6 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public long unpersistedBytes() {
-    return links.logWriter().bytes();
-  }
-
-  @Override
   public long queuedBytes() {
     return mailbox.bytes();
   }

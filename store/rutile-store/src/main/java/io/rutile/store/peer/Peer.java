@@ -174,7 +174,7 @@ public final class Peer {
                 periodic,
                 maxTs));
     timers.arm();
-    replica.handle().publishApplied(replica.appliedIndex());
+    replica.handle().publishApplied(replica.appliedIndex(), replica.appliedIndex());
     if (replica.image().initialized()) {
       register(start.state(), start.applyState().getTruncatedState());
       view.publish();
@@ -371,6 +371,7 @@ public final class Peer {
       return;
     }
     if (readies.overflows(inner)) {
+      replica.store().metrics().loops().dropped("log_backlog");
       return;
     }
     failover.step(message, inner);

@@ -17,9 +17,6 @@ public interface PeerHost {
 
   void append(LogAppend append);
 
-  /** Heap used by all loops' entries that wait for the log writer. */
-  long unpersistedBytes();
-
   /** Bytes of the entries in this loop's mailbox. Any thread. */
   long queuedBytes();
 

@@ -154,18 +154,16 @@ final class ReadyHandler {
   }
 
   private boolean isBacklogged() {
-    return replica.host().unpersistedBytes() > replica.store().config().log().appendBacklogBytes();
+    StoreContext store = replica.store();
+    return store.logBacklog().isFullForLeaders(store.config().log().appendBacklogBytes());
   }
 
-  /**
-   * Whether a message brings entries that would only pile up in front of a slow disk. A quarter of
-   * the backlog is left to the store's leaders, so that they can still apply ahead of the log.
-   */
+  /** Whether a message brings entries that would only pile up in front of a slow disk. */
   boolean overflows(Message message) {
+    StoreContext store = replica.store();
     return message.getMsgType() == MessageType.MsgAppend
         && message.getEntriesCount() > 0
-        && replica.host().unpersistedBytes()
-            > replica.store().config().log().appendBacklogBytes() / 4 * 3;
+        && store.logBacklog().isFullForFollowers(store.config().log().appendBacklogBytes());
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */

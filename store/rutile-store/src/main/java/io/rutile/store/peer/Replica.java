@@ -288,7 +288,7 @@ final class Replica {
     state = PeerState.Normal;
     setApplied(index, term);
     setApplying(index);
-    handle.publishApplied(index);
+    handle.publishApplied(index, index);
     store.directory().putRange(previous, restored);
     store.directory().releaseRange(regionId);
     restoring = false;

@@ -50,6 +50,7 @@ public record StoreContext(
     StoreMetrics metrics,
     StoreHealth health,
     AtomicLong cachedLogBytes,
+    LogBacklog logBacklog,
     long seed,
     Workers workers,
     ImportedFiles imports) {

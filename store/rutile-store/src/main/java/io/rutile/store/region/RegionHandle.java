@@ -14,6 +14,7 @@ public final class RegionHandle {
   private volatile @Nullable ReadView view;
   private volatile @Nullable RegionBuckets buckets;
   private volatile long appliedIndex;
+  private volatile long dataIndex;
   private volatile long observedIndex;
   private volatile long mergedInto;
   private volatile int events;
@@ -57,8 +58,14 @@ public final class RegionHandle {
     return appliedIndex;
   }
 
+  /** No applied entry after this one has changed the region's data or range. */
+  public long dataIndex() {
+    return dataIndex;
+  }
+
   /** Apply worker only. */
-  public void publishApplied(long index) {
+  public void publishApplied(long index, long lastChange) {
+    dataIndex = lastChange;
     appliedIndex = index;
   }
 

@@ -33,6 +33,7 @@ import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.pd.PdGateway;
+import io.rutile.store.peer.LogBacklog;
 import io.rutile.store.peer.StoreCommand;
 import io.rutile.store.peer.StoreContext;
 import io.rutile.store.region.DataKeys;
@@ -99,6 +100,7 @@ class StoreLoopTest {
         new StoreMetrics(new MetricRegistry()),
         new StoreHealth(new DiskActivity(clock, config.heartbeat().inspect())),
         new AtomicLong(),
+        new LogBacklog(),
         1,
         workers,
         ImportedFiles.NONE);

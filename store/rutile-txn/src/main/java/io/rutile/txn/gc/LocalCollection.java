@@ -401,7 +401,7 @@ final class LocalCollection {
 
     /** A sweep skips the remaining versions of the keys it collects, so its forecast is partial. */
     private Mark sweepMark() {
-      return new Mark(false, safePoint, wrote ? -1 : region.appliedIndex(), 0, dueAt, 0);
+      return new Mark(false, safePoint, wrote ? -1 : region.dataIndex(), 0, dueAt, 0);
     }
 
     private void finishSurvey(VersionSurvey counts) {
@@ -416,7 +416,7 @@ final class LocalCollection {
               new Mark(
                   true,
                   safePoint,
-                  region.appliedIndex(),
+                  region.dataIndex(),
                   records,
                   worthAt,
                   schedule.estimate(region)));

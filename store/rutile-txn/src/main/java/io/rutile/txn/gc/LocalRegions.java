@@ -12,15 +12,15 @@ public interface LocalRegions {
   /**
    * @param start encoded first key
    * @param end encoded end, empty for no bound
-   * @param appliedIndex versions what is replicated of its data
+   * @param dataIndex versions what is replicated of its data
    */
-  record LocalRegion(long id, byte[] start, byte[] end, long appliedIndex, Turn turn) {
+  record LocalRegion(long id, byte[] start, byte[] end, long dataIndex, Turn turn) {
     /** A region without other replicas. */
-    public LocalRegion(long id, byte[] start, byte[] end, long appliedIndex) {
-      this(id, start, end, appliedIndex, Turn.ALWAYS);
+    public LocalRegion(long id, byte[] start, byte[] end, long dataIndex) {
+      this(id, start, end, dataIndex, Turn.ALWAYS);
     }
 
-    public static LocalRegion of(Region region, long storeId, long appliedIndex) {
+    public static LocalRegion of(Region region, long storeId, long dataIndex) {
       int before = 0;
       for (Peer peer : region.getPeersList()) {
         before += peer.getStoreId() < storeId ? 1 : 0;
@@ -29,7 +29,7 @@ public interface LocalRegions {
           region.getId(),
           region.getStartKey().toByteArray(),
           region.getEndKey().toByteArray(),
-          appliedIndex,
+          dataIndex,
           new Turn(before, region.getPeersCount()));
     }
   }

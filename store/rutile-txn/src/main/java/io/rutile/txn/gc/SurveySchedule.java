@@ -21,14 +21,15 @@ import org.jspecify.annotations.Nullable;
 /**
  * Decides which regions {@link LocalCollection} scans in a round.
  *
- * <p>A region is skipped while there is certainly nothing to do: nothing was applied to it since
+ * <p>A region is skipped while there is certainly nothing to do: nothing was written to it since
  * its last scan, and the safe point has not reached the timestamp that this scan predicted.
  *
  * <p>A survey of a changed region is due at once if it costs at most {@value #RECORDS_PER_ENTRY}
  * records per applied entry. A single entry can delete thousands of rows, though, so the other
  * changed regions are surveyed too, least recent first, within {@value #RECORDS_PER_ROUND} records
- * per round on average. The few entries of an election do not make a large region count as changed,
- * as long as the engine's estimate of its size stays the same.
+ * per round on average. After a restart, it is unknown which entries were writes. A few of them
+ * then do not make a large region count as changed, as long as the engine's estimate of its size
+ * stays the same.
  *
  * <p>Regions with the most expected garbage come first. Results outlive a restart.
  *
@@ -49,7 +50,7 @@ final class SurveySchedule {
    * The result of a region's last scan.
    *
    * @param surveyed rather than swept
-   * @param index applied index at which it was accurate, -1 for none
+   * @param index data index at which it was accurate, -1 for none
    * @param dueAt the least safe point at which there may be work without further writes
    * @param estimate the engine's estimate of the region's write records at that time
    */
@@ -89,7 +90,7 @@ final class SurveySchedule {
 
     /** In rough bytes: the values that await a compaction, and one version per applied entry. */
     long expectedGarbage() {
-      long entries = region.appliedIndex() - (mark == null ? 0 : mark.index());
+      long entries = region.dataIndex() - (mark == null ? 0 : mark.index());
       return deletedValues * meanValueBytes + entries * Math.max(meanValueBytes, VERSION_BYTES);
     }
 
@@ -149,7 +150,7 @@ final class SurveySchedule {
           || !Arrays.equals(history.region.end(), region.end())) {
         return false;
       }
-      if (history.region.appliedIndex() != region.appliedIndex()) {
+      if (history.region.dataIndex() != region.dataIndex()) {
         history.region = region;
       }
     }
@@ -215,7 +216,7 @@ final class SurveySchedule {
           || (survey && history.hasSpaceToReclaim(settings.compactAt()))) {
         due.add(history);
       } else if (Long.compareUnsigned(safePoint, mark.safePoint()) > 0) {
-        long entries = region.appliedIndex() - mark.index();
+        long entries = region.dataIndex() - mark.index();
         if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0
             || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= mark.records()))) {
           due.add(history);

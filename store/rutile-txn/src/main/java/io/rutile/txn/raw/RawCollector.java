@@ -65,9 +65,9 @@ public final class RawCollector implements GcJob {
    * @param context addresses it
    * @param start encoded first key
    * @param end encoded end, empty for no bound
-   * @param appliedIndex versions its data
+   * @param dataIndex versions its data
    */
-  public record LedRegion(Context context, byte[] start, byte[] end, long appliedIndex) {
+  public record LedRegion(Context context, byte[] start, byte[] end, long dataIndex) {
     long id() {
       return context.getRegionId();
     }
@@ -132,7 +132,7 @@ public final class RawCollector implements GcJob {
     if (Long.compareUnsigned(safePoint, mark.safePoint()) <= 0) {
       return false;
     }
-    return mark.unchangedIndex() != region.appliedIndex()
+    return mark.unchangedIndex() < region.dataIndex()
         || Long.compareUnsigned(safePoint, mark.dueAt()) >= 0;
   }
 

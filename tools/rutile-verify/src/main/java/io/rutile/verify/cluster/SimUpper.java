@@ -176,7 +176,7 @@ final class SimUpper implements SimCluster.Upper {
     return store.regions().stream()
         .map(region ->
             LocalRegions.LocalRegion.of(
-                region.region(), region.peer().getStoreId(), region.appliedIndex()))
+                region.region(), region.peer().getStoreId(), region.dataIndex()))
         .toList();
   }
 
