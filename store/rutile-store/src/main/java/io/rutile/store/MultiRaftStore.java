@@ -4,6 +4,7 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.error.Async;
 import io.rutile.engine.api.CachedRows;
+import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.kvrpcpb.Context;
@@ -30,6 +31,7 @@ import io.rutile.store.heal.Quarantine;
 import io.rutile.store.heal.Scrubber;
 import io.rutile.store.liveness.StoreLiveness;
 import io.rutile.store.loop.StoreAgents;
+import io.rutile.store.peer.AppendAdmission;
 import io.rutile.store.peer.PeerCommand;
 import io.rutile.store.peer.ReadRequest;
 import io.rutile.store.peer.RequestChecks;
@@ -41,6 +43,7 @@ import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotSink;
@@ -63,6 +66,10 @@ final class MultiRaftStore implements Store {
 
   private final StoreContext store;
   private final StoreAgents agents;
+
+  /** One for the mailbox of each loop. */
+  private final List<AppendAdmission> admissions;
+
   private final long clusterId;
   private final ReadProgress readProgress;
   private final LocalReads localReads;
@@ -74,6 +81,7 @@ final class MultiRaftStore implements Store {
       StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rows) {
     this.store = store;
     this.agents = agents;
+    this.admissions = agents.loops().stream().map(_ -> new AppendAdmission(store.clock())).toList();
     this.clusterId = clusterId;
     this.localReads = new LocalReads(store, rows);
     this.readProgress = new ReadProgress(store.directory());
@@ -357,9 +365,17 @@ final class MultiRaftStore implements Store {
 
   /** Whether it brings entries for a loop that is too far behind. The leader resends them. */
   private boolean overflows(RaftMessage message) {
-    return message.getMessage().getMsgType() == MessageType.MsgAppend
-        && message.getMessage().getEntriesCount() > 0
-        && agents.loopOf(message.getRegionId()).bytes() > store.config().loopBacklogBytes() / 2;
+    Message inner = message.getMessage();
+    long regionId = message.getRegionId();
+    return inner.getMsgType() == MessageType.MsgAppend
+        && inner.getEntriesCount() > 0
+        && !admissions
+            .get(RegionSpread.indexOf(regionId, admissions.size()))
+            .admit(
+                regionId,
+                inner.getSerializedSize(),
+                agents.loopOf(regionId).bytes(),
+                store.config().loopBacklogBytes() / 2);
   }
 
   @Override

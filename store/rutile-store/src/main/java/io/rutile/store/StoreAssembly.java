@@ -76,7 +76,7 @@ public record StoreAssembly(
             new StoreMetrics(options.metrics()),
             new StoreHealth(activity),
             new AtomicLong(),
-            new LogBacklog(),
+            new LogBacklog(options.clock()),
             options.seed(),
             workers,
             options.imports());

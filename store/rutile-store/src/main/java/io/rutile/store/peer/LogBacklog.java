@@ -1,5 +1,6 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.clock.Clock;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -13,6 +14,11 @@ public final class LogBacklog {
 
   private final AtomicLong leaders = new AtomicLong();
   private final AtomicLong followers = new AtomicLong();
+  private final AppendAdmission admission;
+
+  public LogBacklog(Clock clock) {
+    this.admission = new AppendAdmission(clock);
+  }
 
   public void add(long leaderBytes, long followerBytes) {
     leaders.addAndGet(leaderBytes);
@@ -27,7 +33,9 @@ public final class LogBacklog {
     return leaders.get() > limitBytes / LEADERS_DIVISOR;
   }
 
-  boolean isFullForFollowers(long limitBytes) {
-    return followers.get() > limitBytes - limitBytes / LEADERS_DIVISOR;
+  /** Whether a follower may append a message of this size, which takes twice that much heap. */
+  boolean admitFollower(long regionId, long messageBytes, long limitBytes) {
+    return admission.admit(
+        regionId, 2 * messageBytes, followers.get(), limitBytes - limitBytes / LEADERS_DIVISOR);
   }
 }

@@ -163,7 +163,13 @@ final class ReadyHandler {
     StoreContext store = replica.store();
     return message.getMsgType() == MessageType.MsgAppend
         && message.getEntriesCount() > 0
-        && store.logBacklog().isFullForFollowers(store.config().log().appendBacklogBytes());
+        && message.getIndex() <= replica.node().lastIndex() // else Raft rejects it
+        && !store
+            .logBacklog()
+            .admitFollower(
+                replica.regionId(),
+                message.getSerializedSize(),
+                store.config().log().appendBacklogBytes());
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */

@@ -100,7 +100,7 @@ class StoreLoopTest {
         new StoreMetrics(new MetricRegistry()),
         new StoreHealth(new DiskActivity(clock, config.heartbeat().inspect())),
         new AtomicLong(),
-        new LogBacklog(),
+        new LogBacklog(clock),
         1,
         workers,
         ImportedFiles.NONE);

@@ -167,7 +167,8 @@ final class SurveySchedule {
       History history = known.remove(region.id());
       if (history == null) {
         history = new History(region);
-        history.mark = unseen.remove(region.id());
+        Mark before = unseen.remove(region.id());
+        history.mark = before == null ? null : afterRestart(region, before);
       }
       history.region = region;
       byId.put(region.id(), history);
@@ -220,7 +221,7 @@ final class SurveySchedule {
         if (Long.compareUnsigned(safePoint, mark.dueAt()) >= 0
             || (entries != 0 && (!survey || entries * RECORDS_PER_ENTRY >= mark.records()))) {
           due.add(history);
-        } else if (entries != 0 && !looksUnchanged(region, mark, entries)) {
+        } else if (entries != 0) {
           changed.add(Map.entry(mark, history));
         }
       }
@@ -230,10 +231,21 @@ final class SurveySchedule {
     return due;
   }
 
-  private boolean looksUnchanged(LocalRegion region, Mark mark, long entries) {
-    return entries > 0
-        && entries <= IDLE_ENTRIES
-        && Math.abs(estimate(region) - mark.estimate()) < mark.estimate() / 100;
+  private Mark afterRestart(LocalRegion region, Mark mark) {
+    long entries = region.dataIndex() - mark.index();
+    boolean unchanged =
+        entries > 0
+            && entries <= IDLE_ENTRIES
+            && Math.abs(estimate(region) - mark.estimate()) < mark.estimate() / 100;
+    return unchanged
+        ? new Mark(
+            mark.surveyed(),
+            mark.safePoint(),
+            region.dataIndex(),
+            mark.records(),
+            mark.dueAt(),
+            mark.estimate())
+        : mark;
   }
 
   private void addWithinBudget(List<Map.Entry<Mark, History>> changed, List<History> due) {

@@ -209,6 +209,20 @@ class LocalCollectionTest {
     second.close();
   }
 
+  @Test
+  void aWriteThatLeavesTheSizeUnchangedIsSurveyed() {
+    history.addKeys(new Random(5), 200);
+    GcWorker worker = start(settings(true, NEVER));
+    poll(VersionHistory.END_TS);
+    var scanned = sample("tikv_gcworker_gc_keys", "total");
+
+    appliedIndex++;
+    poll(VersionHistory.END_TS + 1);
+
+    assertThat(sample("tikv_gcworker_gc_keys", "total")).isGreaterThan(scanned);
+    worker.close();
+  }
+
   /** Whatever the survey says of later: before, there is not enough, and then it looks again. */
   @Seeds(30)
   void theForecastOfASurveyIsNeverLate(long seed) {
