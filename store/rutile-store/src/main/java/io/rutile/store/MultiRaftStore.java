@@ -373,7 +373,7 @@ final class MultiRaftStore implements Store {
             .get(RegionSpread.indexOf(regionId, admissions.size()))
             .admit(
                 regionId,
-                inner.getSerializedSize(),
+                inner,
                 agents.loopOf(regionId).bytes(),
                 store.config().loopBacklogBytes() / 2);
   }

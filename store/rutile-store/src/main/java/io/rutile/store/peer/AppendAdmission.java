@@ -1,6 +1,7 @@
 package io.rutile.store.peer;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.proto.eraftpb.Message;
 import java.util.LinkedHashMap;
 import java.util.SequencedMap;
 import java.util.concurrent.TimeUnit;
@@ -12,6 +13,10 @@ import java.util.concurrent.TimeUnit;
  * <p>Busy regions would take all free room before such a retry. So refused regions line up, and the
  * upper half of the queue admits an append only if room remains for those ahead of it. The lower
  * half admits any, which keeps the disk busy between retries.
+ *
+ * <p>The line may be long with regions that only catch up, so an append that a quorum may be
+ * waiting for can overtake it. Only so many bytes may overtake each head of the line, which
+ * therefore keeps moving.
  *
  * <p>Thread-safe.
  */
@@ -27,25 +32,43 @@ public final class AppendAdmission {
   private final Clock clock;
   private final SequencedMap<Long, Place> line = new LinkedHashMap<>();
   private long endOffset;
+  private long headOffset;
+  private long overtakenBytes;
   private volatile boolean hasLine;
 
   public AppendAdmission(Clock clock) {
     this.clock = clock;
   }
 
-  /**
-   * An append of over a quarter of the limit counts as a quarter, so that any size gets its turn.
-   */
-  public boolean admit(long regionId, long bytes, long queuedBytes, long limitBytes) {
-    boolean open = queuedBytes <= limitBytes / 2;
-    return (open && !hasLine)
-        || admitInOrder(
-            regionId,
-            Math.min(bytes, limitBytes / 4),
-            open ? Long.MAX_VALUE : limitBytes - queuedBytes);
+  /** Whether an append with entries may enter a queue of this size and limit. */
+  public boolean admit(long regionId, Message append, long queuedBytes, long limitBytes) {
+    return (queuedBytes <= limitBytes / 2 && !hasLine)
+        || admitInOrder(regionId, append, queuedBytes, limitBytes);
   }
 
-  private synchronized boolean admitInOrder(long regionId, long bytes, long room) {
+  private synchronized boolean admitInOrder(
+      long regionId, Message append, long queued, long limit) {
+    long bytes = Math.min(append.getSerializedSize(), limit / 4); // so that any size gets its turn
+    boolean uncommitted = append.getIndex() + append.getEntriesCount() > append.getCommit();
+    long room = limit - queued - (uncommitted ? 0 : limit / 8);
+    boolean isNew = !line.containsKey(regionId);
+    long ahead = lineUp(regionId);
+    boolean admitted = queued <= limit / 2 || ahead + bytes <= room;
+    if (!admitted && uncommitted && bytes <= Math.min(room, limit / 2 - overtakenBytes)) {
+      overtakenBytes += bytes;
+      admitted = true;
+    }
+    if (admitted) {
+      line.remove(regionId);
+    } else if (isNew) {
+      endOffset += bytes;
+    }
+    hasLine = !line.isEmpty();
+    return admitted;
+  }
+
+  /** Gives the region a place or renews it, and returns an upper bound of the bytes ahead of it. */
+  private long lineUp(long regionId) {
     long now = clock.monotonicNanos();
     Place known = line.get(regionId);
     long offset = known == null ? endOffset : known.offset();
@@ -53,14 +76,11 @@ public final class AppendAdmission {
     while (now - first().triedNanos() > EXPIRY_NANOS) {
       line.pollFirstEntry();
     }
-    boolean admitted = offset - first().offset() + bytes <= room;
-    if (admitted) {
-      line.remove(regionId);
-    } else if (known == null) {
-      endOffset += bytes;
+    if (first().offset() != headOffset) {
+      headOffset = first().offset();
+      overtakenBytes = 0;
     }
-    hasLine = !line.isEmpty();
-    return admitted;
+    return offset - headOffset;
   }
 
   private Place first() {

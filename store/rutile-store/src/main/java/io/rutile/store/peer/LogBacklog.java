@@ -1,6 +1,7 @@
 package io.rutile.store.peer;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.proto.eraftpb.Message;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
@@ -33,9 +34,9 @@ public final class LogBacklog {
     return leaders.get() > limitBytes / LEADERS_DIVISOR;
   }
 
-  /** Whether a follower may append a message of this size, which takes twice that much heap. */
-  boolean admitFollower(long regionId, long messageBytes, long limitBytes) {
-    return admission.admit(
-        regionId, 2 * messageBytes, followers.get(), limitBytes - limitBytes / LEADERS_DIVISOR);
+  boolean admitFollower(long regionId, Message append, long limitBytes) {
+    long share = limitBytes - limitBytes / LEADERS_DIVISOR;
+    // Admission counts message bytes, and a queued entry takes twice that much heap.
+    return admission.admit(regionId, append, followers.get() / 2, share / 2);
   }
 }

@@ -166,10 +166,7 @@ final class ReadyHandler {
         && message.getIndex() <= replica.node().lastIndex() // else Raft rejects it
         && !store
             .logBacklog()
-            .admitFollower(
-                replica.regionId(),
-                message.getSerializedSize(),
-                store.config().log().appendBacklogBytes());
+            .admitFollower(replica.regionId(), message, store.config().log().appendBacklogBytes());
   }
 
   /** Tells the node what has become durable and what was applied since the last call. */
