@@ -65,9 +65,9 @@ public record ServerSection(
         boolean inlineExecution,
     @Setting(
             key = "enable-context-cache",
-            about = "Whether decoded request contexts are cached for BatchCommands.",
+            about = "Has no effect: request contexts are not cached.",
             byDefault = "true")
-        boolean contextCache,
+        boolean unusedContextCache,
     @Setting(
             about =
                 "Labels that describe this store's location for PD's replica placement, such as"

@@ -225,7 +225,6 @@ final class StorePorts {
             Wire.THREAD_NAME,
             context.memory(),
             config.server().inlineExecution(),
-            config.server().contextCache(),
             movement.importer(),
             StreamLimit.forWindow(config.grpc().streamWindowBytes(), context.clock()),
             movement.backups(),

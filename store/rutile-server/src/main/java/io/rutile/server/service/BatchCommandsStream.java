@@ -137,7 +137,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return false;
     }
     try {
-      take(BatchFrame.decode(message, context.memory().messageLimitBytes(), context.contexts()));
+      take(BatchFrame.decode(message, context.memory().messageLimitBytes()));
     } catch (IOException e) {
       return false;
     } catch (RuntimeException e) {

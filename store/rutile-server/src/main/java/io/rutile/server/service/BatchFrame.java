@@ -4,12 +4,7 @@ import com.google.protobuf.CodedInputStream;
 import com.google.protobuf.Descriptors.Descriptor;
 import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.WireFormat;
-import io.rutile.proto.kvrpcpb.BatchGetRequest;
-import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.Context;
-import io.rutile.proto.kvrpcpb.GetRequest;
-import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
-import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
@@ -32,8 +27,6 @@ import org.jspecify.annotations.Nullable;
  * <p>A raw get or put costs less to serve than the objects that describe it in protobuf: request,
  * context, epoch, peer. So those of a frame are read straight off the wire, and the context, which
  * is the same bytes for all requests of a client in one region, once for each run of equal ones.
- * The contexts of frequent requests come from a {@link ContextCache}, without the fields that it
- * drops.
  *
  * <p>What is accepted and what it means is protobuf's encoding: unknown fields are passed over,
  * repeated occurrences of a context are merged, the last one of a key counts. Immutable once
@@ -84,7 +77,6 @@ final class BatchFrame {
   private int idCount;
   private final Map<Integer, Skipped> skipped = new HashMap<>();
   private final long limitBytes;
-  private final @Nullable ContextCache contexts;
   private long decodedBytes;
 
   /** Where in {@link #encoded} the context lies that was read last, and what it says. */
@@ -93,8 +85,7 @@ final class BatchFrame {
   private int contextTo;
   private Context context = Context.getDefaultInstance();
 
-  private BatchFrame(byte[] encoded, long limitBytes, @Nullable ContextCache contexts) {
-    this.contexts = contexts;
+  private BatchFrame(byte[] encoded, long limitBytes) {
     this.limitBytes = limitBytes;
     this.encoded = encoded;
   }
@@ -105,9 +96,8 @@ final class BatchFrame {
    * @param limitBytes the memory that the items may take; others are skipped
    * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
    */
-  static BatchFrame decode(byte[] encoded, long limitBytes, @Nullable ContextCache contexts)
-      throws IOException {
-    BatchFrame frame = new BatchFrame(encoded, limitBytes, contexts);
+  static BatchFrame decode(byte[] encoded, long limitBytes) throws IOException {
+    BatchFrame frame = new BatchFrame(encoded, limitBytes);
     frame.read(CodedInputStream.newInstance(encoded));
     return frame;
   }
@@ -208,49 +198,9 @@ final class BatchFrame {
       }
     }
     points.add(null);
-    Request frequent = tag == RAW_GET_TAG || tag == RAW_PUT_TAG ? null : readFrequent(in, tag);
-    requests.add(frequent != null ? frequent : Request.parser().parseFrom(encoded, from, length));
+    requests.add(Request.parser().parseFrom(encoded, from, length));
     in.skipRawBytes(from + length - in.getTotalBytesRead());
     in.popLimit(outer);
-  }
-
-  /** Reads an item that is one of TiDB's usual requests, context first; null for any other. */
-  private @Nullable Request readFrequent(CodedInputStream in, int tag) throws IOException {
-    if (WireFormat.getTagWireType(tag) != WireFormat.WIRETYPE_LENGTH_DELIMITED
-        || in.readRawVarint32() != in.getBytesUntilLimit()
-        || in.readTag() != CONTEXT_TAG) {
-      return null;
-    }
-    int length = in.readRawVarint32();
-    Request.Builder item = Request.newBuilder();
-    switch (WireFormat.getTagFieldNumber(tag)) {
-      case Request.GET_FIELD_NUMBER ->
-          item.setGet(GetRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
-      case Request.BATCHGET_FIELD_NUMBER ->
-          item.setBatchGet(
-              BatchGetRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
-      case Request.COPROCESSOR_FIELD_NUMBER ->
-          item.setCoprocessor(
-              io.rutile.proto.coprocessor.Request.newBuilder()
-                  .setContext(readContext(in, length))
-                  .mergeFrom(in));
-      case Request.PESSIMISTICLOCK_FIELD_NUMBER ->
-          item.setPessimisticLock(
-              PessimisticLockRequest.newBuilder()
-                  .setContext(readContext(in, length))
-                  .mergeFrom(in));
-      case Request.PREWRITE_FIELD_NUMBER ->
-          item.setPrewrite(
-              PrewriteRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
-      case Request.COMMIT_FIELD_NUMBER ->
-          item.setCommit(
-              CommitRequest.newBuilder().setContext(readContext(in, length)).mergeFrom(in));
-      default -> {
-        return null;
-      }
-    }
-    in.checkLastTagWas(0);
-    return item.build();
   }
 
   /** Counts the next item against the limit, or notes it as skipped. */
@@ -327,10 +277,7 @@ final class BatchFrame {
     in.skipRawBytes(length);
     int to = from + length;
     if (!Arrays.equals(encoded, from, to, encoded, contextFrom, contextTo)) {
-      context =
-          contexts == null
-              ? Context.parser().parseFrom(encoded, from, length)
-              : contexts.decode(encoded, from, length);
+      context = Context.parser().parseFrom(encoded, from, length);
       contextFrom = from;
       contextTo = to;
     }

@@ -26,7 +26,6 @@ import org.jspecify.annotations.Nullable;
  * @param memory limits what requests and responses under way hold
  * @param streams those that clients keep open
  * @param inlineLoop gives the calling event loop, or null if requests must run on the pools
- * @param contexts null if request contexts are not cached
  */
 record ServiceContext(
     ClusterGuard cluster,
@@ -39,5 +38,4 @@ record ServiceContext(
     RpcMetrics metrics,
     MemoryQuota memory,
     OpenStreams streams,
-    Supplier<@Nullable InlineLoop> inlineLoop,
-    @Nullable ContextCache contexts) {}
+    Supplier<@Nullable InlineLoop> inlineLoop) {}

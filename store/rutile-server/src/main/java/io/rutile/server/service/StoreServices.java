@@ -87,7 +87,6 @@ public final class StoreServices implements AutoCloseable {
       String transportThreads,
       MemoryQuota memory,
       boolean inlineExecution,
-      boolean contextCache,
       Importer importer,
       StreamLimit importStreams,
       BackupEndpoint backups,
@@ -114,8 +113,7 @@ public final class StoreServices implements AutoCloseable {
             metrics,
             parts.memory(),
             streams,
-            parts.inlineExecution() ? inlineLoops(parts.loops()) : () -> null,
-            parts.contextCache() ? new ContextCache() : null);
+            parts.inlineExecution() ? inlineLoops(parts.loops()) : () -> null);
     this.services =
         List.of(
             new TikvService(

@@ -66,8 +66,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
     methods.add(
         ServerMethodDefinition.create(
             TikvGrpc.getBatchCommandsMethod().toBuilder(
-                    WireMarshallers.frames(context.memory(), context.contexts()),
-                    WireMarshallers.ANSWERS)
+                    WireMarshallers.frames(context.memory()), WireMarshallers.ANSWERS)
                 .build(),
             JavaClients.detect(
                 ServerCalls.asyncBidiStreamingCall(

@@ -11,7 +11,6 @@ import io.rutile.rpc.server.DecodeLimit;
 import io.rutile.txn.read.Encoded;
 import java.io.IOException;
 import java.io.InputStream;
-import org.jspecify.annotations.Nullable;
 
 /** How gRPC reads and writes the messages that the store encodes by itself. Stateless. */
 final class WireMarshallers {
@@ -34,7 +33,7 @@ final class WireMarshallers {
   private WireMarshallers() {}
 
   /** Decodes no more of a frame than the quota allows for one message. */
-  static Marshaller<BatchFrame> frames(MemoryQuota memory, @Nullable ContextCache contexts) {
+  static Marshaller<BatchFrame> frames(MemoryQuota memory) {
     return new Marshaller<>() {
       @Override
       public InputStream stream(BatchFrame frame) {
@@ -45,7 +44,7 @@ final class WireMarshallers {
       public BatchFrame parse(InputStream stream) {
         try {
           return DecodeLimit.SHARED.read(
-              stream, encoded -> BatchFrame.decode(encoded, memory.messageLimitBytes(), contexts));
+              stream, encoded -> BatchFrame.decode(encoded, memory.messageLimitBytes()));
         } catch (IOException e) {
           throw Status.INTERNAL
               .withDescription("Invalid protobuf byte sequence")

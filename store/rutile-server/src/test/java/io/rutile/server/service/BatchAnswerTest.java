@@ -54,9 +54,9 @@ class BatchAnswerTest {
     byte[] bytes = {10, 0, 18, 1, 5};
     BatchAnswer answer = WireMarshallers.ANSWERS.parse(new ByteArrayInputStream(bytes));
     assertThat(WireMarshallers.ANSWERS.stream(answer)).hasBinaryContent(bytes);
-    BatchFrame frame = BatchFrame.decode(bytes, Long.MAX_VALUE, null);
+    BatchFrame frame = BatchFrame.decode(bytes, Long.MAX_VALUE);
     ByteArrayOutputStream copy = new ByteArrayOutputStream();
-    try (InputStream stream = WireMarshallers.frames(MemoryQuota.unlimited(), null).stream(frame)) {
+    try (InputStream stream = WireMarshallers.frames(MemoryQuota.unlimited()).stream(frame)) {
       assertThat(stream.available()).isEqualTo(bytes.length);
       stream.transferTo(copy);
     }

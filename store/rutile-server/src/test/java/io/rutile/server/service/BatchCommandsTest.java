@@ -91,8 +91,7 @@ class BatchCommandsTest {
             new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)),
             memory,
             streams,
-            () -> new InlineLoop(writers, _ -> {}),
-            new ContextCache());
+            () -> new InlineLoop(writers, _ -> {}));
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()

@@ -27,7 +27,6 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 class BatchFrameTest {
-  private static final ContextCache CONTEXTS = new ContextCache();
   private static final int FRAMES = 200;
   private static final int DAMAGED_FRAMES = 20_000;
 
@@ -261,7 +260,7 @@ class BatchFrameTest {
   }
 
   private static BatchFrame decode(byte[] encoded) throws IOException {
-    return BatchFrame.decode(encoded, Long.MAX_VALUE, CONTEXTS);
+    return BatchFrame.decode(encoded, Long.MAX_VALUE);
   }
 
   @Test
@@ -287,7 +286,7 @@ class BatchFrameTest {
           .setValue(ByteString.copyFrom(new byte[valueBytes]));
     }
     long limit = 4 << 20;
-    BatchFrame frame = BatchFrame.decode(request.build().toByteArray(), limit, CONTEXTS);
+    BatchFrame frame = BatchFrame.decode(request.build().toByteArray(), limit);
     assertThat(frame.count()).isEqualTo(4);
     assertThat(frame.point(0)).isInstanceOf(RawPut.class);
     assertThat(Objects.requireNonNull(frame.skipped(1)).bytes()).isGreaterThan(limit);

@@ -96,7 +96,6 @@ class CancelledCallTest {
             new RpcMetrics(new MetricRegistry(), clock, new SlowLog(clock)),
             memory,
             streams,
-            () -> null,
-            null));
+            () -> null));
   }
 }

@@ -60,7 +60,6 @@ enum Setting {
   STORE_LIVENESS(70, "raftstore.store-liveness-timeout = \"1s\""),
   NO_DIRECT_FRAMES("server.enable-direct-frames = false"),
   NO_INLINE_EXECUTION("server.enable-inline-execution = false"),
-  NO_CONTEXT_CACHE("server.enable-context-cache = false"),
   NO_BLOCK_READER("rocksdb.enable-block-reader = false"),
   NO_ROW_CACHE("rocksdb.enable-row-cache = false"),
   NO_DEAD_RANGE_INDEX("rocksdb.enable-dead-range-index = false"),
