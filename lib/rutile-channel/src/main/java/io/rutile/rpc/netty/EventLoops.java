@@ -68,9 +68,9 @@ public final class EventLoops implements AutoCloseable {
     return group.next();
   }
 
-  /** Runs a task on the {@link #current} loop after all its other tasks, before it polls again. */
-  public void afterPass(Runnable task) {
-    ((SingleThreadEventLoop) current()).executeAfterEventLoopIteration(task);
+  /** Runs tasks on the {@link #current} loop after all its other tasks, before it polls again. */
+  public Executor afterPass() {
+    return ((SingleThreadEventLoop) current())::executeAfterEventLoopIteration;
   }
 
   public Class<? extends ServerChannel> serverChannelType() {

@@ -18,10 +18,12 @@ class EventLoopsTest {
       CompletableFuture<List<Executor>> atEnd = new CompletableFuture<>();
 
       loop.execute(() -> {
-        loops.afterPass(() -> {
-          task.run();
-          atEnd.complete(List.copyOf(ran));
-        });
+        loops
+            .afterPass()
+            .execute(() -> {
+              task.run();
+              atEnd.complete(List.copyOf(ran));
+            });
         loop.execute(() -> loop.execute(task));
       });
 

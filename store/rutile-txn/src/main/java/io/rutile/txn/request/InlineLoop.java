@@ -13,10 +13,15 @@ import java.util.concurrent.TimeUnit;
  * <p>Owned by: the event loop, except for {@link #tryExecute}.
  */
 public final class InlineLoop {
-  private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(1);
+  private static final long BUDGET_NANOS = TimeUnit.MILLISECONDS.toNanos(2);
 
   /** Renewing the budget takes a task, which is not worth it for less than this. */
   private static final long RENEWAL_NANOS = BUDGET_NANOS / 8;
+
+  /**
+   * A short request that took longer was probably preempted, and the pools would get no CPU either.
+   */
+  private static final long CHARGE_MAX_NANOS = BUDGET_NANOS / 4;
 
   private final Executor tasks;
   private final Executor afterPass;
@@ -36,7 +41,7 @@ public final class InlineLoop {
 
   void charge(long nanos) {
     boolean renewing = spentNanos >= RENEWAL_NANOS;
-    spentNanos += nanos;
+    spentNanos += Math.min(nanos, CHARGE_MAX_NANOS);
     if (!renewing && spentNanos >= RENEWAL_NANOS) {
       offer(afterPass, () -> spentNanos = 0);
     }

@@ -17,9 +17,9 @@ class InlineLoopTest {
   @Test
   void theMessagesOfOneReadShareABudget() {
     pass(500);
-    assertThat(inline).isEqualTo(20);
-    pass(500);
     assertThat(inline).isEqualTo(40);
+    pass(500);
+    assertThat(inline).isEqualTo(80);
   }
 
   @Test
@@ -29,6 +29,13 @@ class InlineLoopTest {
       pass(15);
     }
     assertThat(inline).isEqualTo(1600);
+  }
+
+  @Test
+  void onePreemptedRequestDoesNotSendTheRestToThePools() {
+    loop.charge(TimeUnit.MILLISECONDS.toNanos(10));
+    pass(500);
+    assertThat(inline).isEqualTo(30);
   }
 
   private void pass(int messages) {

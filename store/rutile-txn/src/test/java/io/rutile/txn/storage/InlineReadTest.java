@@ -155,14 +155,15 @@ class InlineReadTest {
         () -> false,
         new InlineLoop(Runnable::run, _ -> {}),
         () -> {
-          responses.add(get(CONTEXT, 0).toCompletableFuture());
-          responses.add(get(CONTEXT, 1).toCompletableFuture());
+          for (int key = 0; key < 5; key++) {
+            responses.add(get(CONTEXT, key).toCompletableFuture());
+          }
         });
 
-    assertThat(responses.get(0)).isDone();
-    assertThat(responses.get(1)).isNotDone();
+    assertThat(responses.get(3)).isDone();
+    assertThat(responses.getLast()).isNotDone();
     pool.runAll();
-    assertThat(responses.get(1)).isDone();
+    assertThat(responses.getLast()).isDone();
   }
 
   @Test
@@ -173,7 +174,9 @@ class InlineReadTest {
     CompletableFuture<PrewriteResponse> holder =
         submit(() -> startPrewrite(Op.Put, keys(0, 1), VALUE, 20));
     RequestScope.run(() -> false, () -> false, loop, () -> waiting.add(lock(0, 30)));
-    RequestScope.run(this::spendAMillisecond, () -> false, loop, () -> await(get(CONTEXT, 5)));
+    for (int i = 0; i < 4; i++) {
+      RequestScope.run(this::spendAMillisecond, () -> false, loop, () -> await(get(CONTEXT, 5)));
+    }
     assertThat(pool.queued()).isZero();
 
     kv.releaseProposals();
