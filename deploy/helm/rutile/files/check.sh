@@ -9,9 +9,13 @@ check_config() {
 
 # check_pods ROLE REPLICAS PD_PAGE READY_PAGE REMEDY
 check_pods() {
-  local listing host pod
-  listing=$(get --fail "$PD_URL/pd/api/v1/$3") ||
-    refuse "PD does not answer at $PD_URL. If you turned tlsSecret on or off, or changed clusterDomain, undo that. If PD is down, pass --no-hooks."
+  # The Service keeps routing to a removed or failed member until three readiness probes have failed.
+  local listing host pod deadline=$((SECONDS + 20))
+  until listing=$(get --fail "$PD_URL/pd/api/v1/$3"); do
+    ((SECONDS < deadline)) ||
+      refuse "PD does not answer at $PD_URL. If you turned tlsSecret on or off, or changed clusterDomain, undo that. If PD is down, pass --no-hooks."
+    sleep 1
+  done
   for host in $(hosts_in "$listing" "$RELEASE-$1-peer.$DOMAIN"); do
     pod=${host%%.*}
     if ((${pod##*-} >= $2)); then

@@ -109,7 +109,7 @@ final class ChartLifecycle {
     cluster.pdCtl("store delete addr db-store-3.db-store-peer" + Kubernetes.DOMAIN + ":20160");
     cluster.pdCtl("member delete name db-pd-3");
     cluster.awaitTombstone(added);
-    kubernetes.helm("rollback db 3");
+    assertCheckPasses("rollback", kubernetes.command("helm rollback db 3"));
     kubernetes.awaitRollouts();
     cluster.awaitSize(3);
     cluster.awaitReplicated();
@@ -124,23 +124,35 @@ final class ChartLifecycle {
   }
 
   private void upgrade(String values) throws Exception {
-    kubernetes.helm("upgrade db", Manifests.CHART, "--set", values);
+    assertCheckPasses("upgrade", upgradeCommand(values));
   }
 
   private void assertRefused(String values, String reason) throws Exception {
-    assertCheckFails(
-        "upgrade", reason, kubernetes.command("helm upgrade db", Manifests.CHART, "--set", values));
+    assertCheckFails("upgrade", reason, upgradeCommand(values));
+  }
+
+  private List<Object> upgradeCommand(String values) {
+    return kubernetes.command("helm upgrade db", Manifests.CHART, "--set", values);
+  }
+
+  private void assertCheckPasses(String event, List<Object> helm) throws Exception {
+    Programs.Result result = Programs.attempt(helm.toArray());
+    assertThat(result.exitCode()).as("%s%s", result.output(), checkLogs(event)).isZero();
   }
 
   private void assertCheckFails(String event, String reason, List<Object> helm) throws Exception {
     Programs.Result result = Programs.attempt(helm.toArray());
     assertThat(result.exitCode()).as(result.output()).isOne();
-    List<JsonNode> checks =
-        kubernetes
-            .api()
-            .list(KubeApi.NAMESPACE + "pods?labelSelector=job-name=db-" + event + "-check");
-    assertThat(checks)
-        .as(result.output())
-        .anySatisfy(pod -> assertThat(kubernetes.pod(KubeApi.name(pod)).log()).contains(reason));
+    assertThat(checkLogs(event)).as(result.output()).contains(reason);
+  }
+
+  /** Helm cannot print them, because {@link Kubelet} serves no logs. */
+  private String checkLogs(String event) throws Exception {
+    String path = KubeApi.NAMESPACE + "pods?labelSelector=job-name=db-" + event + "-check";
+    StringBuilder logs = new StringBuilder();
+    for (JsonNode pod : kubernetes.api().list(path)) {
+      logs.append(kubernetes.pod(KubeApi.name(pod)).log());
+    }
+    return logs.toString();
   }
 }

@@ -108,6 +108,25 @@ class DeploymentFilesTest {
         .contains("db-store-100.peer");
   }
 
+  @ParameterizedTest
+  @CsvSource({"10, 3, 0, ''", "10, 2, 1, would stop db-pd-2", "600, 3, 1, PD does not answer"})
+  void theCheckWaitsForTheServiceToDropARemovedMember(
+      int failingSeconds, int replicas, int exitCode, String reason) throws Exception {
+    Programs.assumeInstalled("bash");
+    String script =
+        """
+        PD_URL=http://pd PEER_DOMAIN=peer RELEASE=db DOMAIN=test EVENT=rollback
+        REQUIRE_HEALTHY=false STORE_REPLICAS=3 PD_REPLICAS=$2 failing=$1
+        curl() { ((SECONDS >= failing)) && echo '"db-pd-2.db-pd-peer.test:2379"'; }
+        sleep() { SECONDS=$((SECONDS + $1)); }
+        . "$0/common.sh"; . "$0/check.sh"
+        """;
+    Programs.Result result =
+        Programs.attempt("bash", "-c", script, CHART.resolve("files"), failingSeconds, replicas);
+    assertThat(result.exitCode()).as(result.output()).isEqualTo(exitCode);
+    assertThat(result.output()).contains(reason);
+  }
+
   /** --reuse-values replaces the chart's defaults with those of the installed chart. */
   @Test
   @Tag("night")
