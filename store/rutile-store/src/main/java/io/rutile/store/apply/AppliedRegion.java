@@ -508,7 +508,7 @@ final class AppliedRegion implements EntryReader.Visitor {
   public void put(Cf cf, byte[] dataKey, byte[] value) {
     requireWithin(dataKey);
     context.batch().put(cf, dataKey, value);
-    context.services().metrics().loops().written(writtenKeys, dataKey.length, value.length);
+    context.services().metrics().loops().written(context.countPut(), dataKey.length, value.length);
     writtenKeys++;
     writtenBytes += dataKey.length + value.length;
     countInBucket(dataKey, dataKey.length + value.length);

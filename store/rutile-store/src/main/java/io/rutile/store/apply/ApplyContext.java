@@ -30,11 +30,17 @@ final class ApplyContext {
   private final int lane;
   private boolean syncNext;
   private boolean regionChanged;
+  private long puts;
 
   ApplyContext(ApplyServices services, int lane) {
     this.lane = lane;
     this.services = services;
     this.batch = services.engine().newWriteBatch();
+  }
+
+  /** Returns how many puts came before this one. */
+  long countPut() {
+    return puts++;
   }
 
   ApplyServices services() {

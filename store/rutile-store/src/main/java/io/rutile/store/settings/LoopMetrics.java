@@ -168,9 +168,9 @@ public final class LoopMetrics {
   }
 
   /**
-   * A pair is written.
+   * Samples the sizes of an applied pair.
    *
-   * @param count how many were before in its region
+   * @param count how many pairs the worker has applied before
    */
   public void written(long count, int keySize, int valueSize) {
     if ((count & MEASURED_PAIRS - 1) == 0) {

@@ -15,6 +15,7 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 import io.rutile.proto.raftcmdpb.AdminRequest;
 import io.rutile.proto.raftcmdpb.BatchSplitRequest;
+import io.rutile.proto.raftcmdpb.CmdType;
 import io.rutile.proto.raftcmdpb.RaftCmdRequest;
 import io.rutile.proto.raftcmdpb.RaftRequestHeader;
 import io.rutile.proto.raftcmdpb.SplitRequest;
@@ -41,6 +42,7 @@ class ApplyWorkerTest {
   private final Queue<Runnable> installs = new ArrayDeque<>();
   private final List<String> events = new ArrayList<>();
   private final MemoryKvEngine engine = new MemoryKvEngine();
+  private final MetricRegistry metrics = new MetricRegistry();
   private final ApplyWorker worker = new ApplyWorker(0, services());
 
   private ApplyServices services() {
@@ -49,7 +51,7 @@ class ApplyWorkerTest {
         new RegionDirectory(),
         List.of(),
         new ManualClock(0),
-        new StoreMetrics(new MetricRegistry()),
+        new StoreMetrics(metrics),
         TxnHooks.NONE,
         true,
         (handle, result) ->
@@ -126,6 +128,25 @@ class ApplyWorkerTest {
     assertThat(engine.get(Cf.DEFAULT, key("za"))).containsExactly(1);
     assertThat(engine.get(Cf.DEFAULT, key("zx"))).containsExactly(2);
     assertThat(engine.get(Cf.RAFT, LocalKeys.regionState(3))).containsExactly(1);
+  }
+
+  @Test
+  void theSampledKeySizesCountEachKeyOnceHoweverSmallTheBatches() {
+    RaftCmdRequest.Builder put = RaftCmdRequest.newBuilder();
+    put.getHeaderBuilder().setRegionEpoch(RegionEpoch.newBuilder());
+    put.addRequestsBuilder()
+        .setCmdType(CmdType.Put)
+        .getPutBuilder()
+        .setKey(ByteString.copyFromUtf8("k"));
+    worker.mailbox().offer(register(OTHER, 5));
+    for (long index = 6; index < 6 + 128; index++) {
+      Entry entry =
+          Entry.newBuilder().setIndex(index).setTerm(1).setData(put.build().toByteString()).build();
+      worker.mailbox().offer(new ApplyCommand.Commit(OTHER, List.of(entry), List.of(), 0, index));
+      worker.turn();
+    }
+    assertThat(new String(metrics.scrape(), StandardCharsets.UTF_8))
+        .contains("tikv_raftstore_apply_key_size_count 128\n");
   }
 
   private static byte[] key(String text) {
