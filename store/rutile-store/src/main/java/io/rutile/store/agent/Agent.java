@@ -9,6 +9,14 @@ public interface Agent extends AutoCloseable {
 
   Mailbox<?> mailbox();
 
+  /**
+   * Whether the next turn should wait for other agents of its {@link Crew}, until {@link
+   * #nextTurnNanos} at the latest. Only a turn starts such a wait. Any thread may ask.
+   */
+  default boolean lingers() {
+    return false;
+  }
+
   /** Does some or all of what is due. Returns whether anything was. */
   boolean turn();
 

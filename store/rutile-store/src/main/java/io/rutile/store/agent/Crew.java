@@ -104,6 +104,8 @@ public final class Crew {
     /** What the agent said after its last turn. */
     private volatile long dueNanos = Long.MAX_VALUE;
 
+    private volatile @Nullable Thread lingering;
+
     Seat(Agent agent) {
       this.agent = agent;
       this.hand = new Hand(this);
@@ -111,6 +113,13 @@ public final class Crew {
 
     boolean hasWork(long now) {
       return !agent.mailbox().isEmpty() || dueNanos <= now;
+    }
+
+    void wakeIfReady() {
+      Thread holder = lingering;
+      if (holder != null && !agent.lingers()) {
+        LockSupport.unpark(holder);
+      }
     }
 
     boolean take() {
@@ -164,13 +173,33 @@ public final class Crew {
         while (!stopped) {
           seat.agent.turn();
           seat.dueNanos = seat.agent.nextTurnNanos();
-          seat = moveOn(seat);
+          for (Seat other : seats) {
+            other.wakeIfReady();
+          }
+          seat = seat.agent.lingers() ? linger(seat) : moveOn(seat);
         }
       } catch (RuntimeException | Error e) {
         onFailure.accept(e);
       } finally {
         seat.agent.close();
       }
+    }
+
+    /** Keeps the seat, because this thread could miss its deadline in another agent's turn. */
+    private Seat linger(Seat seat) {
+      seat.lingering = thread;
+      long now = clock.monotonicNanos();
+      for (Seat other : seats) {
+        if (other.hasWork(now)) {
+          other.call();
+        }
+      }
+      while (!stopped && seat.agent.lingers() && now < seat.dueNanos) {
+        LockSupport.parkNanos(this, seat.dueNanos - now);
+        now = clock.monotonicNanos();
+      }
+      seat.lingering = null;
+      return seat;
     }
 
     /** The seat for the next turn. Other agents that have work get other threads. */

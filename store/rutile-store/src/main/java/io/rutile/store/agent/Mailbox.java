@@ -84,6 +84,11 @@ public final class Mailbox<T> {
     return queue.size();
   }
 
+  /** How many commands have been offered so far. */
+  public long offered() {
+    return queue.currentProducerIndex();
+  }
+
   /** How many commands the owner has taken so far. */
   public long taken() {
     return queue.currentConsumerIndex();

@@ -19,7 +19,11 @@ import java.util.List;
  * <p>Owned by: the thread that takes its turn.
  */
 public final class LogWriter implements Agent {
+  /** A larger batch is worth a sync without a {@link GroupCommitDelay}. */
+  private static final long SMALL_BATCH_BYTES = 256 << 10;
+
   private final LogWrites writes;
+  private final boolean severalLoops;
   private final Clock clock;
   private final LogBacklog backlog;
   private final LoopMetrics metrics;
@@ -28,9 +32,11 @@ public final class LogWriter implements Agent {
           command instanceof LogCommand.Append append ? append.encoded().heapBytes() : 0);
   private final List<LogCommand.Append> written = new ArrayList<>();
   private final List<Runnable> done = new ArrayList<>();
+  private volatile GroupCommitDelay delay = GroupCommitDelay.NONE;
 
   public LogWriter(StoreContext store) {
     this.writes = new LogWrites(store);
+    this.severalLoops = store.config().pools().storeLoops() > 1;
     this.clock = store.clock();
     this.backlog = store.logBacklog();
     this.metrics = store.metrics().loops();
@@ -47,7 +53,18 @@ public final class LogWriter implements Agent {
   }
 
   @Override
+  public boolean lingers() {
+    return !delay.loopsCaughtUp();
+  }
+
+  @Override
+  public long nextTurnNanos() {
+    return delay.deadlineNanos();
+  }
+
+  @Override
   public boolean turn() {
+    delay = GroupCommitDelay.NONE;
     LogCommand command = mailbox.poll();
     if (command == null) {
       return false;
@@ -65,6 +82,14 @@ public final class LogWriter implements Agent {
     writes.writePatiently(sync);
     for (LogCommand.Append append : written) {
       append.loop().mailbox().passOn(new StoreCommand.Persisted(append.encoded().appends()));
+    }
+    // A single loop already hands over all regions at once.
+    if (severalLoops && mailbox.size() > 0 && mailbox.bytes() < SMALL_BATCH_BYTES) {
+      delay =
+          GroupCommitDelay.after(
+              began,
+              clock.monotonicNanos(),
+              written.stream().map(append -> append.loop().mailbox()).toList());
     }
     written.clear();
     done.forEach(Runnable::run);

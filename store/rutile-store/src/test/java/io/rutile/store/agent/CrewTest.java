@@ -36,6 +36,7 @@ class CrewTest {
     private final AtomicInteger turns = new AtomicInteger();
     private final AtomicInteger closes = new AtomicInteger();
     private boolean ticks;
+    private volatile boolean lingers;
 
     Runner(int number) {
       worker = new Worker("agent-" + number);
@@ -49,6 +50,11 @@ class CrewTest {
     @Override
     public Mailbox<Runnable> mailbox() {
       return worker.mailbox();
+    }
+
+    @Override
+    public boolean lingers() {
+      return lingers;
     }
 
     @Override
@@ -136,6 +142,45 @@ class CrewTest {
     int before = loop.turns.get();
     await().atMost(PATIENCE).until(() -> loop.turns.get() > before + 3);
     assertAnswers(loop);
+  }
+
+  @Test
+  void anAgentLingersUntilTheTurnThatItWaitsFor() {
+    for (int round = 0; round < ROUNDS; round++) {
+      startLingering(false, () -> agent(0).lingers = false);
+      assertAnswers(agent(0));
+    }
+  }
+
+  @Test
+  void anAgentLingersOnlyUntilItsDeadlineIfThatTurnHangs() {
+    startLingering(true, disk::acquireUninterruptibly);
+    await().atMost(PATIENCE).until(disk::hasQueuedThreads);
+    assertAnswers(agent(0));
+  }
+
+  @Test
+  void aStopEndsTheLingering() {
+    startLingering(false, () -> {});
+    crew.stop(PATIENCE);
+    assertThat(agent(0).closes).hasValue(1);
+  }
+
+  private void startLingering(boolean hasDeadline, Runnable awaitedTurn) {
+    CompletableFuture<Boolean> started = new CompletableFuture<>();
+    agent(0)
+        .mailbox()
+        .offer(() -> {
+          agent(0).lingers = true;
+          agent(0).ticks = hasDeadline;
+          agent(1)
+              .mailbox()
+              .passOn(() -> {
+                started.complete(true);
+                awaitedTurn.run();
+              });
+        });
+    assertThat(started).succeedsWithin(PATIENCE);
   }
 
   @Test

@@ -57,8 +57,10 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 
-/** A loop by itself: the test is the log writer. */
+/** A loop by itself: the test plays or drives the log writer. */
 class StoreLoopTest {
   private static final long STORE = 1;
   private static final Peer SELF = Peer.newBuilder().setId(10).setStoreId(STORE).build();
@@ -229,6 +231,30 @@ class StoreLoopTest {
     workers.all().forEach(Worker::turn);
     loop.turn();
     assertThat(regions.handle(part.getId())).isNotNull();
+  }
+
+  @ParameterizedTest
+  @CsvSource({"100, false", "1000000, true"})
+  void onlyASmallBatchWaitsForTheLoopsOfTheLastWrite(long bytes, boolean atOnce) {
+    LogWriter writer = new LogWriter(store());
+    StoreLoop first = loop();
+    writer.mailbox().passOn(append(first, LogWrites.BATCH_HEAP_BYTES));
+    writer.mailbox().passOn(append(loop(), bytes));
+    writer.turn();
+    assertThat(writer.lingers()).isEqualTo(!atOnce);
+    assertThat(writer.nextTurnNanos()).isEqualTo(atOnce ? Long.MAX_VALUE : clock.monotonicNanos());
+
+    first.turn();
+    assertThat(writer.lingers()).isFalse();
+    writer.turn();
+    assertThat(writer.nextTurnNanos()).isEqualTo(Long.MAX_VALUE);
+
+    writer.mailbox().passOn(append(first, 100));
+    assertThat(writer.lingers()).as("an idle writer starts at once").isFalse();
+  }
+
+  private LogCommand append(StoreLoop loop, long bytes) {
+    return new LogCommand.Append(loop, new EncodedAppends(List.of(), log.newBatch(), bytes, 0), 0);
   }
 
   /** What the loop has handed to the log writer, as that reports it. */

@@ -1,0 +1,50 @@
+package io.rutile.store.loop;
+
+import io.rutile.store.agent.Mailbox;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+
+/**
+ * Holds back the next sync until the store loops have picked up the result of the last one. When
+ * the loops are slower than the disk, each would otherwise get a small sync of its own. Immutable.
+ */
+final class GroupCommitDelay {
+  static final GroupCommitDelay NONE = new GroupCommitDelay(List.of(), Long.MAX_VALUE);
+
+  /** A slow loop delays the others by this many times the duration of a write. */
+  private static final int WRITES_MAX = 2;
+
+  private static final long NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(25);
+
+  private final List<? extends Mailbox<?>> loops;
+  private final long[] offered;
+  private final long deadlineNanos;
+
+  private GroupCommitDelay(List<? extends Mailbox<?>> loops, long deadlineNanos) {
+    this.loops = loops;
+    this.offered = loops.stream().mapToLong(Mailbox::offered).toArray();
+    this.deadlineNanos = deadlineNanos;
+  }
+
+  /**
+   * @param loops the mailboxes that have just been sent the write's result
+   */
+  static GroupCommitDelay after(
+      long beganNanos, long endedNanos, List<? extends Mailbox<?>> loops) {
+    return new GroupCommitDelay(
+        loops, endedNanos + Math.min(WRITES_MAX * (endedNanos - beganNanos), NANOS_MAX));
+  }
+
+  boolean loopsCaughtUp() {
+    for (int i = 0; i < offered.length; i++) {
+      if (loops.get(i).taken() < offered[i]) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  long deadlineNanos() {
+    return deadlineNanos;
+  }
+}
