@@ -73,7 +73,7 @@ public final class CeilingBench implements Callable<Integer> {
       names = "--warmup",
       converter = Seconds.class,
       description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
-  int warmupSeconds = 180;
+  int warmupSeconds = 360;
 
   @Option(
       names = "--duration",
