@@ -159,6 +159,39 @@ class ConfChangeSafetyTest {
         .allMatch(peer -> peer.getRole() == PeerRole.Voter);
   }
 
+  @Test
+  void aPromotionSurvivesAPowerCutOfAllStores() {
+    order(change(ConfChangeType.AddLearnerNode, STAYING));
+    order(change(ConfChangeType.AddNode, STAYING));
+    assertThat(peer(STAYING).getRole()).isEqualTo(PeerRole.Voter);
+
+    List.of(0, LEAVING, STAYING).forEach(this::cutPower);
+    cluster.start(0);
+    cluster.start(STAYING);
+
+    client.put("a", "2");
+    assertThat(client.get("a")).isEqualTo("2");
+  }
+
+  @Test
+  void theLastVoterDoesNotWaitForARemovedOneAfterAPowerCut() {
+    long regionId = region().getId();
+    order(change(ConfChangeType.RemoveNode, LEAVING));
+    order(change(ConfChangeType.RemoveNode, STAYING));
+    assertThat(cluster.hasPeer(STAYING, regionId)).isFalse();
+
+    cutPower(0);
+    cluster.start(0);
+
+    client.put("a", "2");
+    assertThat(client.get("a")).isEqualTo("2");
+  }
+
+  /** Loses every write that was not synced. */
+  private void cutPower(int store) {
+    cluster.crash(store, () -> 0, () -> 0);
+  }
+
   private int addLearner() {
     int store = cluster.add(RaftstoreConfig.defaults());
     cluster.start(store);

@@ -122,13 +122,13 @@ final class PeerStorage implements RaftStorage {
   /**
    * Takes over term, vote and commit index of a Ready whose entries are about to be written.
    *
-   * <p>The commit index alone is not worth storing: a peer learns it again from its leader, and
-   * never starts with less than it has applied. But a crash may take back the newest changes of
-   * members, which the engine has not synced. A peer that began again with older members could win
-   * an election without those of now, unless it knows that the changes in its log are committed and
-   * applies them first. So a commit index that covers a change is stored with what follows it.
+   * <p>The commit index is rarely worth storing: a peer learns it again from its leader, and never
+   * starts with less than it has applied. But a crash may undo a conf change that the engine has
+   * not synced, and the peer then restarts with the old members. It could win an election without
+   * the current ones, or wait for the vote of one that is gone. So a commit index that covers a
+   * conf change is stored when the change is applied, or with later entries if those come first.
    *
-   * @return whether the state has to be stored with the entries
+   * @return whether the state has to be stored, even if there are no entries
    */
   boolean onReady(Ready ready) {
     boolean elects = false;
@@ -142,9 +142,9 @@ final class PeerStorage implements RaftStorage {
     boolean store =
         elects
             || ready.snapshot() != null
-            || (!ready.entries().isEmpty()
-                && storedCommit < lastConfChange
-                && storedCommit < commit);
+            || (storedCommit < lastConfChange
+                && storedCommit < commit
+                && (!ready.entries().isEmpty() || appliesConfChange(ready)));
     if (store) {
       storedCommit = commit;
     }
@@ -154,6 +154,15 @@ final class PeerStorage implements RaftStorage {
       }
     }
     return store;
+  }
+
+  private static boolean appliesConfChange(Ready ready) {
+    for (Entry entry : ready.committedEntries()) {
+      if (entry.getEntryType() != EntryType.EntryNormal) {
+        return true;
+      }
+    }
+    return false;
   }
 
   /** The log writer has these entries on disk. */

@@ -112,7 +112,7 @@ final class ReadyHandler {
       snapshots.install(snapshot);
     }
     List<RaftMessage> promises = links.address(ready.persistedMessages());
-    if (ready.mustSync() || !ready.entries().isEmpty() || snapshot != null) {
+    if (ready.mustSync() || storeState) {
       RaftLocalState state = storeState ? raftState() : null;
       write(new LogAppend(peer, ready.number(), ready.entries(), state, snapshot, promises));
     } else if (newest == null) {
