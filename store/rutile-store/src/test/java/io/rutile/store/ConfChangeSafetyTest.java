@@ -187,6 +187,40 @@ class ConfChangeSafetyTest {
     assertThat(client.get("a")).isEqualTo("2");
   }
 
+  @Test
+  void aFollowerThatCrashesWhileCatchingUpOnAMoveIsNotElectedByTheOldMembers() {
+    long regionId = region().getId();
+    ReplicationTest.isolate(cluster, STAYING);
+    int spare = addLearner();
+    order(change(ConfChangeType.AddNode, spare), change(ConfChangeType.AddLearnerNode, LEAVING));
+    order();
+    long last = cluster.log(0).lastIndex(regionId);
+
+    cluster.network().heal();
+    assertThat(
+            cluster.runUntil(() -> cluster.log(STAYING).lastIndex(regionId) >= last, 30 * SECOND))
+        .isTrue();
+    cutPower(STAYING);
+    for (int current : List.of(0, spare)) {
+      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(LEAVING));
+      cluster.network().cutBoth(cluster.storeId(current), cluster.storeId(STAYING));
+    }
+    cluster.start(STAYING);
+    client.put("b", "2");
+
+    assertThat(
+            cluster.runUntil(
+                () -> cluster.store(STAYING).region(regionId).orElseThrow().isLeader(),
+                60 * SECOND))
+        .as("a second leader")
+        .isFalse();
+    cluster.network().heal();
+    assertThat(
+            cluster.runUntil(
+                () -> ReplicationTest.dump(cluster, STAYING).containsKey("zb"), 30 * SECOND))
+        .isTrue();
+  }
+
   /** Loses every write that was not synced. */
   private void cutPower(int store) {
     cluster.crash(store, () -> 0, () -> 0);

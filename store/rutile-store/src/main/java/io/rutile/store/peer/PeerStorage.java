@@ -126,7 +126,7 @@ final class PeerStorage implements RaftStorage {
    * starts with less than it has applied. But a crash may undo a conf change that the engine has
    * not synced, and the peer then restarts with the old members. It could win an election without
    * the current ones, or wait for the vote of one that is gone. So a commit index that covers a
-   * conf change is stored when the change is applied, or with later entries if those come first.
+   * conf change is stored with the first Ready that appends entries or applies the change.
    *
    * @return whether the state has to be stored, even if there are no entries
    */
@@ -139,6 +139,12 @@ final class PeerStorage implements RaftStorage {
       term = hardState.getTerm();
       vote = hardState.getVote();
     }
+    // A follower that catches up gets several conf changes and their commit index in one Ready.
+    for (Entry entry : ready.entries()) {
+      if (entry.getEntryType() != EntryType.EntryNormal) {
+        lastConfChange = entry.getIndex();
+      }
+    }
     boolean store =
         elects
             || ready.snapshot() != null
@@ -147,11 +153,6 @@ final class PeerStorage implements RaftStorage {
                 && (!ready.entries().isEmpty() || appliesConfChange(ready)));
     if (store) {
       storedCommit = commit;
-    }
-    for (Entry entry : ready.entries()) {
-      if (entry.getEntryType() != EntryType.EntryNormal) {
-        lastConfChange = entry.getIndex();
-      }
     }
     return store;
   }

@@ -398,6 +398,7 @@ public final class SimCluster implements AutoCloseable {
     node.paused = false;
     node.reopen(node.data.crash(engineWrites));
     node.log = node.log.crash(logWrites);
+    LoggedConfChanges.requireAtMostOneUncommitted(node.log);
   }
 
   /** A snapshot of a store's disks, which can be put back once. */
