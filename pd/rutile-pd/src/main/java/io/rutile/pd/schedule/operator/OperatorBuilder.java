@@ -186,7 +186,10 @@ public final class OperatorBuilder {
       }
     });
     // A demoted voter keeps its data until the remaining voters commit its removal by themselves.
-    boolean demotesFirst = joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN);
+    // It also still votes, which they need if they crash and forget a change that lowers the quorum.
+    boolean lowersQuorum = region.voters().size() % 2 == 0;
+    boolean demotesFirst =
+        joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN || lowersQuorum);
     for (Peer peer : region.peers()) {
       if (!target.containsKey(peer.getStoreId())) {
         removed.add(peer);

@@ -1,0 +1,64 @@
+package io.rutile.pd.schedule.operator;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import java.util.List;
+import java.util.Objects;
+import java.util.stream.LongStream;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
+
+class OperatorBuilderTest {
+  private static final long LEAVING = 2;
+
+  private record HealthyStores() implements OperatorBuilder.Stores {
+    @Override
+    public boolean mayLead(long store) {
+      return true;
+    }
+
+    @Override
+    public boolean mayTakePeer(long store) {
+      return true;
+    }
+
+    @Override
+    public int leaders(long store) {
+      return 0;
+    }
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {2, 4})
+  void anAdministratorsRemovalThatLowersTheQuorumDemotesFirst(int voters) {
+    assertThat(removalFrom(voters))
+        .containsExactly(
+            new OperatorStep.EnterJoint(List.of(), List.of(peerOn(LEAVING))),
+            new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {3, 5})
+  void anAdministratorsRemovalThatKeepsTheQuorumIsOneStep(int voters) {
+    assertThat(removalFrom(voters))
+        .containsExactly(new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
+  }
+
+  private static List<OperatorStep> removalFrom(int voters) {
+    Region.Builder meta = Region.newBuilder().setId(1);
+    LongStream.rangeClosed(1, voters).forEach(store -> meta.addPeers(peerOn(store)));
+    RegionInfo region = RegionInfo.ofMeta(meta.build(), peerOn(1));
+    Operator operator =
+        new OperatorBuilder("test", OperatorKind.ADMIN, region, () -> 0, true, new HealthyStores())
+            .remove(LEAVING)
+            .build();
+    return Objects.requireNonNull(operator).steps();
+  }
+
+  private static Peer peerOn(long store) {
+    return Peer.newBuilder().setId(10 + store).setStoreId(store).build();
+  }
+}
