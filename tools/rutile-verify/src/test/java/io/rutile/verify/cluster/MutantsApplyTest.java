@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException
 
 import io.rutile.base.mutant.Mutant;
 import io.rutile.base.mutant.MutantLoader;
+import io.rutile.verify.interleaving.InterleavingMutants;
 import io.rutile.verify.raft.RaftMutants;
 import io.rutile.verify.txn.TxnMutants;
 import java.util.List;
@@ -22,6 +23,9 @@ class MutantsApplyTest {
             TxnMutants.all(),
             ClusterMutants.all(),
             ClusterMutants.ofTwoSites(),
+            InterleavingMutants.ofLatches(),
+            InterleavingMutants.ofMemoryLocks(),
+            InterleavingMutants.ofStaging(),
             DataMovementMutants.all().stream().map(DataMovementMutants.Fault::mutant).toList())
         .flatMap(List::stream);
   }

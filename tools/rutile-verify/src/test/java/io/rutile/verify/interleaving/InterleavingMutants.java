@@ -15,7 +15,7 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
 /** Faults that show only when threads meet at the wrong moment. */
-final class InterleavingMutants {
+public final class InterleavingMutants {
   private static final String LATCHES = "io.rutile.txn.latch.Latches";
   private static final String MANAGER = "io.rutile.txn.concurrency.ConcurrencyManager";
   private static final ClassDesc ARRAY =
@@ -26,7 +26,7 @@ final class InterleavingMutants {
   private InterleavingMutants() {}
 
   /** Faults that {@link LatchScenario} must notice. */
-  static List<Mutant> ofLatches() {
+  public static List<Mutant> ofLatches() {
     return List.of(
         new Mutant(
             "wake-up lost: a command queues for a latch that became free",
@@ -46,7 +46,7 @@ final class InterleavingMutants {
   }
 
   /** Faults that {@link StagingScenario} must notice. */
-  static List<Mutant> ofStaging() {
+  public static List<Mutant> ofStaging() {
     return List.of(
         new Mutant(
             "a lock is listed only after the engine has it",
@@ -56,7 +56,7 @@ final class InterleavingMutants {
   }
 
   /** Faults that {@link MemoryLockScenario} must notice. */
-  static List<Mutant> ofMemoryLocks() {
+  public static List<Mutant> ofMemoryLocks() {
     return List.of(
         new Mutant(
             "max_ts goes back when two raise it",
