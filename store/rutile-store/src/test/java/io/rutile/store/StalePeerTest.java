@@ -73,6 +73,30 @@ class StalePeerTest {
     }
   }
 
+  /** Until it is gone, its store is not ready. */
+  @Test
+  void aLearnerThatWasRemovedWhileItsStoreWasDownGoesSoonAfterTheRestart() {
+    try (SimCluster cluster = new SimCluster(71, 3, RaftstoreConfig.defaults(), directory)) {
+      new SimClient(cluster).put("a", "1");
+      replicate(cluster, "a");
+      awaitEqualReplicas(cluster);
+      long regionId = where(cluster, "a").getRegion().getId();
+      Peer peer = cluster.store(2).region(regionId).orElseThrow().peer();
+      change(cluster, regionId, ConfChangeType.AddLearnerNode, peer);
+      cluster.runNanos(2 * SECOND);
+      assertThat(cluster.store(2).region(regionId).orElseThrow().peer().getRole())
+          .isEqualTo(PeerRole.Learner);
+      cluster.crash(2);
+      change(cluster, regionId, ConfChangeType.RemoveNode, peer);
+      cluster.runNanos(20 * SECOND);
+
+      cluster.start(2);
+      assertThat(cluster.hasPeer(2, regionId)).isTrue();
+
+      assertThat(cluster.runUntil(() -> !cluster.hasPeer(2, regionId), 20 * SECOND)).isTrue();
+    }
+  }
+
   /** Of its former members, one is down and the other's tombstone still lists it. */
   @Test
   void aRemovedPeerThatBlocksAnotherRegionsElectionGoesAtOnce() {

@@ -1,6 +1,7 @@
 package io.rutile.store.peer;
 
 import io.rutile.base.error.Async;
+import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
@@ -68,6 +69,9 @@ final class LeaderWatch {
     missingTicks++;
     RaftstoreConfig.Peers config = replica.store().config().peers();
     if (missingTicks % replica.ticksOf(config.staleCheck()) != 0) {
+      if (isLearnerDue()) {
+        askMembers();
+      }
       return;
     }
     askMembers();
@@ -80,6 +84,18 @@ final class LeaderWatch {
                   + " is stale");
       askDriver();
     }
+  }
+
+  /**
+   * A removed voter finds out when it campaigns. A learner never does, so it asks after one
+   * election timeout, and then with exponential backoff.
+   */
+  private boolean isLearnerDue() {
+    int timeout = replica.store().config().election().electionTicks();
+    return missingTicks % timeout == 0
+        && Long.bitCount(missingTicks / timeout) == 1
+        && replica.image().initialized()
+        && replica.image().self().getRole() == PeerRole.Learner;
   }
 
   /** With a leader, this peer will soon apply the split. Without, it may have been removed. */
