@@ -4,6 +4,7 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import java.util.ArrayList;
+import java.util.Collections;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -187,7 +188,8 @@ public final class OperatorBuilder {
     });
     // A demoted voter keeps its data until the remaining voters commit its removal by themselves.
     // It also still votes, which they need if they crash and forget a change that lowers the quorum.
-    boolean lowersQuorum = region.voters().size() % 2 == 0;
+    int staying = Collections.frequency(target.values(), PeerRole.Voter);
+    boolean lowersQuorum = staying / 2 < region.voters().size() / 2;
     boolean demotesFirst =
         joint && (!promoted.isEmpty() || kind != OperatorKind.ADMIN || lowersQuorum);
     for (Peer peer : region.peers()) {

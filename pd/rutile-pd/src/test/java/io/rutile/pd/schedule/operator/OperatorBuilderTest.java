@@ -8,6 +8,7 @@ import io.rutile.proto.metapb.Region;
 import java.util.List;
 import java.util.Objects;
 import java.util.stream.LongStream;
+import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
@@ -34,7 +35,7 @@ class OperatorBuilderTest {
   @ParameterizedTest
   @ValueSource(ints = {2, 4})
   void anAdministratorsRemovalThatLowersTheQuorumDemotesFirst(int voters) {
-    assertThat(removalFrom(voters))
+    assertThat(removalFrom(voters, LEAVING))
         .containsExactly(
             new OperatorStep.EnterJoint(List.of(), List.of(peerOn(LEAVING))),
             new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
@@ -43,19 +44,30 @@ class OperatorBuilderTest {
   @ParameterizedTest
   @ValueSource(ints = {3, 5})
   void anAdministratorsRemovalThatKeepsTheQuorumIsOneStep(int voters) {
-    assertThat(removalFrom(voters))
+    assertThat(removalFrom(voters, LEAVING))
         .containsExactly(new OperatorStep.RemovePeer(LEAVING, peerOn(LEAVING).getId()));
   }
 
-  private static List<OperatorStep> removalFrom(int voters) {
+  @Test
+  void anAdministratorsRemovalOfSeveralVotersDemotesThemFirst() {
+    List<Peer> leaving = List.of(peerOn(2), peerOn(3));
+
+    assertThat(removalFrom(3, 2, 3))
+        .containsExactly(
+            new OperatorStep.EnterJoint(List.of(), leaving),
+            new OperatorStep.LeaveJoint(List.of(), leaving),
+            new OperatorStep.RemovePeer(2, peerOn(2).getId()),
+            new OperatorStep.RemovePeer(3, peerOn(3).getId()));
+  }
+
+  private static List<OperatorStep> removalFrom(int voters, long... stores) {
     Region.Builder meta = Region.newBuilder().setId(1);
     LongStream.rangeClosed(1, voters).forEach(store -> meta.addPeers(peerOn(store)));
     RegionInfo region = RegionInfo.ofMeta(meta.build(), peerOn(1));
-    Operator operator =
-        new OperatorBuilder("test", OperatorKind.ADMIN, region, () -> 0, true, new HealthyStores())
-            .remove(LEAVING)
-            .build();
-    return Objects.requireNonNull(operator).steps();
+    OperatorBuilder builder =
+        new OperatorBuilder("test", OperatorKind.ADMIN, region, () -> 0, true, new HealthyStores());
+    LongStream.of(stores).forEach(builder::remove);
+    return Objects.requireNonNull(builder.build()).steps();
   }
 
   private static Peer peerOn(long store) {
