@@ -93,7 +93,7 @@ class StalePeerTest {
       cluster.start(2);
       assertThat(cluster.hasPeer(2, regionId)).isTrue();
 
-      assertThat(cluster.runUntil(() -> !cluster.hasPeer(2, regionId), 20 * SECOND)).isTrue();
+      assertThat(cluster.runUntil(() -> !cluster.hasPeer(2, regionId), 30 * SECOND)).isTrue();
     }
   }
 

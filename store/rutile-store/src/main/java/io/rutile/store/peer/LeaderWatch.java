@@ -9,6 +9,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.store.pd.PdGateway;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.RegionSpread;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -22,10 +23,10 @@ import org.slf4j.LoggerFactory;
  * Watches for a peer that nobody leads any more, because it was removed, or its region merged away,
  * while it could not hear of it. Owned by: store loop.
  *
- * <p>When no leader was known for the length of a check, the other members are asked; after {@code
- * max-leader-missing-duration}, or as soon as the peer blocks another region's election, PD is. A
- * peer that is no member any more goes. A leader that keeps silent counts as none: a learner, which
- * never stands for election, would believe in it for ever.
+ * <p>When no leader was known for the length of a check, or sooner on a learner, the other members
+ * are asked; after {@code max-leader-missing-duration}, or as soon as the peer blocks another
+ * region's election, PD is. A peer that is no member any more goes. A leader that keeps silent
+ * counts as none: a learner, which never stands for election, would believe in it for ever.
  *
  * <p>When the placement driver does not know the region at all, and all its keys belong to others
  * with later versions, the region was merged: one that lives keeps some of its keys, and nobody
@@ -87,13 +88,14 @@ final class LeaderWatch {
   }
 
   /**
-   * A removed voter finds out when it campaigns. A learner never does, so it asks after one
-   * election timeout, and then with exponential backoff.
+   * A removed voter finds out when it campaigns. A learner never campaigns, so it asks after one to
+   * two election timeouts, depending on its region, and then with exponential backoff.
    */
   private boolean isLearnerDue() {
     int timeout = replica.store().config().election().electionTicks();
-    return missingTicks % timeout == 0
-        && Long.bitCount(missingTicks / timeout) == 1
+    int first = timeout + RegionSpread.indexOf(replica.regionId(), timeout);
+    return missingTicks % first == 0
+        && Long.bitCount(missingTicks / first) == 1
         && replica.image().initialized()
         && replica.image().self().getRole() == PeerRole.Learner;
   }
