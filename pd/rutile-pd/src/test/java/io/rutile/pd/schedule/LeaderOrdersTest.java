@@ -65,6 +65,17 @@ class LeaderOrdersTest {
     assertThat(orders).hasSize(2);
   }
 
+  @Test
+  void aDemotionIsGivenUpWhenItsPeerBecomesTheLeader() {
+    Peer leaving = Objects.requireNonNull(region().peerOnStore(3));
+    leadElsewhere(
+        OperatorKind.ADMIN,
+        new OperatorStep.EnterJoint(List.of(), List.of(leaving)),
+        new OperatorStep.RemovePeer(3, leaving.getId()));
+    assertThat(operators.operator(1)).isNull();
+    assertThat(orders).hasSize(1);
+  }
+
   private void leadElsewhere(OperatorKind kind, OperatorStep... steps) {
     Operator operator = new Operator("test", kind, region(), List.of(steps));
     assertThat(operators.add(sim.image(), List.of(operator))).isNull();

@@ -187,7 +187,8 @@ public final class OperatorBuilder {
       }
     });
     // A demoted voter keeps its data until the remaining voters commit its removal by themselves.
-    // It also still votes, which they need if they crash and forget a change that lowers the quorum.
+    // It also still votes, which they need if they crash and forget a change that lowers the
+    // quorum.
     int staying = Collections.frequency(target.values(), PeerRole.Voter);
     boolean lowersQuorum = staying / 2 < region.voters().size() / 2;
     boolean demotesFirst =

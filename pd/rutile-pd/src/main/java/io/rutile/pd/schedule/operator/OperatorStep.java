@@ -254,6 +254,15 @@ public sealed interface OperatorStep {
       return promoted.isEmpty() ? demoted.stream().map(Peer::getId).toList() : List.of();
     }
 
+    /** A lone demotion has no joint state in which the leader could hand over. */
+    @Override
+    public @Nullable String obstacle(RegionInfo region) {
+      boolean isLone = promoted.isEmpty() && demoted.size() == 1;
+      return isLone && demoted.getFirst().getStoreId() == region.leaderStoreId()
+          ? "cannot demote leader peer"
+          : null;
+    }
+
     private int changed(RegionInfo region) {
       int changed = 0;
       for (Peer peer : promoted) {
