@@ -82,7 +82,7 @@ public final class AdminOperators {
         case TransferRegion wish -> build(coordinator, image, transfer(planning, wish));
         case TransferPeer wish -> build(coordinator, image, transfer(planning, wish));
         case AddPeer wish -> {
-          RegionInfo region = settledRegion(planning, wish.regionId());
+          RegionInfo region = region(planning, wish.regionId());
           checkFree(planning, region, wish.store());
           OperatorBuilder builder =
               plan(planning, region, wish.learner() ? "add-learner" : "add-peer");
@@ -92,7 +92,7 @@ public final class AdminOperators {
               wish.learner() ? builder.addLearner(wish.store()) : builder.addVoter(wish.store()));
         }
         case RemovePeer wish -> {
-          RegionInfo region = settledRegion(planning, wish.regionId());
+          RegionInfo region = region(planning, wish.regionId());
           peerOn(region, wish.store());
           yield build(
               coordinator, image, plan(planning, region, "remove-peer").remove(wish.store()));
@@ -156,16 +156,6 @@ public final class AdminOperators {
     return region;
   }
 
-  /** A new operator would replace the one that leaves the joint state, and could not start. */
-  private static RegionInfo settledRegion(Planning planning, long id) {
-    RegionInfo region = region(planning, id);
-    if (region.inJointState()) {
-      throw new Refusal(
-          "region " + id + " is in joint state; retry when its operator has finished");
-    }
-    return region;
-  }
-
   private static Peer peerOn(RegionInfo region, long store) {
     Peer peer = region.peerOnStore(store);
     if (peer == null) {
@@ -193,7 +183,7 @@ public final class AdminOperators {
   }
 
   private static OperatorBuilder transfer(Planning planning, TransferRegion wish) {
-    RegionInfo region = settledRegion(planning, wish.regionId());
+    RegionInfo region = region(planning, wish.regionId());
     if (wish.toStores().isEmpty()) {
       throw new Refusal("to_store_ids is empty");
     }
@@ -211,7 +201,7 @@ public final class AdminOperators {
   }
 
   private static OperatorBuilder transfer(Planning planning, TransferPeer wish) {
-    RegionInfo region = settledRegion(planning, wish.regionId());
+    RegionInfo region = region(planning, wish.regionId());
     Peer peer = peerOn(region, wish.fromStore());
     checkFree(planning, region, wish.toStore());
     OperatorBuilder builder = plan(planning, region, "move-peer").remove(wish.fromStore());

@@ -13,7 +13,8 @@ import java.util.List;
 
 /**
  * Ends a membership change that was left between its two steps. A leader that goes is followed by a
- * peer on a store that is fit to lead, or by any when there is none: the change has to end.
+ * peer on a store that is fit to lead, or by any when there is none: the change has to end. It
+ * moves no data and blocks all other changes, so no schedule limit delays it.
  */
 public final class JointStateChecker {
   private JointStateChecker() {}
@@ -45,6 +46,6 @@ public final class JointStateChecker {
       steps.add(new OperatorStep.MoveLeader(region.leaderStoreId(), successor));
     }
     steps.add(new OperatorStep.LeaveJoint(promoted, demoted));
-    return Proposal.of(new Operator("leave-joint-state", OperatorKind.REPLICA, region, steps));
+    return Proposal.of(new Operator("leave-joint-state", OperatorKind.REPAIR, region, steps));
   }
 }

@@ -188,6 +188,13 @@ public final class Operator {
         + "}";
   }
 
+  /** Any other operator could wait out its timeout, and keep the region from leaving that state. */
+  boolean canRunInJointState() {
+    return steps.stream()
+        .allMatch(step ->
+            step instanceof OperatorStep.MoveLeader || step instanceof OperatorStep.LeaveJoint);
+  }
+
   /** The heap that the keys of a split take. */
   long splitKeyBytes() {
     return steps.getFirst() instanceof OperatorStep.SplitInto split

@@ -177,6 +177,9 @@ public final class OperatorController {
         || epoch.getConfVer() != operator.epoch().getConfVer()) {
       return "region " + operator.regionId() + " has changed since the operator was created";
     }
+    if (region.inJointState() && !operator.canRunInJointState()) {
+      return "region " + operator.regionId() + " is in joint state; retry once it has left it";
+    }
     Operator old = running.get(operator.regionId());
     if (old != null && !operator.kind().isUrgent()) {
       return "region " + operator.regionId() + " has an operator already";
