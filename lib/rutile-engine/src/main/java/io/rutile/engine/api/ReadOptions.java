@@ -1,41 +1,31 @@
 package io.rutile.engine.api;
 
-import io.rutile.base.bytes.KeyRange;
-import org.jspecify.annotations.Nullable;
-
 /**
  * How to read.
  *
  * @param fillCache whether blocks that are read enter the block cache
  * @param readaheadBytes size of read-ahead for long scans, 0 for the engine's own choice
  * @param entries how many entries a scan will look at, as far as that is known; 0 when it is not
- * @param around a range that holds the scan's and in which others scan too, so that what the engine
- *     finds out of it is worth keeping; null for none
  * @param afterTs the scan may omit versions and tombstones with this timestamp or an older one, and
  *     so skip SST files that have no others; 0 to omit none
  */
-public record ReadOptions(
-    boolean fillCache, long readaheadBytes, int entries, @Nullable KeyRange around, long afterTs) {
-  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, null, 0);
+public record ReadOptions(boolean fillCache, long readaheadBytes, int entries, long afterTs) {
+  public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, 0);
 
   public ReadOptions withFillCache(boolean fill) {
-    return new ReadOptions(fill, readaheadBytes, entries, around, afterTs);
+    return new ReadOptions(fill, readaheadBytes, entries, afterTs);
   }
 
   public ReadOptions withReadaheadBytes(long bytes) {
-    return new ReadOptions(fillCache, bytes, entries, around, afterTs);
+    return new ReadOptions(fillCache, bytes, entries, afterTs);
   }
 
   public ReadOptions withEntries(long count) {
     return new ReadOptions(
-        fillCache, readaheadBytes, (int) Math.min(count, Integer.MAX_VALUE), around, afterTs);
-  }
-
-  public ReadOptions withAround(KeyRange range) {
-    return new ReadOptions(fillCache, readaheadBytes, entries, range, afterTs);
+        fillCache, readaheadBytes, (int) Math.min(count, Integer.MAX_VALUE), afterTs);
   }
 
   public ReadOptions withAfterTs(long timestamp) {
-    return new ReadOptions(fillCache, readaheadBytes, entries, around, timestamp);
+    return new ReadOptions(fillCache, readaheadBytes, entries, timestamp);
   }
 }

@@ -181,7 +181,7 @@ class CacheOnlyReadsTest {
 
   /** Asks for enough entries that an ordinary forward scan uses the block reader. */
   private static List<String> scan(EngineSnapshot snapshot, int row, boolean forward) {
-    return scan(snapshot, row, forward, ReadOptions.DEFAULT.withEntries(SCAN_ROWS));
+    return scan(snapshot, row, forward, ReadOptions.DEFAULT.withEntries(ROWS));
   }
 
   private static List<String> scan(

@@ -1,7 +1,6 @@
 package io.rutile.store.read;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.engine.api.CachedRow;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DeadRanges;
@@ -109,13 +108,8 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
   @Override
   public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     DataRange range = clamp(lower, upper);
-    ReadOptions how =
-        options.entries() == 0
-            ? options
-            : options.withAround(
-                new KeyRange(DataKeys.of(image.start()), DataKeys.endOf(image.end())));
     return new RegionCursor(
-        data.inPlace(cf, range.lower, range.upper, how), this::onEntries, samplerOf(cf));
+        data.inPlace(cf, range.lower, range.upper, options), this::onEntries, samplerOf(cf));
   }
 
   /** The next lock may lie far beyond the last row of a scan. */

@@ -31,10 +31,8 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe; nothing blocks.
  */
 public final class Dispatcher {
-  /** The most keys or ranges that a short request asks for. */
+  /** The most keys, rows or ranges that a short request asks for. */
   public static final int SHORT_KEYS_MAX = Threshold.of(128);
-
-  private static final int SHORT_SCAN_ROWS_MAX = Threshold.of(64);
 
   /** A step of a request, which is told where it runs. */
   @FunctionalInterface
@@ -72,7 +70,7 @@ public final class Dispatcher {
    * reader, which only the pool may use.
    */
   public static boolean isShortScan(int limit) {
-    return Integer.compareUnsigned(limit, SHORT_SCAN_ROWS_MAX) <= 0;
+    return Integer.compareUnsigned(limit, SHORT_KEYS_MAX) <= 0;
   }
 
   public TaskPriority priorityOf(Context proto) {

@@ -1,7 +1,6 @@
 package io.rutile.engine.rocks.catalog;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.rocks.ffi.LevelFiles;
 import io.rutile.engine.rocks.ffi.LevelFiles.Sst;
@@ -14,9 +13,7 @@ import java.util.HashMap;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
-import java.util.OptionalLong;
 import java.util.concurrent.ConcurrentHashMap;
-import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.LongSupplier;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -33,8 +30,7 @@ import org.slf4j.LoggerFactory;
  * Answers all questions about a database's SST files, for size estimates, space reclamation and the
  * block reader: which files hold a range, and what is in each.
  *
- * <p>Files are immutable, so their facts are read once. Lists of files are kept until RocksDB's set
- * of files changes, because asking for one costs more than a short scan.
+ * <p>Files are immutable, so their facts are read once.
  *
  * <p>Thread-safe; called within the engine's gate.
  */
@@ -44,7 +40,6 @@ public final class SstCatalog {
   /** Enough for 4 TB in files of the default size; about 12 MB of heap. */
   private static final int MAX_FILES = Threshold.of(1 << 16);
 
-  private static final int MAX_LISTS = Threshold.of(4096);
   private static final int LAST_LEVEL = 6;
   private static final int PAGE_FILES = Threshold.of(256);
 
@@ -53,9 +48,6 @@ public final class SstCatalog {
 
   /** A file is uniform if no sample differs from its mean compression by this factor. */
   private static final double UNIFORM_FACTOR = 1.5;
-
-  /** Changes whenever a file or a memtable comes or goes. */
-  private static final String VERSION = "rocksdb.current-super-version-number";
 
   /**
    * The newest timestamp that was seen in a file.
@@ -81,16 +73,10 @@ public final class SstCatalog {
     T from(SstFileReader reader) throws RocksDBException, IOException;
   }
 
-  private record Place(int family, KeyRange range) {}
-
-  private record Listing(long version, List<LevelFiles> levels) {}
-
   private final Path directory;
   private final RocksDB database;
   private final Supplier<Options> readerOptions;
-  private final Map<Place, Listing> listings = new ConcurrentHashMap<>();
   private final Map<Integer, List<byte[]>> pageEnds = new ConcurrentHashMap<>();
-  private final AtomicLong invalidations = new AtomicLong();
 
   /** Least recently used first. Guarded by {@code this}. */
   private final LinkedHashMap<String, Facts> byName = new LinkedHashMap<>(16, 0.75f, true);
@@ -105,55 +91,17 @@ public final class SstCatalog {
   }
 
   /**
-   * The levels that have files in a range, newest first, no older than the current super version.
+   * The levels that have files in a range, newest first.
    *
    * @param upper empty for no bound
-   * @param around a range with frequent scans that contains this one; the list may cover all of it
    */
-  public List<LevelFiles> levels(
-      ColumnFamilyHandle family, byte[] lower, byte[] upper, @Nullable KeyRange around) {
-    // Read before the list, so that a list is never older than its version.
-    OptionalLong version = around == null ? OptionalLong.empty() : version(family);
-    if (around == null || version.isEmpty()) {
-      return list(family, lower, upper);
-    }
-    Place place = new Place(family.getID(), around);
-    Listing known = listings.get(place);
-    if (known != null && known.version == version.getAsLong()) {
-      return known.levels;
-    }
-    if (listings.size() >= MAX_LISTS) {
-      listings.clear();
-    }
-    List<LevelFiles> levels = list(family, around.start(), around.end());
-    listings.put(place, new Listing(version.getAsLong(), levels));
-    return levels;
-  }
-
-  /**
-   * Makes later calls of {@link #levels} list the files again. For a caller who has learned of a
-   * flush from the memtables' properties, which change before the super version does.
-   */
-  public void invalidateListings() {
-    invalidations.incrementAndGet();
-  }
-
-  /** Both terms only grow, so the sum changes whenever one does. */
-  private OptionalLong version(ColumnFamilyHandle family) {
-    try {
-      return OptionalLong.of(invalidations.get() + database.getLongProperty(family, VERSION));
-    } catch (RocksDBException e) {
-      return OptionalLong.empty();
-    }
-  }
-
-  private List<LevelFiles> list(ColumnFamilyHandle family, byte[] lower, byte[] upper) {
+  public List<LevelFiles> levels(ColumnFamilyHandle family, byte[] lower, byte[] upper) {
     return LevelFiles.in(database.getNativeHandle(), family.getNativeHandle(), lower, upper);
   }
 
   /** The files that overlap [start, end). */
   public List<Sst> files(ColumnFamilyHandle family, byte[] start, byte[] end) {
-    return list(family, start, end).stream()
+    return levels(family, start, end).stream()
         .flatMap(level -> level.files().stream())
         .filter(file -> file.overlaps(start, end))
         .toList();

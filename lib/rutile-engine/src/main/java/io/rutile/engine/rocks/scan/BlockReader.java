@@ -44,6 +44,10 @@ import org.rocksdb.Snapshot;
 public final class BlockReader implements AutoCloseable {
   private static final int FORMAT_VERSION = 5;
   private static final int RUNS_MAX = Threshold.of(8);
+
+  /** Starting a scan costs about as much as this many steps of the iterator. */
+  private static final int SHORT_SCAN_ENTRIES = Threshold.of(128);
+
   private static final CompletableFuture<Boolean> DISABLED =
       CompletableFuture.completedFuture(false);
 
@@ -65,8 +69,7 @@ public final class BlockReader implements AutoCloseable {
   /** A snapshot that is not released while a thread is inside the gate. */
   public record GuardedSnapshot(Snapshot snapshot, UseGate gate) {}
 
-  private record Family(
-      ColumnFamilyHandle handle, RangeTombstones tombstones, ScanBackoff backoff) {}
+  private record Family(ColumnFamilyHandle handle, RangeTombstones tombstones) {}
 
   private final RocksDB database;
   private final Map<Cf, Family> families = new EnumMap<>(Cf.class);
@@ -88,12 +91,7 @@ public final class BlockReader implements AutoCloseable {
     source
         .families()
         .forEach((cf, handle) ->
-            families.put(
-                cf,
-                new Family(
-                    handle,
-                    new RangeTombstones(cf, database, handle, catalog),
-                    new ScanBackoff())));
+            families.put(cf, new Family(handle, new RangeTombstones(cf, database, handle))));
     this.files = new SstFileCache(source);
     this.timestamps = new FileTimestamps(catalog, files);
   }
@@ -120,7 +118,7 @@ public final class BlockReader implements AutoCloseable {
 
   /** A cursor that always reads through the iterator. */
   public static InPlaceCursor iteratorOnly(GuardedIterator iterator) {
-    return new NativeCursor(iterator, from -> null);
+    return new NativeCursor(iterator, from -> null, null);
   }
 
   /**
@@ -135,8 +133,7 @@ public final class BlockReader implements AutoCloseable {
       byte[] lower,
       byte[] upper,
       ReadOptions how) {
-    Family family = families.get(cf);
-    if (family == null) {
+    if (!families.containsKey(cf)) {
       return iteratorOnly(iterator);
     }
     NativeCursor.BlockScans blocks =
@@ -151,8 +148,7 @@ public final class BlockReader implements AutoCloseable {
             at.gate.exit(slot);
           }
         };
-    boolean isLong = how.entries() >= NativeCursor.BLOCK_SCAN_MIN_ENTRIES;
-    return new NativeCursor(iterator, blocks, isLong ? lower : null, family.backoff);
+    return new NativeCursor(iterator, blocks, how.entries() > SHORT_SCAN_ENTRIES ? lower : null);
   }
 
   /**
@@ -195,7 +191,7 @@ public final class BlockReader implements AutoCloseable {
       org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
       with.add(reads);
       long sequence = snapshot.getSequenceNumber();
-      for (LevelFiles level : catalog.levels(family.handle, lower, upper, how.around())) {
+      for (LevelFiles level : catalog.levels(family.handle, lower, upper)) {
         for (List<String> overlapping : level.runs(lower, upper)) {
           List<String> names = timestamps.newerThan(how.afterTs(), overlapping);
           if (names.isEmpty()) {

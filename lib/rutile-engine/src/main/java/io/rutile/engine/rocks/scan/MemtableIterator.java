@@ -20,16 +20,9 @@ final class MemtableIterator extends SortedRun {
   /** The key, which RocksDB may have in a place that it uses for the next one. */
   private final OffHeapBuffer key = new OffHeapBuffer();
 
-  private long steps;
-
   MemtableIterator(RocksIterator iterator) {
     this.iterator = iterator;
     OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
-  }
-
-  /** How many entries it has shown. */
-  long steps() {
-    return steps;
   }
 
   void seekToFirst() {
@@ -56,7 +49,6 @@ final class MemtableIterator extends SortedRun {
     }
     valid = IteratorCalls.valid(iteratorPlace);
     if (valid) {
-      steps++;
       long found = IteratorCalls.key(iteratorPlace, lengthPlace);
       keyLength = (int) OffHeap.getLong(lengthPlace);
       keyAddress = key.reserve(keyLength);

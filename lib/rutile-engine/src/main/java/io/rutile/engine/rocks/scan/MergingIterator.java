@@ -38,7 +38,6 @@ final class MergingIterator implements AutoCloseable {
   private int common;
 
   private int ahead = FIRST_AHEAD;
-  private long steps;
 
   /** Entries of the last look ahead, and how many of them were taken. */
   private int shown;
@@ -73,7 +72,6 @@ final class MergingIterator implements AutoCloseable {
    * @throws FallbackException when RocksDB has to go on from {@link #resumeKey()}
    */
   boolean next() {
-    steps++;
     SortedRun run = current;
     while (run != null) {
       run.taken = true;
@@ -129,14 +127,8 @@ final class MergingIterator implements AutoCloseable {
         < 0;
   }
 
-  /** Whether more entries came from memtables than from files. */
-  boolean isMostlyFromMemtables() {
-    return runs.getFirst() instanceof MemtableIterator memtables && 2 * memtables.steps() > steps;
-  }
-
   void skip(EntriesAhead entries, int count) {
     used = count;
-    steps += count;
     current().skip(entries, count);
     common = ALWAYS_COMPARE;
   }

@@ -15,10 +15,10 @@ import org.rocksdb.AbstractRocksIterator;
  * Entries of a RocksDB iterator where RocksDB has them. Making, seeking and freeing go the way of
  * every other cursor; only steps and looks at entries, of which there are many, call the C API.
  *
- * <p>A scan that has taken many steps forward, or is known to be long enough, leaves the iterator
- * and reads the files' blocks itself, which is several times faster ({@link MergingIterator}).
- * Where it meets something that only RocksDB understands, it goes on with the iterator, and tries
- * again later.
+ * <p>A scan that has taken many steps forward, or is known to be long, leaves the iterator and
+ * reads the files' blocks itself, which is several times faster ({@link MergingIterator}). Where it
+ * meets something that only RocksDB understands, it goes on with the iterator, and tries again
+ * later.
  */
 final class NativeCursor extends InPlaceCursor {
   /** Begins a scan past the iterator. */
@@ -26,9 +26,6 @@ final class NativeCursor extends InPlaceCursor {
     /** A scan of what the cursor shows from that key on, or null when it cannot be. */
     @Nullable MergingIterator scan(byte[] from);
   }
-
-  /** To begin past the iterator costs as much as so many steps with it. */
-  static final int BLOCK_SCAN_MIN_ENTRIES = Threshold.of(32);
 
   private static final int NOBODY = -1;
 
@@ -41,7 +38,6 @@ final class NativeCursor extends InPlaceCursor {
   private final GuardedIterator cursor;
   private final BlockScans blocks;
   private final byte @Nullable [] startFrom;
-  private final @Nullable ScanBackoff backoff;
   private final AbstractRocksIterator<?> iterator;
   private final OffHeapBuffer scratch = new OffHeapBuffer();
 
@@ -58,23 +54,13 @@ final class NativeCursor extends InPlaceCursor {
   private int stepsBefore = STEPS_BEFORE;
   private int refusedSteps = STEPS_BEFORE;
 
-  NativeCursor(GuardedIterator cursor, BlockScans blocks) {
-    this(cursor, blocks, null, null);
-  }
-
   /**
    * @param startFrom the lower bound, if a scan from there is to begin past the iterator at once
-   * @param backoff whether such a start has paid off lately
    */
-  NativeCursor(
-      GuardedIterator cursor,
-      BlockScans blocks,
-      byte @Nullable [] startFrom,
-      @Nullable ScanBackoff backoff) {
+  NativeCursor(GuardedIterator cursor, BlockScans blocks, byte @Nullable [] startFrom) {
     this.cursor = cursor;
     this.blocks = blocks;
     this.startFrom = startFrom;
-    this.backoff = backoff;
     this.iterator = cursor.handle();
     OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
   }
@@ -113,12 +99,9 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public boolean seekToFirst() {
     beginMove();
-    if (startFrom != null && backoff != null && backoff.shouldTry()) {
-      MergingIterator begun = blocks.scan(startFrom);
-      if (begun != null) {
-        return begin(begun);
-      }
-      backoff.onWasted();
+    MergingIterator begun = startFrom == null ? null : blocks.scan(startFrom);
+    if (begun != null) {
+      return begin(begun);
     }
     iterator.seekToFirst();
     return settle();
@@ -166,9 +149,6 @@ final class NativeCursor extends InPlaceCursor {
     try {
       valid = merged.next();
     } catch (FallbackException e) {
-      if (backoff != null) {
-        backoff.onWasted();
-      }
       byte[] from = merged.resumeKey();
       endRuns();
       stepsBefore = STEPS_BEFORE;
@@ -278,22 +258,10 @@ final class NativeCursor extends InPlaceCursor {
     }
   }
 
-  private void endTry() {
-    if (runs == null || backoff == null) {
-      return;
-    }
-    if (runs.isMostlyFromMemtables()) {
-      backoff.onWasted();
-    } else {
-      backoff.onPaidOff();
-    }
-  }
-
   @Override
   public void close() {
     exit();
     valid = false;
-    endTry();
     runs = null;
     cursor.close();
     scratch.close();

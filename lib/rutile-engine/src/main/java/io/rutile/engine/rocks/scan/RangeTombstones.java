@@ -3,7 +3,6 @@ package io.rutile.engine.rocks.scan;
 import io.rutile.base.threshold.Threshold;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.batch.EncodedBatch;
-import io.rutile.engine.rocks.catalog.SstCatalog;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.List;
@@ -55,15 +54,13 @@ final class RangeTombstones {
   private final Cf cf;
   private final RocksDB database;
   private final ColumnFamilyHandle family;
-  private final SstCatalog catalog;
   private final ReplayedMemtable replayed;
   private final List<Tombstone> recorded = new ArrayList<>(); // guarded by this
 
-  RangeTombstones(Cf cf, RocksDB database, ColumnFamilyHandle family, SstCatalog catalog) {
+  RangeTombstones(Cf cf, RocksDB database, ColumnFamilyHandle family) {
     this.cf = cf;
     this.database = database;
     this.family = family;
-    this.catalog = catalog;
     this.replayed = new ReplayedMemtable(database, family);
   }
 
@@ -117,7 +114,6 @@ final class RangeTombstones {
     if (memtablesHaveDeletions()) {
       return false;
     }
-    catalog.invalidateListings(); // A cached one may lack the file that now has the tombstones.
     synchronized (this) {
       recorded.removeAll(written);
     }

@@ -3,17 +3,14 @@ package io.rutile.engine.rocks.scan;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.bytes.Bytes;
-import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.Numbers;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.DataFiles;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
-import io.rutile.engine.batch.EncodedBatch;
 import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import io.rutile.engine.rocks.catalog.SstCatalog;
-import io.rutile.engine.rocks.ffi.LevelFiles;
 import io.rutile.engine.rocks.ffi.RocksLibrary;
 import java.io.IOException;
 import java.nio.charset.StandardCharsets;
@@ -28,7 +25,6 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.rocksdb.BlockBasedTableConfig;
 import org.rocksdb.Cache;
-import org.rocksdb.ColumnFamilyHandle;
 import org.rocksdb.EnvOptions;
 import org.rocksdb.FlushOptions;
 import org.rocksdb.IngestExternalFileOptions;
@@ -101,26 +97,6 @@ class BlockReaderTest {
 
       reader.ingest(() -> assertThat(count(database, reader)).isEqualTo(DECLINED));
       assertThat(count(database, reader)).isEqualTo(KEYS + 1);
-    }
-  }
-
-  /** The super version stays the same here, as it does for a moment after a flush has committed. */
-  @Test
-  void filesAreListedAgainOnceARangeDeletionHasLeftTheMemtables() throws RocksDBException {
-    try (RocksDB database = RocksDB.open(options, directory.toString())) {
-      ColumnFamilyHandle family = database.getDefaultColumnFamily();
-      SstCatalog catalog = new SstCatalog(directory, database, Options::new);
-      RangeTombstones tombstones = new RangeTombstones(Cf.DEFAULT, database, family, catalog);
-      KeyRange range = new KeyRange(new byte[] {1}, new byte[] {2});
-      EncodedBatch deletion = new EncodedBatch();
-      deletion.deleteRange(Cf.DEFAULT, range.start(), range.end());
-      tombstones.record(deletion).forEach(RangeTombstones.Tombstone::markWritten);
-      List<LevelFiles> cached = catalog.levels(family, range.start(), range.end(), range);
-      assertThat(catalog.levels(family, range.start(), range.end(), range)).isSameAs(cached);
-
-      assertThat(tombstones.mayCover(range.start(), range.end())).isFalse();
-
-      assertThat(catalog.levels(family, range.start(), range.end(), range)).isNotSameAs(cached);
     }
   }
 

@@ -293,10 +293,7 @@ class MergingIteratorTest {
   /** A cursor that begins past the iterator shows the same, whether it can or not. */
   private void compareShortScan(
       String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
-    ReadOptions how =
-        ReadOptions.DEFAULT
-            .withEntries(NativeCursor.BLOCK_SCAN_MIN_ENTRIES)
-            .withAround(new KeyRange(new byte[] {0}, Bytes.EMPTY));
+    ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
         InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, how)) {
       cursor.hold();
