@@ -4,6 +4,10 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.operator.OperatorKind;
+import io.rutile.pd.schedule.operator.OperatorStep;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.RegionHeartbeatRequest;
@@ -21,20 +25,24 @@ class JointStateTest {
       new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", Map.of("replica-schedule-limit", 0))), 7);
 
   @BeforeEach
-  void enterJointState() {
+  void addRegions() {
     for (long id = 1; id <= 4; id++) {
       sim.addStore(id);
     }
     sim.addRegions(2, 1, 1, 2, 3);
     sim.runSeconds(2);
+  }
+
+  private void enterJointState(int demotedStore, List<Peer> pending) {
     Region.Builder joint = region().meta().toBuilder();
     joint.getPeersBuilder(1).setRole(PeerRole.IncomingVoter);
-    joint.getPeersBuilder(2).setRole(PeerRole.DemotingVoter);
+    joint.getPeersBuilder(demotedStore - 1).setRole(PeerRole.DemotingVoter);
     joint.getRegionEpochBuilder().setConfVer(joint.getRegionEpoch().getConfVer() + 2);
     sim.send(
         RegionHeartbeatRequest.newBuilder()
             .setRegion(joint)
             .setLeader(joint.getPeers(0))
+            .addAllPendingPeers(pending)
             .setTerm(region().term())
             .build());
     sim.loop.turn();
@@ -56,6 +64,7 @@ class JointStateTest {
   @ParameterizedTest
   @MethodSource("changes")
   void refusesOtherChanges(AdminOperators.Order order) {
+    enterJointState(3, List.of());
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), order))
         .isEqualTo("region 1 is in joint state; retry once it has left it");
     assertThat(sim.scheduling.operators().operator(2)).isNull();
@@ -63,17 +72,29 @@ class JointStateTest {
 
   @Test
   void leavesItWhileReplicaSchedulingIsPaused() {
+    enterJointState(3, List.of());
+    assertThat(sim.scheduling.operators().count(OperatorKind.REPAIR)).isZero();
     sim.runSeconds(5);
     assertThat(region().inJointState()).isFalse();
   }
 
   @Test
   void leavesItAfterAManualLeaderTransfer() {
+    enterJointState(3, List.of());
     var transfer = new AdminOperators.TransferLeader(1, 2);
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), transfer)).isNull();
     sim.runSeconds(5);
     assertThat(region().leaderStoreId()).isEqualTo(2);
     assertThat(region().inJointState()).isFalse();
+  }
+
+  @Test
+  void aDemotedLeaderPrefersASuccessorThatIsNotPending() {
+    enterJointState(1, List.of(region().meta().getPeers(1)));
+
+    Operator operator = Objects.requireNonNull(sim.scheduling.operators().operator(1));
+
+    assertThat(operator.steps()).startsWith(new OperatorStep.MoveLeader(1, 3, List.of(2L)));
   }
 
   private RegionInfo region() {

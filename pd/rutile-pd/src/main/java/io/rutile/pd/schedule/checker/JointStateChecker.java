@@ -9,12 +9,12 @@ import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import java.util.ArrayList;
+import java.util.Comparator;
 import java.util.List;
 
 /**
  * Ends a membership change that was left between its two steps. A leader that goes is followed by a
- * peer on a store that is fit to lead, or by any when there is none: the change has to end. It
- * moves no data and blocks all other changes, so no schedule limit delays it.
+ * healthy peer on a store that is fit to lead, or by any that accepts: the change has to end.
  */
 public final class JointStateChecker {
   private JointStateChecker() {}
@@ -25,8 +25,7 @@ public final class JointStateChecker {
     }
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();
-    long successor = 0;
-    boolean isFit = false;
+    List<Peer> staying = new ArrayList<>();
     boolean leaderGoes = false;
     for (Peer peer : region.peers()) {
       if (peer.getRole() == PeerRole.IncomingVoter) {
@@ -35,17 +34,25 @@ public final class JointStateChecker {
         demoted.add(peer);
         leaderGoes |= peer.getStoreId() == region.leaderStoreId();
       }
-      boolean stays = peer.getRole() == PeerRole.Voter || peer.getRole() == PeerRole.IncomingVoter;
-      if (stays && !isFit) {
-        isFit = planning.mayLead(region, peer.getStoreId());
-        successor = successor == 0 || isFit ? peer.getStoreId() : successor;
+      if (peer.getRole() == PeerRole.Voter || peer.getRole() == PeerRole.IncomingVoter) {
+        staying.add(peer);
       }
     }
     List<OperatorStep> steps = new ArrayList<>();
-    if (leaderGoes && successor != 0) {
-      steps.add(new OperatorStep.MoveLeader(region.leaderStoreId(), successor));
+    if (leaderGoes && !staying.isEmpty()) {
+      steps.add(handOver(planning, region, staying));
     }
     steps.add(new OperatorStep.LeaveJoint(promoted, demoted));
-    return Proposal.of(new Operator("leave-joint-state", OperatorKind.REPAIR, region, steps));
+    return Proposal.of(new Operator("leave-joint-state", OperatorKind.LEAVE_JOINT, region, steps));
+  }
+
+  private static OperatorStep handOver(Planning planning, RegionInfo region, List<Peer> staying) {
+    Comparator<Peer> bestFirst =
+        Comparator.comparing(
+                (Peer peer) -> region.isPending(peer.getId()) || region.isDown(peer.getId()))
+            .thenComparing(peer -> !planning.mayLead(region, peer.getStoreId()));
+    List<Long> stores = staying.stream().sorted(bestFirst).map(Peer::getStoreId).toList();
+    return new OperatorStep.MoveLeader(
+        region.leaderStoreId(), stores.getFirst(), stores.subList(1, stores.size()));
   }
 }

@@ -108,7 +108,7 @@ public final class OperatorController {
   public boolean isAllowed(OperatorKind kind, ScheduleConfig config) {
     long limit =
         switch (kind) {
-          case ADMIN, SPLIT -> Long.MAX_VALUE;
+          case ADMIN, LEAVE_JOINT, SPLIT -> Long.MAX_VALUE;
           case MERGE -> config.mergeScheduleLimit();
           case REPLICA, REPAIR -> config.replicaScheduleLimit();
           case HOT_REGION -> config.hotRegionScheduleLimit();

@@ -1,9 +1,11 @@
 package io.rutile.pd.schedule.operator;
 
-/** Why an operator exists; each kind but the administrator's has a limit of its own. */
+/** Why an operator exists; most kinds have a limit of their own. */
 public enum OperatorKind {
   ADMIN("admin"),
   REPAIR("repair"),
+  /** Leaves an interrupted joint state. It moves no data, and blocks all other changes. */
+  LEAVE_JOINT("replica"),
   MERGE("merge"),
   REPLICA("replica"),
   SPLIT("split"),
@@ -19,7 +21,7 @@ public enum OperatorKind {
 
   /** Whether it replaces a running operator, and starts regardless of limits. */
   public boolean isUrgent() {
-    return this == ADMIN || this == REPAIR;
+    return this == ADMIN || this == REPAIR || this == LEAVE_JOINT;
   }
 
   public String wireName() {
