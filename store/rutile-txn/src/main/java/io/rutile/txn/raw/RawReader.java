@@ -22,6 +22,9 @@ final class RawReader {
   /** Entries of a scan between two pauses. */
   private static final int ENTRIES_HELD = Threshold.of(512);
 
+  /** Copying this many bytes costs about as much as a step. */
+  private static final int BYTES_PER_STEP = 1024;
+
   private final RawFormat format;
   private final RegionSnapshot snapshot;
   private final Cf cf;
@@ -119,7 +122,7 @@ final class RawReader {
           byte[] key = format.encodedKeyOf(cursor.key());
           boolean older = format.versioned() && Arrays.equals(key, previous);
           previous = key;
-          found += !older && show(key, cursor.value(), keyOnly, sink) ? 1 : 0;
+          found += !older && show(key, copyValue(cursor), keyOnly, sink) ? 1 : 0;
         }
         if (found == limit) {
           break;
@@ -127,6 +130,12 @@ final class RawReader {
         pause(cursor);
       }
     }
+  }
+
+  /** The copy is charged, because a value that is not returned counts against no memory limit. */
+  private static byte[] copyValue(InPlaceCursor cursor) {
+    cursor.charge(cursor.valueLength() / BYTES_PER_STEP);
+    return cursor.value();
   }
 
   /** Charges the request for one entry, and briefly releases the engine every few hundred. */
@@ -155,10 +164,10 @@ final class RawReader {
       boolean valid = cursor.seekToLast();
       while (valid && found < limit) {
         byte[] key = format.encodedKeyOf(cursor.key());
-        byte[] stored = cursor.value();
+        byte[] stored = copyValue(cursor);
         valid = cursor.prev();
         while (valid && format.versioned() && isVersionOf(cursor, key)) {
-          stored = cursor.value();
+          stored = copyValue(cursor);
           valid = cursor.prev();
           pause(cursor);
         }

@@ -25,6 +25,8 @@ import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
+import io.rutile.proto.kvrpcpb.RawPutRequest;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
 import io.rutile.proto.kvrpcpb.ScanRequest;
 import io.rutile.proto.kvrpcpb.ScanResponse;
 import io.rutile.txn.deadlock.DeadlockTransport;
@@ -130,6 +132,24 @@ class InlineReadTest {
     commit(Op.Put, keys(10_000, 10_001), VALUE, 20);
 
     assertThat(onPool(() -> scan(1)).getPairsCount()).isEqualTo(1);
+  }
+
+  @Test
+  void aKeyOnlyScanThatCopiesLargeValuesExceedsItsBudget() {
+    RawPutRequest.Builder put =
+        RawPutRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setValue(ByteString.copyFrom(new byte[400 << 10]));
+    for (ByteString key : keys(0, 20)) {
+      settle(storage.raw().put(put.setKey(key).build()));
+    }
+    RawScanRequest.Builder scan =
+        RawScanRequest.newBuilder().setContext(CONTEXT).setKeyOnly(true).setReverse(true);
+
+    assertThat(inline(() -> storage.raw().scan(scan.setLimit(2).build())).getKvsCount())
+        .isEqualTo(2);
+    assertThat(onPool(() -> storage.raw().scan(scan.setLimit(20).build())).getKvsCount())
+        .isEqualTo(20);
   }
 
   @Test

@@ -118,7 +118,7 @@ public final class BlockReader implements AutoCloseable {
 
   /** A cursor that always reads through the iterator. */
   public static InPlaceCursor iteratorOnly(GuardedIterator iterator) {
-    return new NativeCursor(iterator, from -> null, null);
+    return new NativeCursor(iterator, (_, _) -> null, null);
   }
 
   /**
@@ -137,13 +137,13 @@ public final class BlockReader implements AutoCloseable {
       return iteratorOnly(iterator);
     }
     NativeCursor.BlockScans blocks =
-        from -> {
+        (from, skippedMax) -> {
           int slot = at.gate.tryEnter();
           if (slot < 0) {
             return null;
           }
           try {
-            return scan(cf, from, upper, how, at.snapshot);
+            return scan(cf, from, upper, how, at.snapshot, skippedMax);
           } finally {
             at.gate.exit(slot);
           }
@@ -175,9 +175,10 @@ public final class BlockReader implements AutoCloseable {
    * snapshot.
    *
    * @param upper empty for no bound
+   * @param skippedMax the most hidden memtable entries in a row; the scan falls back at more
    */
   @Nullable MergingIterator scan(
-      Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot) {
+      Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot, int skippedMax) {
     Family family = families.get(cf);
     if (family == null || !usable.join() || family.tombstones.mayCover(lower, upper)) {
       return null;
@@ -185,7 +186,8 @@ public final class BlockReader implements AutoCloseable {
     List<SortedRun> runs = new ArrayList<>();
     List<AutoCloseable> with = new ArrayList<>();
     try {
-      MemtableIterator memtables = memtables(family.handle, lower, upper, snapshot, with);
+      MemtableIterator memtables =
+          memtables(family.handle, lower, upper, snapshot, skippedMax, with);
       runs.add(memtables);
       memtables.seekToFirst();
       org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
@@ -222,10 +224,12 @@ public final class BlockReader implements AutoCloseable {
       byte[] lower,
       byte[] upper,
       Snapshot snapshot,
+      int skippedMax,
       List<AutoCloseable> with) {
     org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
     with.add(reads);
     reads.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
+    reads.setMaxSkippableInternalKeys(skippedMax);
     Slice from = new Slice(lower);
     with.add(from);
     reads.setIterateLowerBound(from);

@@ -47,8 +47,8 @@ final class MemtableIterator extends SortedRun {
     if (SkippedDeletions.count() != deletionsBefore) {
       throw new FallbackException("a memtable contains a tombstone");
     }
-    valid = IteratorCalls.valid(iteratorPlace);
-    if (valid) {
+    boolean isOnEntry = IteratorCalls.valid(iteratorPlace);
+    if (isOnEntry) {
       long found = IteratorCalls.key(iteratorPlace, lengthPlace);
       keyLength = (int) OffHeap.getLong(lengthPlace);
       keyAddress = key.reserve(keyLength);
@@ -60,9 +60,13 @@ final class MemtableIterator extends SortedRun {
       try {
         iterator.status();
       } catch (RocksDBException e) {
+        if (RocksErrors.isIncomplete(e)) {
+          throw new FallbackException("a memtable has too many hidden entries in a row");
+        }
         throw RocksErrors.translate("failed to scan memtables", e);
       }
     }
+    valid = isOnEntry; // Not before: a fallback resumes from the last entry.
     return valid;
   }
 

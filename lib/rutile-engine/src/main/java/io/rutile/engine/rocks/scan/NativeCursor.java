@@ -23,8 +23,13 @@ import org.rocksdb.AbstractRocksIterator;
 final class NativeCursor extends InPlaceCursor {
   /** Begins a scan past the iterator. */
   interface BlockScans {
-    /** A scan of what the cursor shows from that key on, or null when it cannot be. */
-    @Nullable MergingIterator scan(byte[] from);
+    /**
+     * A scan of what the cursor shows from that key on, or null when it cannot be.
+     *
+     * @param skippedMax the most hidden memtable entries in a row that it may pass. They can lie
+     *     far beyond the rows that are wanted, so the limit grows only with the work done.
+     */
+    @Nullable MergingIterator scan(byte[] from, int skippedMax);
   }
 
   private static final int NOBODY = -1;
@@ -99,7 +104,7 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   public boolean seekToFirst() {
     beginMove();
-    MergingIterator begun = startFrom == null ? null : blocks.scan(startFrom);
+    MergingIterator begun = startFrom == null ? null : blocks.scan(startFrom, refusedSteps);
     if (begun != null) {
       return begin(begun);
     }
@@ -123,7 +128,7 @@ final class NativeCursor extends InPlaceCursor {
     }
     if (--stepsBefore <= 0) {
       byte[] from = Arrays.copyOf(key(), keyLength + 1);
-      MergingIterator begun = blocks.scan(from);
+      MergingIterator begun = blocks.scan(from, refusedSteps);
       if (begun != null) {
         return begin(begun);
       }
@@ -135,8 +140,8 @@ final class NativeCursor extends InPlaceCursor {
   }
 
   /** The block reader's view from that key on, or null if it declines. For tests. */
-  @Nullable MergingIterator scanBlocks(byte[] from) {
-    return blocks.scan(from);
+  @Nullable MergingIterator scanBlocks(byte[] from, int skippedMax) {
+    return blocks.scan(from, skippedMax);
   }
 
   private boolean begin(MergingIterator begun) {

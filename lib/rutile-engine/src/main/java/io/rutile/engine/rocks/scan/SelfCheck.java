@@ -166,7 +166,13 @@ final class SelfCheck {
     try (RocksIterator expected = database.newIterator();
         EntriesAhead ahead = new EntriesAhead();
         MergingIterator scan =
-            reader.scan(Cf.DEFAULT, new byte[1], Bytes.EMPTY, ReadOptions.DEFAULT, snapshot)) {
+            reader.scan(
+                Cf.DEFAULT,
+                new byte[1],
+                Bytes.EMPTY,
+                ReadOptions.DEFAULT,
+                snapshot,
+                Integer.MAX_VALUE)) {
       if (scan == null) {
         return false;
       }

@@ -171,7 +171,7 @@ class BlockReaderTest {
   private static int count(RocksDB database, BlockReader reader) {
     Snapshot snapshot = database.getSnapshot();
     try (MergingIterator scan =
-        reader.scan(Cf.DEFAULT, new byte[1], Bytes.EMPTY, ReadOptions.DEFAULT, snapshot)) {
+        reader.scan(Cf.DEFAULT, new byte[1], Bytes.EMPTY, ReadOptions.DEFAULT, snapshot, KEYS)) {
       if (scan == null) {
         return DECLINED;
       }

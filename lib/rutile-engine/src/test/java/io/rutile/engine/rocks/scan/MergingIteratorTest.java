@@ -13,6 +13,7 @@ import io.rutile.engine.api.EngineIterator;
 import io.rutile.engine.api.EngineSnapshot;
 import io.rutile.engine.api.EntriesAhead;
 import io.rutile.engine.api.InPlaceCursor;
+import io.rutile.engine.api.ReadCounters;
 import io.rutile.engine.api.ReadOptions;
 import io.rutile.engine.api.SstWriter;
 import io.rutile.engine.api.WriteBatch;
@@ -33,6 +34,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /** What is read past RocksDB's iterator must be what the iterator shows, or stop in time. */
@@ -151,6 +153,58 @@ class MergingIteratorTest {
     }
   }
 
+  @ParameterizedTest
+  @ValueSource(ints = {256, 1000})
+  void aScanDoesNotWalkTheTombstonesBeyondItsRows(int rows) {
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      writeSmall(engine, IntStream.range(0, 2000));
+      engine.flush();
+      WriteBatch deletes = engine.newWriteBatch();
+      IntStream.range(2000, 12_000)
+          .forEach(key -> deletes.delete(Cf.WRITE, Numbers.longBytes(key)));
+      engine.write(deletes, false);
+      ReadCounters before = engine.readCounters();
+
+      assertLongScanReads(engine, rows, () -> {});
+
+      assertThat(engine.readCounters().since(before).deletesSkipped()).isBetween(1L, 3L * rows);
+    }
+  }
+
+  /** Rows below {@code flushed} and the last one are in a file, and the others in the memtable. */
+  @ParameterizedTest
+  @CsvSource({"0, false", "0, true", "5, true", "1000, true"})
+  void rowsBehindALongRunOfNewerEntriesAreNotLost(int flushed, boolean hasFile) {
+    int rows = 2000;
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      writeSmall(engine, IntStream.concat(IntStream.range(0, flushed), IntStream.of(rows - 1)));
+      if (hasFile) {
+        engine.flush();
+      }
+      writeSmall(engine, IntStream.range(flushed, rows - 1));
+      WriteBatch newer = engine.newWriteBatch();
+      for (int i = 0; i < 600; i++) {
+        newer.put(Cf.WRITE, Bytes.concat(Numbers.longBytes(10), Numbers.longBytes(i)), new byte[1]);
+      }
+
+      assertLongScanReads(engine, rows, () -> engine.write(newer, false));
+    }
+  }
+
+  private static void assertLongScanReads(RocksKvEngine engine, int rows, Runnable afterSnapshot) {
+    ReadOptions how = ReadOptions.DEFAULT.withEntries(rows);
+    try (EngineSnapshot snapshot = engine.snapshot();
+        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, how)) {
+      afterSnapshot.run();
+      cursor.hold();
+      for (int row = 0; row < rows; row++) {
+        assertThat(row == 0 ? cursor.seekToFirst() : cursor.next()).isTrue();
+        assertThat(cursor.key()).isEqualTo(Numbers.longBytes(row));
+      }
+      cursor.release();
+    }
+  }
+
   @Test
   void aReaderWhoTakesNothingIsShownLittle() {
     int entries = 5000;
@@ -196,8 +250,13 @@ class MergingIteratorTest {
 
   private static @Nullable MergingIterator scanBlocks(
       EngineSnapshot snapshot, byte[] lower, byte[] upper) {
+    return scanBlocks(snapshot, lower, upper, Integer.MAX_VALUE);
+  }
+
+  private static @Nullable MergingIterator scanBlocks(
+      EngineSnapshot snapshot, byte[] lower, byte[] upper, int skippedMax) {
     try (InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, ReadOptions.DEFAULT)) {
-      return ((NativeCursor) cursor).scanBlocks(lower);
+      return ((NativeCursor) cursor).scanBlocks(lower, skippedMax);
     }
   }
 
@@ -260,7 +319,7 @@ class MergingIteratorTest {
     }
     compareShortScan(at, snapshot, lower, upper, random.nextInt(1, 200));
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
-        MergingIterator merged = scanBlocks(snapshot, lower, upper)) {
+        MergingIterator merged = scanBlocks(snapshot, lower, upper, 1 << random.nextInt(10))) {
       if (merged == null) {
         return;
       }
