@@ -175,7 +175,7 @@ public final class BlockReader implements AutoCloseable {
    * snapshot.
    *
    * @param upper empty for no bound
-   * @param skippedMax the most hidden memtable entries in a row; the scan falls back at more
+   * @param skippedMax the most hidden entries in a row; the scan falls back at more
    */
   @Nullable MergingIterator scan(
       Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot, int skippedMax) {
@@ -192,6 +192,7 @@ public final class BlockReader implements AutoCloseable {
       memtables.seekToFirst();
       org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
       with.add(reads);
+      reads.setMaxSkippableInternalKeys(skippedMax);
       long sequence = snapshot.getSequenceNumber();
       for (LevelFiles level : catalog.levels(family.handle, lower, upper)) {
         for (List<String> overlapping : level.runs(lower, upper)) {

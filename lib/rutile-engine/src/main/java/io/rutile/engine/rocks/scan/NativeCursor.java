@@ -26,8 +26,8 @@ final class NativeCursor extends InPlaceCursor {
     /**
      * A scan of what the cursor shows from that key on, or null when it cannot be.
      *
-     * @param skippedMax the most hidden memtable entries in a row that it may pass. They can lie
-     *     far beyond the rows that are wanted, so the limit grows only with the work done.
+     * @param skippedMax the most hidden entries in a row that it may pass. They can lie far beyond
+     *     the rows that are wanted, so the limit grows only with the work done.
      */
     @Nullable MergingIterator scan(byte[] from, int skippedMax);
   }

@@ -360,6 +360,9 @@ final class SstBlockIterator extends SortedRun {
     try {
       iterator().status();
     } catch (RocksDBException e) {
+      if (RocksErrors.isIncomplete(e)) {
+        throw new FallbackException("an SST file has too many hidden entries in a row");
+      }
       throw RocksErrors.translate("failed to scan SST files", e);
     }
   }

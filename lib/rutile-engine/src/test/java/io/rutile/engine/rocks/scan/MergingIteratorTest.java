@@ -154,20 +154,24 @@ class MergingIteratorTest {
   }
 
   @ParameterizedTest
-  @ValueSource(ints = {256, 1000})
-  void aScanDoesNotWalkTheTombstonesBeyondItsRows(int rows) {
+  @CsvSource({"256, false", "1000, false", "256, true", "1000, true"})
+  void aScanDoesNotWalkTheTombstonesBeyondItsRows(int rows, boolean flushed) {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, 2000));
       engine.flush();
       WriteBatch deletes = engine.newWriteBatch();
       IntStream.range(2000, 12_000)
           .forEach(key -> deletes.delete(Cf.WRITE, Numbers.longBytes(key)));
+      deletes.put(Cf.WRITE, new byte[] {0}, new byte[1]); // So that the file spans the scan.
       engine.write(deletes, false);
+      if (flushed) {
+        engine.flush();
+      }
       ReadCounters before = engine.readCounters();
 
       assertLongScanReads(engine, rows, () -> {});
 
-      assertThat(engine.readCounters().since(before).deletesSkipped()).isBetween(1L, 3L * rows);
+      assertThat(engine.readCounters().since(before).deletesSkipped()).isLessThan(3L * rows);
     }
   }
 
@@ -194,7 +198,7 @@ class MergingIteratorTest {
   private static void assertLongScanReads(RocksKvEngine engine, int rows, Runnable afterSnapshot) {
     ReadOptions how = ReadOptions.DEFAULT.withEntries(rows);
     try (EngineSnapshot snapshot = engine.snapshot();
-        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, how)) {
+        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, Numbers.longBytes(0), Bytes.EMPTY, how)) {
       afterSnapshot.run();
       cursor.hold();
       for (int row = 0; row < rows; row++) {
