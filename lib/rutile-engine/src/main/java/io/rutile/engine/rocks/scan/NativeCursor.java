@@ -156,7 +156,7 @@ final class NativeCursor extends InPlaceCursor {
     } catch (FallbackException e) {
       byte[] from = merged.resumeKey();
       endRuns();
-      stepsBefore = STEPS_BEFORE;
+      stepsBefore = refusedSteps;
       iterator.seek(from);
       return settle();
     }
@@ -211,14 +211,14 @@ final class NativeCursor extends InPlaceCursor {
       }
     }
     IteratorCalls.prev(iteratorPlace);
-    stepsBefore = STEPS_BEFORE;
+    stepsBefore = refusedSteps;
     return settle();
   }
 
   private void beginMove() {
     requireHeld();
     endRuns();
-    stepsBefore = STEPS_BEFORE;
+    stepsBefore = refusedSteps;
   }
 
   private void endRuns() {

@@ -175,6 +175,32 @@ class MergingIteratorTest {
     }
   }
 
+  @Test
+  void seeksDoNotMakeAScanWalkMoreTombstones() {
+    int rows = 6000;
+    try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
+      writeSmall(engine, IntStream.range(0, rows));
+      engine.flush();
+      WriteBatch deletes = engine.newWriteBatch();
+      IntStream.range(rows, 3 * rows)
+          .forEach(key -> deletes.delete(Cf.WRITE, Numbers.longBytes(key)));
+      engine.write(deletes, false);
+      ReadCounters before = engine.readCounters();
+
+      try (EngineSnapshot snapshot = engine.snapshot();
+          InPlaceCursor cursor =
+              snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, ReadOptions.DEFAULT)) {
+        cursor.hold();
+        for (int row = 0; row < rows; row++) {
+          assertThat(row % 600 == 0 ? cursor.seek(Numbers.longBytes(row)) : cursor.next()).isTrue();
+        }
+        cursor.release();
+      }
+
+      assertThat(engine.readCounters().since(before).deletesSkipped()).isLessThan(rows);
+    }
+  }
+
   /** Rows below {@code flushed} and the last one are in a file, and the others in the memtable. */
   @ParameterizedTest
   @CsvSource({"0, false", "0, true", "5, true", "1000, true"})
