@@ -17,6 +17,7 @@ STORE_CONFIG = """storage.reserve-space = "0MB"
 storage.reserve-raft-space = "0MB"
 storage.block-cache.capacity = "1024MB"
 rocksdb.max-open-files = 4096
+raftdb.max-open-files = 4096
 """
 
 
