@@ -34,6 +34,20 @@ class OltpBenchTest {
   }
 
   @Test
+  @Tag("night")
+  void aFailureNamesItsCluster(@TempDir Path directory) {
+    CommandRun run;
+    try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
+      run =
+          CommandRun.of(
+              "bench", "oltp", "point_select", "--no-load", "--pd", "empty=" + cluster.endpoint());
+    }
+
+    assertThat(run.exitCode()).isEqualTo(1);
+    assertThat(run.err()).startsWith("rutile: cluster empty: ");
+  }
+
+  @Test
   void aRunWithoutAClusterSaysHowToNameOne() {
     CommandRun run = CommandRun.of("bench", "oltp");
 

@@ -1,6 +1,7 @@
 package io.rutile.bench.oltp;
 
 import io.rutile.base.error.ErrorCategory;
+import io.rutile.base.error.RutileException;
 import io.rutile.bench.error.BenchException;
 import io.rutile.bench.flags.Seconds;
 import io.rutile.bench.oltp.Contender.Round;
@@ -253,9 +254,19 @@ public final class OltpBench implements Callable<Integer> {
     try (ExecutorService executor = Executors.newVirtualThreadPerTaskExecutor()) {
       List<CompletableFuture<T>> results =
           contenders.stream()
-              .map(each -> CompletableFuture.supplyAsync(() -> work.apply(each), executor))
+              .map(each -> CompletableFuture.supplyAsync(() -> apply(work, each), executor))
               .toList();
       return results.stream().map(Futures::await).toList();
+    }
+  }
+
+  /** A failure names its cluster, since Rutile's errors read like TiKV's. */
+  private static <T> T apply(Function<Contender, T> work, Contender contender) {
+    try {
+      return work.apply(contender);
+    } catch (RutileException e) {
+      throw new BenchException(
+          e.category(), "cluster " + contender.name() + ": " + e.getMessage(), e);
     }
   }
 
