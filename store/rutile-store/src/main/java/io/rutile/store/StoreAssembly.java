@@ -117,6 +117,7 @@ public record StoreAssembly(
             storeId,
             options.seed(),
             election.livenessTimeout(),
+            election.storeLivenessMaxTimeout(),
             election.baseTick().multipliedBy(election.noticeTicks())),
         options.clock());
   }

@@ -380,6 +380,101 @@ class FailoverTest {
   }
 
   @Test
+  void aStoreThatKeepsStallingLosesItsLeadersOnlyOnce() {
+    start(3, DEFAULTS);
+    stall(0, 2 * SECOND);
+    assertThat(leader()).isNotZero();
+    CompletableFuture<Void> first = cluster.store(1).leaveLeadership().toCompletableFuture();
+    CompletableFuture<Void> second = cluster.store(2).leaveLeadership().toCompletableFuture();
+    await(() -> first.isDone() && second.isDone() && leader() == 0, 5 * SECOND);
+    long term = term();
+    for (int i = 0; i < 60; i++) {
+      stall(0, 2 * SECOND);
+    }
+    assertStableLeader(term);
+  }
+
+  @Test
+  void aNearMissDelaysTheNextFailover() {
+    start(3, DEFAULTS);
+    stall(0, 800 * MILLI);
+    stall(0, 1_400 * MILLI);
+    assertThat(leader()).isZero();
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isBetween(2_500 * MILLI, 4 * SECOND);
+  }
+
+  @Test
+  void failoverIsFastAgainTwoMinutesAfterAStall() {
+    start(3, DEFAULTS);
+    stall(0, 800 * MILLI);
+    cluster.runNanos(2 * 60 * SECOND);
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+  }
+
+  @Test
+  void aMaxTimeoutOfZeroKeepsFailoverFast() {
+    start(3, DEFAULTS.with("raftstore.store-liveness-max-timeout", "0s"));
+    stall(0, 800 * MILLI);
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+  }
+
+  @Test
+  void neitherARestartNorALongOutageExtendsTheTimeout() {
+    start(3, DEFAULTS);
+    stall(1, 3 * SECOND);
+    cluster.crash(1);
+    cluster.runNanos(3 * SECOND);
+    cluster.start(1);
+    stall(2, 20 * SECOND);
+    others(cluster::crash);
+    cluster.runNanos(FAILOVER_NANOS);
+    assertThat(cluster.store(0).liveness().view().downStores()).hasSize(2);
+  }
+
+  @Test
+  void aStoreThatReturnsBeforeTheElectionKeepsItsLeader() {
+    hibernate();
+    long term = term();
+    others(i -> cluster.latency(i).stall("store-loop"));
+    cluster.latency(0).stall("store-loop");
+    stall(0, 2 * SECOND);
+    others(i -> cluster.latency(i).resume("store-loop"));
+    cluster.runNanos(2 * SECOND);
+    cluster.latency(0).resume("store-loop");
+    assertStableLeader(term);
+  }
+
+  @Test
+  void aLeaderThatSteppedDownForNothingCampaignsAsSoonAsAClientAsks() {
+    hibernate();
+    RegionHeartbeatRequest old = where(cluster, "a");
+    others(i -> cluster.latency(i).stall("store-loop"));
+    isolate(cluster, 0);
+    await(() -> leaders(0) == 0, FAILOVER_NANOS);
+    cluster.network().heal();
+    await(() -> cluster.store(0).liveness().view().downStores().isEmpty(), SECOND);
+    cluster.runNanos(20 * MILLI);
+    others(i -> cluster.latency(i).resume("store-loop"));
+    cluster.runNanos(20 * MILLI);
+    CompletableFuture<?> read =
+        cluster.store(0).snapshot(SimClient.context(old), ReadGuard.LEADER).toCompletableFuture();
+    assertThat(nanosToNextLeader()).isLessThan(100 * MILLI);
+    assertThat(leader()).isZero();
+    assertThat(read).isCompletedExceptionally();
+  }
+
+  /** Pauses a store, and then gives it a second to be heard again. */
+  private void stall(int store, long nanos) {
+    cluster.pause(store);
+    cluster.runNanos(nanos);
+    cluster.resume(store);
+    cluster.runNanos(SECOND);
+  }
+
+  @Test
   void oneBrokenLinkCausesNoElection() {
     start(3, DEFAULTS);
     long term = term();

@@ -16,8 +16,11 @@ final class GrantedSupport {
   private @Nullable SupportGrant grant;
   private long promisedAt;
   private long promisedNanos;
-  private boolean everWithdrawn;
-  private long withdrawnAt;
+
+  /** The request whose support was last withdrawn; null once that process has support again. */
+  private @Nullable SupportRequest lost;
+
+  private long lostAt;
 
   GrantedSupport(RunningTime time, SupportEpochs epochs) {
     this.time = time;
@@ -42,6 +45,9 @@ final class GrantedSupport {
     if (grant != null && grant.getRequest().getIncarnation() != request.getIncarnation()) {
       return;
     }
+    if (lost != null && lost.getIncarnation() == request.getIncarnation()) {
+      lost = null;
+    }
     long epoch = grant == null ? epochs.next() : grant.getEpoch();
     grant = SupportGrant.newBuilder().setEpoch(epoch).setRequest(request).build();
     promisedAt = time.now();
@@ -50,23 +56,27 @@ final class GrantedSupport {
 
   void onReleased(long epoch) {
     if (grant != null && grant.getEpoch() == epoch) {
-      withdraw();
+      withdraw(grant);
     }
   }
 
-  void tick() {
-    if (grant != null && time.hasPassed(promisedAt, promisedNanos)) {
-      withdraw();
+  /**
+   * @param patienceNanos how long to wait for the next request, if that is longer than the promise
+   */
+  void tick(long patienceNanos) {
+    if (grant != null && time.hasPassed(promisedAt, Math.max(promisedNanos, patienceNanos))) {
+      withdraw(grant);
     }
   }
 
-  private void withdraw() {
+  private void withdraw(SupportGrant last) {
     grant = null;
-    everWithdrawn = true;
-    withdrawnAt = time.now();
+    lost = last.getRequest();
+    lostAt = time.now();
   }
 
-  boolean wasWithdrawnWithin(long nanos) {
-    return everWithdrawn && !time.hasPassed(withdrawnAt, nanos);
+  /** Whether a process has lost its support that recently, and has not regained it. */
+  boolean wasLostWithin(long nanos) {
+    return lost != null && !time.hasPassed(lostAt, nanos);
   }
 }

@@ -25,21 +25,28 @@ final class Neighbor {
   private final long ownTimeoutNanos;
   private final GrantedSupport granted;
   private final HeldSupport held;
+  private final Patience patience;
   private long timeoutNanos;
   private long heardAt;
   private long renewedAt;
   private long renewedNanos;
+  private long incarnation;
+
+  /** Whether the neighbor's current process has answered, so that a silence is not its restart. */
+  private boolean answered;
+
   private boolean legacy;
   private boolean unfit;
   private List<Long> suspects = List.of();
 
-  Neighbor(Clock clock, RunningTime time, long timeoutNanos, SupportEpochs epochs) {
+  Neighbor(Clock clock, RunningTime time, StoreLiveness.Identity self, SupportEpochs epochs) {
     this.clock = clock;
     this.time = time;
-    this.ownTimeoutNanos = timeoutNanos;
-    this.timeoutNanos = timeoutNanos;
+    this.ownTimeoutNanos = self.timeout().toNanos();
+    this.timeoutNanos = ownTimeoutNanos;
     this.granted = new GrantedSupport(time, epochs);
     this.held = new HeldSupport(epochs.incarnation(), clock.monotonicNanos());
+    this.patience = new Patience(time, self.maxTimeout());
     this.heardAt = time.now();
     noteRenewal();
   }
@@ -54,14 +61,27 @@ final class Neighbor {
     suspects = heartbeat.getSuspectedStoreIdsList();
     granted.onReleased(heartbeat.getReleasedEpoch());
     if (heartbeat.hasRequest()) {
+      noteIncarnation(heartbeat.getRequest().getIncarnation());
       granted.onRequest(heartbeat.getRequest(), timeoutNanos);
     }
     if (standingDown) {
       noteRenewal(); // no grant is expected, so being heard is enough not to be down
     } else if (heartbeat.hasGrant()
         && held.onGrant(heartbeat.getGrant(), clock.monotonicNanos(), timeoutNanos)) {
+      if (answered) {
+        patience.onAnswer(time.now() - renewedAt);
+      }
+      answered = true;
       legacy = false;
       noteRenewal();
+    }
+  }
+
+  private void noteIncarnation(long sender) {
+    if (sender != incarnation) {
+      incarnation = sender;
+      answered = false;
+      patience.reset();
     }
   }
 
@@ -77,10 +97,15 @@ final class Neighbor {
   }
 
   void tick() {
-    granted.tick();
-    if (time.hasPassed(renewedAt, timeoutNanos)) {
+    patience.tick();
+    granted.tick(patience.nanos());
+    if (isOverdue(renewedAt)) {
       release();
     }
+  }
+
+  private boolean isOverdue(long since) {
+    return time.hasPassed(since, Math.max(timeoutNanos, patience.nanos()));
   }
 
   void release() {
@@ -94,18 +119,21 @@ final class Neighbor {
     if (legacy) {
       return State.LEGACY;
     }
-    return time.hasPassed(renewedAt, timeoutNanos) ? State.DOWN : State.PENDING;
+    return isOverdue(renewedAt) ? State.DOWN : State.PENDING;
   }
 
   /** Whether the neighbor could take over from this store. */
   boolean isFit() {
-    return !unfit && !time.hasPassed(heardAt, timeoutNanos);
+    return !unfit && !isOverdue(heardAt);
   }
 
-  /** Whether leaders on the neighbor may have lost this store's support. */
+  /**
+   * Whether this store has given up on the neighbor's leaders. A process that is back keeps those
+   * that it still has, and campaigns for the others itself.
+   */
   boolean isSuspected() {
     return state() == State.DOWN
-        || granted.wasWithdrawnWithin(SUSPECTED_TIMEOUTS * timeoutNanos)
+        || granted.wasLostWithin(SUSPECTED_TIMEOUTS * timeoutNanos)
         || (unfit && granted.epoch() == 0);
   }
 

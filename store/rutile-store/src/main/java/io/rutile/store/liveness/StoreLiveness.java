@@ -54,10 +54,16 @@ public final class StoreLiveness implements Agent {
   /**
    * @param incarnation random, and different after every restart
    * @param timeout zero when the store does not take part
+   * @param maxTimeout the limit of {@link Patience}
    * @param notice how long a follower still withholds its vote after {@link #doubt}
    */
   public record Identity(
-      long clusterId, long storeId, long incarnation, Duration timeout, Duration notice) {}
+      long clusterId,
+      long storeId,
+      long incarnation,
+      Duration timeout,
+      Duration maxTimeout,
+      Duration notice) {}
 
   private sealed interface Input {
     record Received(Heartbeat heartbeat) implements Input {}
@@ -210,8 +216,7 @@ public final class StoreLiveness implements Agent {
   }
 
   private Neighbor neighbor(long storeId) {
-    return neighbors.computeIfAbsent(
-        storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), epochs));
+    return neighbors.computeIfAbsent(storeId, _ -> new Neighbor(clock, time, self, epochs));
   }
 
   /** Stops sending to stores that do not answer and share no region any more. */

@@ -139,7 +139,8 @@ public final class Failover {
 
   /** A client has asked this peer for something that only a leader can do. */
   void onTakenForLeader() {
-    if (scheduled && isAbandoned(view()) && rank() >= 0 && releaseVote() && !isWaiting()) {
+    if (scheduled && !isWaiting() && rank() >= 0) {
+      releaseVote();
       campaign();
     }
   }
@@ -267,11 +268,13 @@ public final class Failover {
     if (node.isLeader() || !(abandoned || isLeaderless(view)) || !mayCampaign(view)) {
       return -1;
     }
+    // Once a later term has begun, the election must finish even if the leader's store is back.
+    boolean deposing = abandoned && node.term() == stamp.term();
     List<Long> ready = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
       long storeId = member.getStoreId();
       boolean agrees =
-          view.canVote(storeId) && (!abandoned || view.suspects(storeId, stamp.storeId()));
+          view.canVote(storeId) && (!deposing || view.suspects(storeId, stamp.storeId()));
       if (RegionImage.isVoter(member) && (member.getId() == replica.peerId() || agrees)) {
         ready.add(member.getId());
       }

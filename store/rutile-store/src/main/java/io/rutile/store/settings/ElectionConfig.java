@@ -90,7 +90,14 @@ public record ElectionConfig(
                     + " Defaults to 1s, or to 0s if the Raft tick or election timeout is changed.",
             derived = true,
             max = "1m")
-        @Nullable Duration storeLivenessTimeout) {
+        @Nullable Duration storeLivenessTimeout,
+    @Setting(
+            about =
+                "How far store-liveness-timeout grows for a store that has been slow to answer in"
+                    + " the last minute or two; 0s keeps it fixed.",
+            byDefault = "8s",
+            max = "1m")
+        Duration storeLivenessMaxTimeout) {
   private static final Duration LIVENESS_TIMEOUT = Duration.ofSeconds(1);
   private static final Duration LIVENESS_TIMEOUT_MIN = Duration.ofMillis(100);
   private static final Duration DEFAULT_TICK = Duration.ofSeconds(1);

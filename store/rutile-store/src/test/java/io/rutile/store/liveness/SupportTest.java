@@ -34,7 +34,7 @@ class SupportTest {
     SupportGrant grant = request(REQUESTER);
     clock.advanceTo(clock.monotonicNanos() + 60 * TIMEOUT);
     time.tick();
-    granted.tick();
+    granted.tick(0);
     assertThat(granted.epoch()).isEqualTo(grant.getEpoch());
   }
 
@@ -98,7 +98,7 @@ class SupportTest {
     while (granted.epoch() != 0) {
       clock.advanceTo(time.nextTickNanos());
       time.tick();
-      granted.tick();
+      granted.tick(0);
     }
   }
 }

@@ -94,7 +94,8 @@ class StoreLoopTest {
         new StoreDisk(new SimDisk()),
         new Standstill(clock),
         new StoreLiveness(
-            new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO, Duration.ZERO), clock),
+            new StoreLiveness.Identity(1, STORE, 1, Duration.ZERO, Duration.ZERO, Duration.ZERO),
+            clock),
         new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock),
         TxnHooks.NONE,
         List.of(),

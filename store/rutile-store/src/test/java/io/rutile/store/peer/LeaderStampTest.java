@@ -19,7 +19,8 @@ class LeaderStampTest {
   private final LeaderStamp stamp = new LeaderStamp();
   private final LivenessView view =
       new StoreLiveness(
-              new StoreLiveness.Identity(1, 1, INCARNATION, Duration.ofSeconds(1), Duration.ZERO),
+              new StoreLiveness.Identity(
+                  1, 1, INCARNATION, Duration.ofSeconds(1), Duration.ZERO, Duration.ZERO),
               new SimClock())
           .view();
 

@@ -103,6 +103,8 @@ public final class ClusterSim {
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
     if (seed % 3 == 0) { // Raft's timers alone, as with a replica on TiKV
       config = config.with("raftstore.store-liveness-timeout", "0s");
+    } else if (seed % 3 == 1) { // or frequent faults keep the timeout at its maximum
+      config = config.with("raftstore.store-liveness-max-timeout", "0s");
     }
     PdConfig placementConfig = placementConfig(random.nextBoolean());
     SimLayers layers =

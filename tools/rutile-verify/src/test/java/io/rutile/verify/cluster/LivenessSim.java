@@ -64,6 +64,8 @@ public final class LivenessSim {
     RaftstoreConfig config =
         RaftstoreConfig.defaults()
             .with("raftstore.hibernate-regions", random.nextBoolean())
+            // With faults this frequent, a timeout that may grow stays high and rarely expires.
+            .with("raftstore.store-liveness-max-timeout", seed % 3 == 0 ? "8s" : "0s")
             .with("raftstore.store-io-pool-size", random.nextInt(2));
     try {
       Path directory = Files.createTempDirectory("liveness-");
