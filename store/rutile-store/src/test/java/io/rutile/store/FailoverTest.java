@@ -405,6 +405,48 @@ class FailoverTest {
   }
 
   @Test
+  void aStoreThatWasCutOffDoesNotDelayAnothersFailover() {
+    start(3, DEFAULTS);
+    isolate(cluster, 2);
+    cluster.runNanos(4 * SECOND);
+    cluster.network().heal();
+    cluster.runNanos(20 * SECOND);
+    cluster.crash(0);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
+  }
+
+  @Test
+  void aLeaderThatSteppedDownIsReplacedEvenIfItsStoreReturnsUnableToCampaign() {
+    start(3, DEFAULTS);
+    stall(0, 800 * MILLI);
+    stall(0, 1_400 * MILLI);
+    isolate(cluster, 0);
+    await(() -> leaders(0) == 0, FAILOVER_NANOS);
+    cluster.latency(0).stall("store-loop");
+    cluster.network().heal();
+    assertThat(nanosToNextLeader()).isLessThan(SECOND);
+    cluster.latency(0).resume("store-loop");
+  }
+
+  @Test
+  void anElectionResumesAfterAStallThatCausedNoFailover() {
+    start(3, DEFAULTS);
+    stall(2, 800 * MILLI);
+    stall(2, 1_400 * MILLI);
+    long term = term();
+    Peer successor = where(cluster, "a").getRegion().getPeersList().getLast();
+    assertThat(successor.getStoreId()).isEqualTo(cluster.storeId(2));
+    ReplicationTest.transferLeader(cluster, region(), successor);
+    await(() -> termsOn(2) > term, SECOND);
+    cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
+    cluster.network().cutRaft(cluster.storeId(1), cluster.storeId(2));
+    await(() -> leaders(0) == 0, SECOND);
+    stall(2, 1_400 * MILLI);
+    cluster.network().heal();
+    await(() -> term() > term, 2 * SECOND);
+  }
+
+  @Test
   void failoverIsFastAgainTwoMinutesAfterAStall() {
     start(3, DEFAULTS);
     stall(0, 800 * MILLI);
@@ -448,16 +490,14 @@ class FailoverTest {
   }
 
   @Test
-  void aLeaderThatSteppedDownForNothingCampaignsAsSoonAsAClientAsks() {
+  void aLeaderThatRegainsItsQuorumCampaignsAsSoonAsAClientAsks() {
     hibernate();
     RegionHeartbeatRequest old = where(cluster, "a");
-    others(i -> cluster.latency(i).stall("store-loop"));
+    cluster.crash(2);
     isolate(cluster, 0);
     await(() -> leaders(0) == 0, FAILOVER_NANOS);
     cluster.network().heal();
-    await(() -> cluster.store(0).liveness().view().downStores().isEmpty(), SECOND);
-    cluster.runNanos(20 * MILLI);
-    others(i -> cluster.latency(i).resume("store-loop"));
+    await(() -> cluster.store(0).liveness().view().downStores().size() == 1, SECOND);
     cluster.runNanos(20 * MILLI);
     CompletableFuture<?> read =
         cluster.store(0).snapshot(SimClient.context(old), ReadGuard.LEADER).toCompletableFuture();

@@ -16,11 +16,9 @@ final class GrantedSupport {
   private @Nullable SupportGrant grant;
   private long promisedAt;
   private long promisedNanos;
-
-  /** The request whose support was last withdrawn; null once that process has support again. */
-  private @Nullable SupportRequest lost;
-
-  private long lostAt;
+  private @Nullable SupportGrant withdrawn;
+  private long withdrawnAt;
+  private long releasedEpoch;
 
   GrantedSupport(RunningTime time, SupportEpochs epochs) {
     this.time = time;
@@ -45,9 +43,6 @@ final class GrantedSupport {
     if (grant != null && grant.getRequest().getIncarnation() != request.getIncarnation()) {
       return;
     }
-    if (lost != null && lost.getIncarnation() == request.getIncarnation()) {
-      lost = null;
-    }
     long epoch = grant == null ? epochs.next() : grant.getEpoch();
     grant = SupportGrant.newBuilder().setEpoch(epoch).setRequest(request).build();
     promisedAt = time.now();
@@ -56,7 +51,10 @@ final class GrantedSupport {
 
   void onReleased(long epoch) {
     if (grant != null && grant.getEpoch() == epoch) {
-      withdraw(grant);
+      withdraw();
+    }
+    if (withdrawn != null && withdrawn.getEpoch() == epoch) {
+      releasedEpoch = epoch;
     }
   }
 
@@ -65,18 +63,26 @@ final class GrantedSupport {
    */
   void tick(long patienceNanos) {
     if (grant != null && time.hasPassed(promisedAt, Math.max(promisedNanos, patienceNanos))) {
-      withdraw(grant);
+      withdraw();
     }
   }
 
-  private void withdraw(SupportGrant last) {
+  private void withdraw() {
+    withdrawn = grant;
+    withdrawnAt = time.now();
     grant = null;
-    lost = last.getRequest();
-    lostAt = time.now();
   }
 
-  /** Whether a process has lost its support that recently, and has not regained it. */
+  /**
+   * Whether the neighbor may have lost leaders to a withdrawal that recent. It has not if the same
+   * process is back and never released the epoch, as after a pause.
+   */
   boolean wasLostWithin(long nanos) {
-    return lost != null && !time.hasPassed(lostAt, nanos);
+    if (withdrawn == null || time.hasPassed(withdrawnAt, nanos)) {
+      return false;
+    }
+    return grant == null
+        || grant.getRequest().getIncarnation() != withdrawn.getRequest().getIncarnation()
+        || releasedEpoch == withdrawn.getEpoch();
   }
 }

@@ -38,6 +38,7 @@ final class Neighbor {
   private boolean legacy;
   private boolean unfit;
   private List<Long> suspects = List.of();
+  private List<Long> downStores = List.of();
 
   Neighbor(Clock clock, RunningTime time, StoreLiveness.Identity self, SupportEpochs epochs) {
     this.clock = clock;
@@ -59,6 +60,7 @@ final class Neighbor {
     heardAt = time.now();
     unfit = heartbeat.getUnfit();
     suspects = heartbeat.getSuspectedStoreIdsList();
+    downStores = heartbeat.getDownStoreIdsList();
     granted.onReleased(heartbeat.getReleasedEpoch());
     if (heartbeat.hasRequest()) {
       noteIncarnation(heartbeat.getRequest().getIncarnation());
@@ -96,12 +98,27 @@ final class Neighbor {
     release();
   }
 
-  void tick() {
+  /** The stores that the neighbor finds down; none unless it can be reached itself. */
+  List<Long> downStores() {
+    return held.isHeld() && !isLate() ? downStores : List.of();
+  }
+
+  /**
+   * @param downForOthers whether another store finds the neighbor down
+   */
+  void tick(boolean downForOthers) {
+    if (downForOthers) {
+      patience.waive();
+    }
     patience.tick();
     granted.tick(patience.nanos());
     if (isOverdue(renewedAt)) {
       release();
     }
+  }
+
+  private boolean isLate() {
+    return time.hasPassed(renewedAt, timeoutNanos);
   }
 
   private boolean isOverdue(long since) {
@@ -127,10 +144,7 @@ final class Neighbor {
     return !unfit && !isOverdue(heardAt);
   }
 
-  /**
-   * Whether this store has given up on the neighbor's leaders. A process that is back keeps those
-   * that it still has, and campaigns for the others itself.
-   */
+  /** Whether this store has given up on the neighbor's leaders. */
   boolean isSuspected() {
     return state() == State.DOWN
         || granted.wasLostWithin(SUSPECTED_TIMEOUTS * timeoutNanos)
@@ -146,6 +160,7 @@ final class Neighbor {
     State state = state();
     return new LivenessView.Standing(
         state,
+        isLate(),
         held.epoch(),
         held.bound(),
         granted.epoch(),

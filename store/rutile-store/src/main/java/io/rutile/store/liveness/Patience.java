@@ -6,8 +6,11 @@ import java.time.Duration;
  * Extends the timeout for a neighbor that has recently been slow to answer. Failing over thousands
  * of leaders is itself load, so on overloaded machines each false alarm would cause the next.
  *
- * <p>It only delays the end of support. Promises and leases keep the configured length, so stores
- * need not agree on it.
+ * <p>A store cannot tell a neighbor's silence from its own deafness. So it stops waiting once
+ * another store has given up, and only a neighbor that was slow for all gets more time.
+ *
+ * <p>Patience only delays the end of support. Promises and leases keep the configured length, so
+ * stores need not agree on it.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -20,6 +23,7 @@ final class Patience {
   private long windowStart;
   private long current;
   private long previous;
+  private boolean waived;
 
   Patience(RunningTime time, Duration max) {
     this.time = time;
@@ -29,9 +33,15 @@ final class Patience {
 
   /** A silence that no patience would have outlasted was an outage, and does not count. */
   void onAnswer(long silenceNanos) {
+    waived = false;
     if (silenceNanos <= maxNanos) {
       current = Math.max(current, Math.min(2 * silenceNanos, maxNanos));
     }
+  }
+
+  /** Until the neighbor's next answer. */
+  void waive() {
+    waived = true;
   }
 
   void tick() {
@@ -49,6 +59,6 @@ final class Patience {
 
   /** Twice the longest recent silence; less than the timeout for a healthy neighbor. */
   long nanos() {
-    return Math.max(current, previous);
+    return waived ? 0 : Math.max(current, previous);
   }
 }

@@ -8,6 +8,7 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.liveness.LivenessView.Standing;
 import io.rutile.store.liveness.LivenessView.State;
 import java.time.Duration;
+import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -190,7 +191,7 @@ public final class StoreLiveness implements Agent {
     }
     boolean ticked = !neighbors.isEmpty() && time.tick();
     if (ticked) {
-      neighbors.values().forEach(Neighbor::tick);
+      tickNeighbors();
       forgetStrangers();
     }
     boolean news = (changed || ticked) && publish();
@@ -198,6 +199,12 @@ public final class StoreLiveness implements Agent {
       sendHeartbeats();
     }
     return received || ticked;
+  }
+
+  private void tickNeighbors() {
+    Set<Long> downForOthers = new HashSet<>();
+    neighbors.values().forEach(neighbor -> downForOthers.addAll(neighbor.downStores()));
+    neighbors.forEach((storeId, neighbor) -> neighbor.tick(downForOthers.contains(storeId)));
   }
 
   /** Returns whether the view may be outdated. */
@@ -290,6 +297,9 @@ public final class StoreLiveness implements Agent {
     neighbors.forEach((storeId, neighbor) -> {
       if (neighbor.isSuspected()) {
         common.addSuspectedStoreIds(storeId);
+      }
+      if (neighbor.state() == State.DOWN) {
+        common.addDownStoreIds(storeId);
       }
     });
     neighbors.forEach((storeId, neighbor) -> {
