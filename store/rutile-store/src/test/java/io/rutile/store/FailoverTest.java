@@ -404,46 +404,32 @@ class FailoverTest {
     assertThat(nanosToNextLeader()).isBetween(2_500 * MILLI, 4 * SECOND);
   }
 
-  @Test
-  void aStoreThatWasCutOffDoesNotDelayAnothersFailover() {
+  @ParameterizedTest
+  @EnumSource(names = {"CRASH", "DEAF", "MUTE"})
+  void theTroublesOfOtherStoresDoNotDelayAFailover(Fault fault) {
     start(3, DEFAULTS);
+    stall(1, 4 * SECOND);
     isolate(cluster, 2);
     cluster.runNanos(4 * SECOND);
     cluster.network().heal();
     cluster.runNanos(20 * SECOND);
-    cluster.crash(0);
+    assertThat(leader()).isZero();
+    inflict(fault);
     assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
   }
 
   @Test
   void aLeaderThatSteppedDownIsReplacedEvenIfItsStoreReturnsUnableToCampaign() {
     start(3, DEFAULTS);
-    stall(0, 800 * MILLI);
-    stall(0, 1_400 * MILLI);
+    others(i -> cluster.latency(i).stall("store-loop"));
     isolate(cluster, 0);
     await(() -> leaders(0) == 0, FAILOVER_NANOS);
     cluster.latency(0).stall("store-loop");
     cluster.network().heal();
+    cluster.runNanos(SECOND);
+    others(i -> cluster.latency(i).resume("store-loop"));
     assertThat(nanosToNextLeader()).isLessThan(SECOND);
     cluster.latency(0).resume("store-loop");
-  }
-
-  @Test
-  void anElectionResumesAfterAStallThatCausedNoFailover() {
-    start(3, DEFAULTS);
-    stall(2, 800 * MILLI);
-    stall(2, 1_400 * MILLI);
-    long term = term();
-    Peer successor = where(cluster, "a").getRegion().getPeersList().getLast();
-    assertThat(successor.getStoreId()).isEqualTo(cluster.storeId(2));
-    ReplicationTest.transferLeader(cluster, region(), successor);
-    await(() -> termsOn(2) > term, SECOND);
-    cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
-    cluster.network().cutRaft(cluster.storeId(1), cluster.storeId(2));
-    await(() -> leaders(0) == 0, SECOND);
-    stall(2, 1_400 * MILLI);
-    cluster.network().heal();
-    await(() -> term() > term, 2 * SECOND);
   }
 
   @Test
@@ -464,16 +450,21 @@ class FailoverTest {
   }
 
   @Test
-  void neitherARestartNorALongOutageExtendsTheTimeout() {
+  void aLongOutageDoesNotExtendTheTimeout() {
     start(3, DEFAULTS);
-    stall(1, 3 * SECOND);
-    cluster.crash(1);
-    cluster.runNanos(3 * SECOND);
-    cluster.start(1);
     stall(2, 20 * SECOND);
-    others(cluster::crash);
+    isolate(cluster, 2);
     cluster.runNanos(FAILOVER_NANOS);
-    assertThat(cluster.store(0).liveness().view().downStores()).hasSize(2);
+    assertThat(cluster.store(2).liveness().view().downStores()).hasSize(2);
+  }
+
+  @Test
+  void aRestartEndsTheWaitForAStoreThatHadStalled() {
+    start(3, DEFAULTS);
+    stall(0, 800 * MILLI);
+    stall(0, 1_400 * MILLI);
+    restart(0, DEFAULTS);
+    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
   }
 
   @Test

@@ -26,8 +26,6 @@ public final class LivenessView {
   }
 
   /**
-   * @param late silent for the configured timeout. A change makes a new view, on which peers resume
-   *     the elections that the silence has interrupted, even if {@link Patience} outlasted it
    * @param heldEpoch of the neighbor's current or last support for this store, 0 for none
    * @param grantedEpoch of this store's support for the neighbor, 0 while there is none
    * @param suspects stores whose leaders the neighbor has given up on
@@ -35,7 +33,6 @@ public final class LivenessView {
    */
   record Standing(
       State state,
-      boolean late,
       long heldEpoch,
       LeaseBound bound,
       long grantedEpoch,
@@ -44,7 +41,7 @@ public final class LivenessView {
       long downSinceNanos) {}
 
   private static final Standing STRANGER =
-      new Standing(State.PENDING, false, 0, new LeaseBound(), 0, false, List.of(), 0);
+      new Standing(State.PENDING, 0, new LeaseBound(), 0, false, List.of(), 0);
 
   private final long incarnation;
   private final Long2ObjectHashMap<Standing> neighbors;

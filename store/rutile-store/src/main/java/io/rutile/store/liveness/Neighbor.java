@@ -23,33 +23,37 @@ final class Neighbor {
   private final Clock clock;
   private final RunningTime time;
   private final long ownTimeoutNanos;
+  private final Patience ownPatience;
   private final GrantedSupport granted;
   private final HeldSupport held;
-  private final Patience patience;
   private long timeoutNanos;
+  private long patienceNanos;
   private long heardAt;
   private long renewedAt;
   private long renewedNanos;
-  private long incarnation;
 
-  /** Whether the neighbor's current process has answered, so that a silence is not its restart. */
-  private boolean answered;
+  /** When this store sent the last request that the neighbor has answered. */
+  private long askedNanos;
 
   private boolean legacy;
   private boolean unfit;
   private List<Long> suspects = List.of();
-  private List<Long> downStores = List.of();
 
-  Neighbor(Clock clock, RunningTime time, StoreLiveness.Identity self, SupportEpochs epochs) {
+  Neighbor(
+      Clock clock,
+      RunningTime time,
+      long timeoutNanos,
+      Patience ownPatience,
+      SupportEpochs epochs) {
     this.clock = clock;
     this.time = time;
-    this.ownTimeoutNanos = self.timeout().toNanos();
-    this.timeoutNanos = ownTimeoutNanos;
+    this.ownTimeoutNanos = timeoutNanos;
+    this.ownPatience = ownPatience;
+    this.timeoutNanos = timeoutNanos;
     this.granted = new GrantedSupport(time, epochs);
     this.held = new HeldSupport(epochs.incarnation(), clock.monotonicNanos());
-    this.patience = new Patience(time, self.maxTimeout());
     this.heardAt = time.now();
-    noteRenewal();
+    noteRenewal(clock.monotonicNanos());
   }
 
   /**
@@ -57,37 +61,26 @@ final class Neighbor {
    */
   void onHeartbeat(Heartbeat heartbeat, boolean standingDown) {
     timeoutNanos = Math.max(ownTimeoutNanos, heartbeat.getTimeoutNanos());
+    patienceNanos = heartbeat.getPatienceNanos();
     heardAt = time.now();
     unfit = heartbeat.getUnfit();
     suspects = heartbeat.getSuspectedStoreIdsList();
-    downStores = heartbeat.getDownStoreIdsList();
     granted.onReleased(heartbeat.getReleasedEpoch());
     if (heartbeat.hasRequest()) {
-      noteIncarnation(heartbeat.getRequest().getIncarnation());
       granted.onRequest(heartbeat.getRequest(), timeoutNanos);
     }
     if (standingDown) {
-      noteRenewal(); // no grant is expected, so being heard is enough not to be down
+      // No grant is expected, so being heard is enough not to be down.
+      noteRenewal(clock.monotonicNanos());
     } else if (heartbeat.hasGrant()
         && held.onGrant(heartbeat.getGrant(), clock.monotonicNanos(), timeoutNanos)) {
-      if (answered) {
-        patience.onAnswer(time.now() - renewedAt);
-      }
-      answered = true;
       legacy = false;
-      noteRenewal();
+      noteRenewal(heartbeat.getGrant().getRequest().getSentNanos());
     }
   }
 
-  private void noteIncarnation(long sender) {
-    if (sender != incarnation) {
-      incarnation = sender;
-      answered = false;
-      patience.reset();
-    }
-  }
-
-  private void noteRenewal() {
+  private void noteRenewal(long sentNanos) {
+    askedNanos = sentNanos;
     renewedAt = time.now();
     renewedNanos = clock.monotonicNanos();
   }
@@ -98,31 +91,25 @@ final class Neighbor {
     release();
   }
 
-  /** The stores that the neighbor finds down; none unless it can be reached itself. */
-  List<Long> downStores() {
-    return held.isHeld() && !isLate() ? downStores : List.of();
-  }
-
-  /**
-   * @param downForOthers whether another store finds the neighbor down
-   */
-  void tick(boolean downForOthers) {
-    if (downForOthers) {
-      patience.waive();
-    }
-    patience.tick();
-    granted.tick(patience.nanos());
+  void tick() {
+    granted.tick(patienceNanos);
     if (isOverdue(renewedAt)) {
       release();
     }
   }
 
-  private boolean isLate() {
-    return time.hasPassed(renewedAt, timeoutNanos);
+  private boolean isOverdue(long since) {
+    return time.hasPassed(since, Math.max(timeoutNanos, ownPatience.nanos()));
   }
 
-  private boolean isOverdue(long since) {
-    return time.hasPassed(since, Math.max(timeoutNanos, patience.nanos()));
+  /** Whether the neighbor has ever granted support, and still takes part. */
+  boolean hasAnswered() {
+    return held.epoch() != 0 && !legacy;
+  }
+
+  /** The age of the last answered request. Unlike running time, it includes this store's pauses. */
+  long silenceNanos() {
+    return clock.monotonicNanos() - askedNanos;
   }
 
   void release() {
@@ -160,7 +147,6 @@ final class Neighbor {
     State state = state();
     return new LivenessView.Standing(
         state,
-        isLate(),
         held.epoch(),
         held.bound(),
         granted.epoch(),

@@ -3,14 +3,12 @@ package io.rutile.store.liveness;
 import java.time.Duration;
 
 /**
- * Extends the timeout for a neighbor that has recently been slow to answer. Failing over thousands
- * of leaders is itself load, so on overloaded machines each false alarm would cause the next.
+ * How long this store's support outlasts a silence, if it has recently stalled or been cut off.
+ * Failing over thousands of leaders is itself load, so on overloaded machines each false alarm
+ * would cause the next.
  *
- * <p>A store cannot tell a neighbor's silence from its own deafness. So it stops waiting once
- * another store has given up, and only a neighbor that was slow for all gets more time.
- *
- * <p>Patience only delays the end of support. Promises and leases keep the configured length, so
- * stores need not agree on it.
+ * <p>A store asks for patience only for itself, so no store's trouble delays another's failover.
+ * Patience delays withdrawal and release, but no lease relies on it.
  *
  * <p>Owned by: the liveness thread.
  */
@@ -20,10 +18,10 @@ final class Patience {
 
   private final RunningTime time;
   private final long maxNanos;
+  private long lastSilenceNanos;
   private long windowStart;
   private long current;
   private long previous;
-  private boolean waived;
 
   Patience(RunningTime time, Duration max) {
     this.time = time;
@@ -31,34 +29,25 @@ final class Patience {
     this.windowStart = time.now();
   }
 
-  /** A silence that no patience would have outlasted was an outage, and does not count. */
-  void onAnswer(long silenceNanos) {
-    waived = false;
-    if (silenceNanos <= maxNanos) {
-      current = Math.max(current, Math.min(2 * silenceNanos, maxNanos));
-    }
-  }
-
-  /** Until the neighbor's next answer. */
-  void waive() {
-    waived = true;
-  }
-
-  void tick() {
+  /**
+   * A silence counts once it has ended, unless it was an outage that no patience would outlast.
+   *
+   * @param silenceNanos how long this store has gone without answers from a majority
+   */
+  void tick(long silenceNanos) {
     if (time.hasPassed(windowStart, WINDOW_NANOS)) {
       windowStart = time.now();
       previous = current;
       current = 0;
     }
+    if (silenceNanos < lastSilenceNanos && lastSilenceNanos <= maxNanos) {
+      current = Math.max(current, Math.min(2 * lastSilenceNanos, maxNanos));
+    }
+    lastSilenceNanos = silenceNanos;
   }
 
-  void reset() {
-    current = 0;
-    previous = 0;
-  }
-
-  /** Twice the longest recent silence; less than the timeout for a healthy neighbor. */
+  /** Twice the longest recent silence; less than the timeout for a healthy store. */
   long nanos() {
-    return waived ? 0 : Math.max(current, previous);
+    return Math.max(current, previous);
   }
 }

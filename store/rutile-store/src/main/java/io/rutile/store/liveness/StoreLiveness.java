@@ -8,7 +8,6 @@ import io.rutile.store.agent.Mailbox;
 import io.rutile.store.liveness.LivenessView.Standing;
 import io.rutile.store.liveness.LivenessView.State;
 import java.time.Duration;
-import java.util.HashSet;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Set;
@@ -79,6 +78,7 @@ public final class StoreLiveness implements Agent {
   private final Identity self;
   private final Clock clock;
   private final RunningTime time;
+  private final Patience patience;
   private final SupportEpochs epochs;
   private final Mailbox<Input> mailbox = new Mailbox<>();
   private final Map<Long, Neighbor> neighbors = new TreeMap<>();
@@ -92,6 +92,7 @@ public final class StoreLiveness implements Agent {
     this.self = self;
     this.clock = clock;
     this.time = new RunningTime(clock, self.timeout().dividedBy(HEARTBEATS_PER_TIMEOUT));
+    this.patience = new Patience(time, self.maxTimeout());
     this.epochs = new SupportEpochs(self.incarnation());
     this.view = new LivenessView(self.incarnation(), newStandings(), false);
   }
@@ -191,7 +192,8 @@ public final class StoreLiveness implements Agent {
     }
     boolean ticked = !neighbors.isEmpty() && time.tick();
     if (ticked) {
-      tickNeighbors();
+      patience.tick(majoritySilenceNanos());
+      neighbors.values().forEach(Neighbor::tick);
       forgetStrangers();
     }
     boolean news = (changed || ticked) && publish();
@@ -199,12 +201,6 @@ public final class StoreLiveness implements Agent {
       sendHeartbeats();
     }
     return received || ticked;
-  }
-
-  private void tickNeighbors() {
-    Set<Long> downForOthers = new HashSet<>();
-    neighbors.values().forEach(neighbor -> downForOthers.addAll(neighbor.downStores()));
-    neighbors.forEach((storeId, neighbor) -> neighbor.tick(downForOthers.contains(storeId)));
   }
 
   /** Returns whether the view may be outdated. */
@@ -223,7 +219,19 @@ public final class StoreLiveness implements Agent {
   }
 
   private Neighbor neighbor(long storeId) {
-    return neighbors.computeIfAbsent(storeId, _ -> new Neighbor(clock, time, self, epochs));
+    return neighbors.computeIfAbsent(
+        storeId, _ -> new Neighbor(clock, time, self.timeout().toNanos(), patience, epochs));
+  }
+
+  /** The median silence of all stores, of which this one's is zero. */
+  private long majoritySilenceNanos() {
+    long[] silences =
+        neighbors.values().stream()
+            .filter(Neighbor::hasAnswered)
+            .mapToLong(Neighbor::silenceNanos)
+            .sorted()
+            .toArray();
+    return silences.length == 0 ? 0 : silences[(silences.length - 1) / 2];
   }
 
   /** Stops sending to stores that do not answer and share no region any more. */
@@ -287,6 +295,7 @@ public final class StoreLiveness implements Agent {
             .setClusterId(self.clusterId())
             .setFromStoreId(self.storeId())
             .setTimeoutNanos(self.timeout().toNanos())
+            .setPatienceNanos(patience.nanos())
             .setUnfit(unfit);
     if (!view.isStandingDown()) {
       common.setRequest(
@@ -297,9 +306,6 @@ public final class StoreLiveness implements Agent {
     neighbors.forEach((storeId, neighbor) -> {
       if (neighbor.isSuspected()) {
         common.addSuspectedStoreIds(storeId);
-      }
-      if (neighbor.state() == State.DOWN) {
-        common.addDownStoreIds(storeId);
       }
     });
     neighbors.forEach((storeId, neighbor) -> {

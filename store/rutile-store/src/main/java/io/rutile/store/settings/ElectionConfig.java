@@ -93,8 +93,8 @@ public record ElectionConfig(
         @Nullable Duration storeLivenessTimeout,
     @Setting(
             about =
-                "How far store-liveness-timeout grows for a store that has been slow to answer in"
-                    + " the last minute or two; 0s keeps it fixed.",
+                "How far store-liveness-timeout grows for this store if it has stalled or been cut"
+                    + " off in the last minute or two; 0s keeps it fixed.",
             byDefault = "8s",
             max = "1m")
         Duration storeLivenessMaxTimeout) {
