@@ -432,6 +432,30 @@ class FailoverTest {
     cluster.latency(0).resume("store-loop");
   }
 
+  @ParameterizedTest
+  @EnumSource(names = {"CRASH", "UNFIT"})
+  void aStoreThatHasStalledAbortsATransferToAFailedStoreWithoutDelay(Fault fault) {
+    start(3, DEFAULTS);
+    stall(0, 800 * MILLI);
+    stall(0, 1_400 * MILLI);
+    stall(0, 2_500 * MILLI);
+    Peer successor = where(cluster, "a").getRegion().getPeersList().getLast();
+    int target = cluster.indexOf(successor.getStoreId());
+    ReplicationTest.transferLeader(cluster, region(), successor);
+    await(() -> !cluster.leased(0, region()), SECOND);
+    if (fault == Fault.CRASH) {
+      cluster.crash(target);
+    } else {
+      cluster.latency(target).stall("store-loop");
+      cluster.store(target).liveness().setUnfit(true);
+    }
+    long began = cluster.clock().monotonicNanos();
+    client.put("b", "2");
+    assertThat(cluster.clock().monotonicNanos() - began).isLessThan(2 * SECOND);
+    assertThat(leader()).isZero();
+    cluster.latency(target).resume("store-loop");
+  }
+
   @Test
   void failoverIsFastAgainTwoMinutesAfterAStall() {
     start(3, DEFAULTS);

@@ -21,11 +21,12 @@ public final class LivenessView {
     LEGACY,
     /** It supports this store. */
     SUPPORTING,
-    /** No round trip has succeeded for the liveness timeout. */
+    /** No round trip has succeeded for the liveness timeout, nor for this store's patience. */
     DOWN
   }
 
   /**
+   * @param late silent for longer than the timeout and its own patience, whatever the state
    * @param heldEpoch of the neighbor's current or last support for this store, 0 for none
    * @param grantedEpoch of this store's support for the neighbor, 0 while there is none
    * @param suspects stores whose leaders the neighbor has given up on
@@ -33,6 +34,7 @@ public final class LivenessView {
    */
   record Standing(
       State state,
+      boolean late,
       long heldEpoch,
       LeaseBound bound,
       long grantedEpoch,
@@ -41,7 +43,7 @@ public final class LivenessView {
       long downSinceNanos) {}
 
   private static final Standing STRANGER =
-      new Standing(State.PENDING, 0, new LeaseBound(), 0, false, List.of(), 0);
+      new Standing(State.PENDING, false, 0, new LeaseBound(), 0, false, List.of(), 0);
 
   private final long incarnation;
   private final Long2ObjectHashMap<Standing> neighbors;
@@ -97,7 +99,7 @@ public final class LivenessView {
   /** Whether a store is reachable in both directions and able to store a vote. */
   public boolean canVote(long storeId) {
     Standing standing = of(storeId);
-    return standing.state() == State.SUPPORTING && !standing.unfit();
+    return standing.state() == State.SUPPORTING && !standing.late() && !standing.unfit();
   }
 
   public boolean isUnfit(long storeId) {

@@ -147,6 +147,7 @@ final class Neighbor {
     State state = state();
     return new LivenessView.Standing(
         state,
+        time.hasPassed(renewedAt, Math.max(timeoutNanos, patienceNanos)),
         held.epoch(),
         held.bound(),
         granted.epoch(),

@@ -7,8 +7,8 @@ import java.time.Duration;
  * Failing over thousands of leaders is itself load, so on overloaded machines each false alarm
  * would cause the next.
  *
- * <p>A store asks for patience only for itself, so no store's trouble delays another's failover.
- * Patience delays withdrawal and release, but no lease relies on it.
+ * <p>A store asks for patience only for its own leaders, so a healthy store's still fail over at
+ * once. Patience delays withdrawal and release, but no lease relies on it.
  *
  * <p>Owned by: the liveness thread.
  */

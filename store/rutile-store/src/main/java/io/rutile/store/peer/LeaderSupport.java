@@ -103,7 +103,8 @@ final class LeaderSupport {
     if (covered != wasCovered || (covered && hasNewEpoch(before))) {
       node.ping(); // followers need the new stamps, and one that is back has to catch up
     }
-    if (isDown(node.leaderTransferee())) {
+    Peer transferee = image.peer(node.leaderTransferee());
+    if (covered && transferee != null && !view.canVote(transferee.getStoreId())) {
       node.abortTransfer();
     }
   }
