@@ -370,13 +370,17 @@ class FailoverTest {
   void aPauseOfAllStoresCausesNoElection() {
     start(3, DEFAULTS);
     long term = term();
-    IntStream.range(0, 3).forEach(cluster::pause);
-    long end = cluster.clock().monotonicNanos() + 5 * SECOND;
+    pauseFirst(3, 5 * SECOND);
+    assertStableLeader(term);
+  }
+
+  private void pauseFirst(int stores, long nanos) {
+    IntStream.range(0, stores).forEach(cluster::pause);
+    long end = cluster.clock().monotonicNanos() + nanos;
     while (cluster.clock().monotonicNanos() < end) {
       cluster.step(end);
     }
-    IntStream.range(0, 3).forEach(cluster::resume);
-    assertStableLeader(term);
+    IntStream.range(0, stores).forEach(cluster::resume);
   }
 
   @Test
@@ -454,6 +458,18 @@ class FailoverTest {
     assertThat(cluster.clock().monotonicNanos() - began).isLessThan(2 * SECOND);
     assertThat(leader()).isZero();
     cluster.latency(target).resume("store-loop");
+  }
+
+  @Test
+  void aStallWakesNoRegionOfAStoreThatIsAlreadyDown() {
+    hibernate();
+    cluster.crash(2);
+    cluster.runNanos(FAILOVER_NANOS);
+    long sent = cluster.network().sentCount();
+    pauseFirst(2, 3 * SECOND);
+    cluster.runNanos(SECOND);
+    assertThat(cluster.store(0).liveness().view().downStores()).containsExactly(cluster.storeId(2));
+    assertThat(cluster.network().sentCount()).isEqualTo(sent);
   }
 
   @Test

@@ -21,7 +21,7 @@ public final class LivenessView {
     LEGACY,
     /** It supports this store. */
     SUPPORTING,
-    /** No round trip has succeeded for the liveness timeout, nor for this store's patience. */
+    /** It gives no support, and no round trip has succeeded for the liveness timeout. */
     DOWN
   }
 

@@ -93,13 +93,9 @@ final class Neighbor {
 
   void tick() {
     granted.tick(patienceNanos);
-    if (isOverdue(renewedAt)) {
+    if (time.hasPassed(renewedAt, Math.max(timeoutNanos, ownPatience.nanos()))) {
       release();
     }
-  }
-
-  private boolean isOverdue(long since) {
-    return time.hasPassed(since, Math.max(timeoutNanos, ownPatience.nanos()));
   }
 
   /** Whether the neighbor has ever granted support, and still takes part. */
@@ -123,12 +119,12 @@ final class Neighbor {
     if (legacy) {
       return State.LEGACY;
     }
-    return isOverdue(renewedAt) ? State.DOWN : State.PENDING;
+    return time.hasPassed(renewedAt, timeoutNanos) ? State.DOWN : State.PENDING;
   }
 
   /** Whether the neighbor could take over from this store. */
   boolean isFit() {
-    return !unfit && !isOverdue(heardAt);
+    return !unfit && !time.hasPassed(heardAt, timeoutNanos);
   }
 
   /** Whether this store has given up on the neighbor's leaders. */
