@@ -207,6 +207,7 @@ public final class LivenessSim {
     if (random.nextBoolean()) {
       restart(restarting, "0s"); // The lease then lasts for seconds after the restart below.
     }
+    runFor(LONG_NANOS); // A later log truncation would leave the asking follower behind.
     cutRaft(leader, asking);
     cluster.store(asking).onStoreUnreachable(id(leader));
     runFor(LONG_NANOS / 2);
