@@ -402,7 +402,10 @@ class TransportMemoryTest {
 
   /** A call whose response has been unread for a second. */
   private Call stall(ManagedChannel channel, int megabytes) throws Exception {
+    long held = buffers.usedBytes() / MB + megabytes;
     Call unread = new Call(channel, megabytes);
+    // On a channel that is still connecting, later calls can overtake this one's request.
+    await().until(() -> buffers.usedBytes() / MB >= held);
     for (int i = 0; i < 2; i++) {
       new Call(channel, 0).accepted.get(); // until the server has done what it can for it
     }
