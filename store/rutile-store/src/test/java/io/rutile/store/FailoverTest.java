@@ -2,7 +2,6 @@ package io.rutile.store;
 
 import static io.rutile.store.ReplicationTest.awaitEqualReplicas;
 import static io.rutile.store.ReplicationTest.isolate;
-import static io.rutile.store.ReplicationTest.replicate;
 import static io.rutile.store.ReplicationTest.where;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
@@ -15,58 +14,18 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.settings.RaftstoreConfig;
-import io.rutile.store.testing.SimCluster;
-import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
-import java.util.function.BooleanSupplier;
-import java.util.function.IntConsumer;
 import java.util.stream.IntStream;
-import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
-import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Store liveness in a simulated cluster. Store 0 leads at first. */
-class FailoverTest {
-  private static final long SECOND = SimClient.SECOND;
-  private static final long MILLI = SECOND / 1000;
-  private static final long FAILOVER_NANOS = 1_500 * MILLI;
+/** Elections, leases and hibernation under store liveness. */
+class FailoverTest extends LivenessScenario {
   private static final String TIMEOUT = "raftstore.store-liveness-timeout";
-  private static final RaftstoreConfig DEFAULTS = RaftstoreConfig.defaults();
-
-  enum Fault {
-    CRASH,
-    QUICK_RESTART,
-    PAUSE,
-    PARTITION,
-    DEAF,
-    MUTE,
-    UNFIT
-  }
-
-  @TempDir Path directory;
-  private SimCluster cluster;
-  private SimClient client;
-
-  private void start(int stores, RaftstoreConfig config) {
-    cluster = new SimCluster(41, stores, config, directory);
-    client = new SimClient(cluster);
-    client.put("a", "1");
-    replicate(cluster, "a");
-    cluster.runNanos(3 * SECOND);
-    assertThat(leader()).isZero();
-  }
-
-  @AfterEach
-  void stop() {
-    if (cluster != null) {
-      cluster.close();
-    }
-  }
 
   @ParameterizedTest
   @EnumSource
@@ -79,18 +38,6 @@ class FailoverTest {
     assertThat(term()).isEqualTo(term + 1);
     client.put("c", "3");
     assertThat(client.get("b")).isEqualTo("2");
-  }
-
-  private void inflict(Fault fault) {
-    switch (fault) {
-      case CRASH -> cluster.crash(0);
-      case QUICK_RESTART -> restart(0, DEFAULTS);
-      case PAUSE -> cluster.pause(0);
-      case PARTITION -> isolate(cluster, 0);
-      case DEAF -> others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
-      case MUTE -> others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
-      case UNFIT -> cluster.store(0).liveness().setUnfit(true);
-    }
   }
 
   @Test
@@ -212,11 +159,6 @@ class FailoverTest {
     long applied = cluster.store(0).regions().getFirst().appliedIndex();
     cluster.runNanos(40 * SECOND);
     assertThat(cluster.store(0).regions().getFirst().appliedIndex()).isEqualTo(applied);
-  }
-
-  private void hibernate() {
-    start(3, DEFAULTS);
-    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 5 * SECOND);
   }
 
   @Test
@@ -374,54 +316,6 @@ class FailoverTest {
     assertStableLeader(term);
   }
 
-  private void pauseFirst(int stores, long nanos) {
-    IntStream.range(0, stores).forEach(cluster::pause);
-    long end = cluster.clock().monotonicNanos() + nanos;
-    while (cluster.clock().monotonicNanos() < end) {
-      cluster.step(end);
-    }
-    IntStream.range(0, stores).forEach(cluster::resume);
-  }
-
-  @Test
-  void aStoreThatKeepsStallingLosesItsLeadersOnlyOnce() {
-    start(3, DEFAULTS);
-    stall(0, 2 * SECOND);
-    assertThat(leader()).isNotZero();
-    CompletableFuture<Void> first = cluster.store(1).leaveLeadership().toCompletableFuture();
-    CompletableFuture<Void> second = cluster.store(2).leaveLeadership().toCompletableFuture();
-    await(() -> first.isDone() && second.isDone() && leader() == 0, 5 * SECOND);
-    long term = term();
-    for (int i = 0; i < 60; i++) {
-      stall(0, 2 * SECOND);
-    }
-    assertStableLeader(term);
-  }
-
-  @Test
-  void aNearMissDelaysTheNextFailover() {
-    start(3, DEFAULTS);
-    stall(0, 800 * MILLI);
-    stall(0, 1_400 * MILLI);
-    assertThat(leader()).isZero();
-    cluster.crash(0);
-    assertThat(nanosToNextLeader()).isBetween(2_500 * MILLI, 4 * SECOND);
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"CRASH", "DEAF", "MUTE"})
-  void theTroublesOfOtherStoresDoNotDelayAFailover(Fault fault) {
-    start(3, DEFAULTS);
-    stall(1, 4 * SECOND);
-    isolate(cluster, 2);
-    cluster.runNanos(4 * SECOND);
-    cluster.network().heal();
-    cluster.runNanos(20 * SECOND);
-    assertThat(leader()).isZero();
-    inflict(fault);
-    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
-  }
-
   @Test
   void aLeaderThatSteppedDownIsReplacedEvenIfItsStoreReturnsUnableToCampaign() {
     start(3, DEFAULTS);
@@ -434,77 +328,6 @@ class FailoverTest {
     others(i -> cluster.latency(i).resume("store-loop"));
     assertThat(nanosToNextLeader()).isLessThan(SECOND);
     cluster.latency(0).resume("store-loop");
-  }
-
-  @ParameterizedTest
-  @EnumSource(names = {"CRASH", "UNFIT"})
-  void aStoreThatHasStalledAbortsATransferToAFailedStoreWithoutDelay(Fault fault) {
-    start(3, DEFAULTS);
-    stall(0, 800 * MILLI);
-    stall(0, 1_400 * MILLI);
-    stall(0, 2_500 * MILLI);
-    Peer successor = where(cluster, "a").getRegion().getPeersList().getLast();
-    int target = cluster.indexOf(successor.getStoreId());
-    ReplicationTest.transferLeader(cluster, region(), successor);
-    await(() -> !cluster.leased(0, region()), SECOND);
-    if (fault == Fault.CRASH) {
-      cluster.crash(target);
-    } else {
-      cluster.latency(target).stall("store-loop");
-      cluster.store(target).liveness().setUnfit(true);
-    }
-    long began = cluster.clock().monotonicNanos();
-    client.put("b", "2");
-    assertThat(cluster.clock().monotonicNanos() - began).isLessThan(2 * SECOND);
-    assertThat(leader()).isZero();
-    cluster.latency(target).resume("store-loop");
-  }
-
-  @Test
-  void aStallWakesNoRegionOfAStoreThatIsAlreadyDown() {
-    hibernate();
-    cluster.crash(2);
-    cluster.runNanos(FAILOVER_NANOS);
-    long sent = cluster.network().sentCount();
-    pauseFirst(2, 3 * SECOND);
-    cluster.runNanos(SECOND);
-    assertThat(cluster.store(0).liveness().view().downStores()).containsExactly(cluster.storeId(2));
-    assertThat(cluster.network().sentCount()).isEqualTo(sent);
-  }
-
-  @Test
-  void failoverIsFastAgainTwoMinutesAfterAStall() {
-    start(3, DEFAULTS);
-    stall(0, 800 * MILLI);
-    cluster.runNanos(2 * 60 * SECOND);
-    cluster.crash(0);
-    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
-  }
-
-  @Test
-  void aMaxTimeoutOfZeroKeepsFailoverFast() {
-    start(3, DEFAULTS.with("raftstore.store-liveness-max-timeout", "0s"));
-    stall(0, 800 * MILLI);
-    cluster.crash(0);
-    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
-  }
-
-  @Test
-  void aLongOutageDoesNotExtendTheTimeout() {
-    start(3, DEFAULTS);
-    stall(2, 20 * SECOND);
-    isolate(cluster, 2);
-    cluster.runNanos(FAILOVER_NANOS);
-    assertThat(cluster.store(2).liveness().view().downStores()).hasSize(2);
-  }
-
-  @Test
-  void aRestartEndsTheWaitForAStoreThatHadStalled() {
-    start(3, DEFAULTS);
-    stall(0, 800 * MILLI);
-    stall(0, 1_400 * MILLI);
-    restart(0, DEFAULTS);
-    assertThat(nanosToNextLeader()).isLessThan(FAILOVER_NANOS);
   }
 
   @Test
@@ -535,14 +358,6 @@ class FailoverTest {
     assertThat(nanosToNextLeader()).isLessThan(100 * MILLI);
     assertThat(leader()).isZero();
     assertThat(read).isCompletedExceptionally();
-  }
-
-  /** Pauses a store, and then gives it a second to be heard again. */
-  private void stall(int store, long nanos) {
-    cluster.pause(store);
-    cluster.runNanos(nanos);
-    cluster.resume(store);
-    cluster.runNanos(SECOND);
   }
 
   @Test
@@ -612,59 +427,5 @@ class FailoverTest {
     assertThat(tuned.election().livenessTimeout()).isZero();
     assertThat(tuned.with(TIMEOUT, "3s").election().livenessTimeout()).hasSeconds(3);
     assertThatThrownBy(() -> DEFAULTS.with(TIMEOUT, "5ms")).hasMessageContaining("at least 100ms");
-  }
-
-  /** Runs until PD hears of a later term, and checks that the old lease has ended by then. */
-  private long nanosToNextLeader() {
-    long began = cluster.clock().monotonicNanos();
-    long term = term();
-    await(() -> term() > term, 30 * SECOND);
-    assertThat(leader() != 0 && cluster.leased(0, region())).isFalse();
-    return cluster.clock().monotonicNanos() - began;
-  }
-
-  private void assertStableLeader(long term) {
-    cluster.runNanos(30 * SECOND);
-    assertThat(client.get("a")).isEqualTo("1");
-    assertThat(termsOn(0)).isEqualTo(term);
-    assertThat(leaders(0)).isOne();
-  }
-
-  private void restart(int store, RaftstoreConfig config) {
-    cluster.crash(store);
-    cluster.configure(store, config);
-    cluster.start(store);
-  }
-
-  private void others(IntConsumer action) {
-    IntStream.range(1, cluster.size()).forEach(action);
-  }
-
-  private void await(BooleanSupplier condition, long nanos) {
-    assertThat(cluster.runUntil(condition, nanos)).isTrue();
-  }
-
-  private long region() {
-    return where(cluster, "a").getRegion().getId();
-  }
-
-  private long term() {
-    return where(cluster, "a").getTerm();
-  }
-
-  private int leader() {
-    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
-  }
-
-  private long leaders(int store) {
-    return cluster.store(store).regions().stream().filter(RegionStatus::isLeader).count();
-  }
-
-  private long termsOn(int store) {
-    return cluster.store(store).regions().stream().mapToLong(RegionStatus::term).sum();
-  }
-
-  private boolean sleeps(int store) {
-    return cluster.store(store).regions().stream().allMatch(RegionStatus::hibernating);
   }
 }

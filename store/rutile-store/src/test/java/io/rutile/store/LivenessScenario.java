@@ -1,0 +1,141 @@
+package io.rutile.store;
+
+import static io.rutile.store.ReplicationTest.isolate;
+import static io.rutile.store.ReplicationTest.replicate;
+import static io.rutile.store.ReplicationTest.where;
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.testing.SimCluster;
+import java.nio.file.Path;
+import java.util.function.BooleanSupplier;
+import java.util.function.IntConsumer;
+import java.util.stream.IntStream;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.io.TempDir;
+
+/** A simulated cluster for tests of store liveness. Store 0 leads at first. */
+abstract class LivenessScenario {
+  static final long SECOND = SimClient.SECOND;
+  static final long MILLI = SECOND / 1000;
+  static final long FAILOVER_NANOS = 1_500 * MILLI;
+  static final RaftstoreConfig DEFAULTS = RaftstoreConfig.defaults();
+
+  enum Fault {
+    CRASH,
+    QUICK_RESTART,
+    PAUSE,
+    PARTITION,
+    DEAF,
+    MUTE,
+    UNFIT
+  }
+
+  @TempDir Path directory;
+  SimCluster cluster;
+  SimClient client;
+
+  void start(int stores, RaftstoreConfig config) {
+    cluster = new SimCluster(41, stores, config, directory);
+    client = new SimClient(cluster);
+    client.put("a", "1");
+    replicate(cluster, "a");
+    cluster.runNanos(3 * SECOND);
+    assertThat(leader()).isZero();
+  }
+
+  @AfterEach
+  void stop() {
+    if (cluster != null) {
+      cluster.close();
+    }
+  }
+
+  void inflict(Fault fault) {
+    switch (fault) {
+      case CRASH -> cluster.crash(0);
+      case QUICK_RESTART -> restart(0, DEFAULTS);
+      case PAUSE -> cluster.pause(0);
+      case PARTITION -> isolate(cluster, 0);
+      case DEAF -> others(i -> cluster.network().cut(cluster.storeId(i), cluster.storeId(0)));
+      case MUTE -> others(i -> cluster.network().cut(cluster.storeId(0), cluster.storeId(i)));
+      case UNFIT -> cluster.store(0).liveness().setUnfit(true);
+    }
+  }
+
+  void hibernate() {
+    start(3, DEFAULTS);
+    await(() -> sleeps(0) && sleeps(1) && sleeps(2), 5 * SECOND);
+  }
+
+  void pauseFirst(int stores, long nanos) {
+    IntStream.range(0, stores).forEach(cluster::pause);
+    long end = cluster.clock().monotonicNanos() + nanos;
+    while (cluster.clock().monotonicNanos() < end) {
+      cluster.step(end);
+    }
+    IntStream.range(0, stores).forEach(cluster::resume);
+  }
+
+  /** Pauses a store, and then gives it a second to be heard again. */
+  void stall(int store, long nanos) {
+    cluster.pause(store);
+    cluster.runNanos(nanos);
+    cluster.resume(store);
+    cluster.runNanos(SECOND);
+  }
+
+  /** Runs until PD hears of a later term, and checks that the old lease has ended by then. */
+  long nanosToNextLeader() {
+    long began = cluster.clock().monotonicNanos();
+    long term = term();
+    await(() -> term() > term, 30 * SECOND);
+    assertThat(leader() != 0 && cluster.leased(0, region())).isFalse();
+    return cluster.clock().monotonicNanos() - began;
+  }
+
+  void assertStableLeader(long term) {
+    cluster.runNanos(30 * SECOND);
+    assertThat(client.get("a")).isEqualTo("1");
+    assertThat(termsOn(0)).isEqualTo(term);
+    assertThat(leaders(0)).isOne();
+  }
+
+  void restart(int store, RaftstoreConfig config) {
+    cluster.crash(store);
+    cluster.configure(store, config);
+    cluster.start(store);
+  }
+
+  void others(IntConsumer action) {
+    IntStream.range(1, cluster.size()).forEach(action);
+  }
+
+  void await(BooleanSupplier condition, long nanos) {
+    assertThat(cluster.runUntil(condition, nanos)).isTrue();
+  }
+
+  long region() {
+    return where(cluster, "a").getRegion().getId();
+  }
+
+  long term() {
+    return where(cluster, "a").getTerm();
+  }
+
+  int leader() {
+    return cluster.indexOf(where(cluster, "a").getLeader().getStoreId());
+  }
+
+  long leaders(int store) {
+    return cluster.store(store).regions().stream().filter(RegionStatus::isLeader).count();
+  }
+
+  long termsOn(int store) {
+    return cluster.store(store).regions().stream().mapToLong(RegionStatus::term).sum();
+  }
+
+  boolean sleeps(int store) {
+    return cluster.store(store).regions().stream().allMatch(RegionStatus::hibernating);
+  }
+}
