@@ -8,12 +8,15 @@ import io.rutile.pd.schedule.checker.CheckerKind;
 import io.rutile.pd.schedule.schedulers.KeyRanges;
 import io.rutile.pd.schedule.schedulers.Scheduler;
 import io.rutile.pd.schedule.schedulers.SchedulerFactory;
+import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import java.util.Map;
 import java.util.Objects;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** That merges, like every other operator, bring nothing to a store that is being emptied of it. */
 class StoreStatesTest {
@@ -60,6 +63,34 @@ class StoreStatesTest {
 
     assertThat(AdminOperators.start(sim.scheduling, sim.image(), new AdminOperators.Merge(23, 24)))
         .isEqualTo("peers cannot be brought together");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void aMoveToADeadStoreStopsBlockingARepairOnceTheStoreIsRemoved(boolean byRules) {
+    Map<String, ?> replication = Map.of("enable-placement-rules", byRules);
+    PdSim sim = new PdSim(PdConfig.DEFAULT.with(Map.of("replication", replication)), 7);
+    SchedulerFactory.DEFAULTS.forEach(sim.scheduling::uninstall);
+    for (long id = 1; id <= 3; id++) {
+      sim.addStore(id);
+    }
+    sim.scheduling.pause(byRules ? CheckerKind.RULE : CheckerKind.REPLICA, 5);
+    sim.addRegions(1, 1, 1, 2);
+    sim.runSeconds(2);
+    sim.dead.add(3L);
+    var move = new AdminOperators.TransferPeer(1, 2, 3);
+    assertThat(AdminOperators.start(sim.scheduling, sim.image(), move)).isNull();
+    sim.runSeconds(10);
+    assertThat(sim.image().regions().onStore(3).pending().size()).isOne();
+
+    sim.addStore(4);
+    sim.setOffline(3);
+    sim.runSeconds(60);
+
+    assertThat(Objects.requireNonNull(sim.image().regions().region(1)).peers())
+        .allMatch(peer -> peer.getRole() == PeerRole.Voter)
+        .extracting(Peer::getStoreId)
+        .containsExactlyInAnyOrder(1L, 2L, 4L);
   }
 
   @Test

@@ -279,6 +279,15 @@ public final class OperatorController {
     if (damaged != null && !image.isDamaged(region, damaged)) {
       return "the peer is no longer corrupt";
     }
+    for (OperatorStep open : operator.openSteps()) {
+      for (long storeId : open.receivingStores()) {
+        StoreInfo store = image.store(storeId);
+        // If it is gone for good, the step would block the region's repair until it times out.
+        if (store == null || !store.isUp()) {
+          return "store " + storeId + " is not up";
+        }
+      }
+    }
     long moved = region.epoch().getConfVer() - operator.epoch().getConfVer();
     if (moved > operator.confVersionsChanged(region)) {
       return "stale operator: conf version moved by " + moved;
