@@ -336,6 +336,16 @@ class RutileTest {
   }
 
   @Test
+  void aStoreWithoutPdIsUnavailableRatherThanRejecting() {
+    String error = "no leader among PD members [http://pd:2379]: [http://pd:2379: UNAVAILABLE]";
+    RawPutResponse.Builder refusal = RawPutResponse.newBuilder().setError(error);
+    once(completedFuture(Response.newBuilder().setRawPut(refusal)));
+    assertThatThrownBy(() -> db.raw().put(KEY, KEY))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageEndingWith(error);
+  }
+
+  @Test
   void replicaReadsFallBackToTheLeader() {
     db.raw().get(KEY); // Opens the stream, which a replica read would not wait for.
     cluster.received.clear();

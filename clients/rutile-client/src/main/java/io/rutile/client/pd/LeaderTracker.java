@@ -315,6 +315,7 @@ final class LeaderTracker {
             denied ? Kind.PERMISSION_DENIED : Kind.CLUSTER_ID_MISMATCH,
             String.join(", ", failures));
       }
+      // Stores pass this text on to clients, which match on its start.
       return new PdException(
           Kind.UNAVAILABLE, "no leader among PD members " + urls + ": " + failures);
     }

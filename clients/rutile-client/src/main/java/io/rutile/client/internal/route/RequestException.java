@@ -10,6 +10,9 @@ public final class RequestException extends RutileException {
   /** How a store starts the error text of a command that it denies. */
   private static final String DENIED = "PERMISSION_DENIED";
 
+  /** How a store starts the error text of a raw write in API V2 for which it got no timestamp. */
+  private static final String PD_DOWN = "no leader among PD members";
+
   /** What the caller can conclude. */
   public enum Kind {
     /** Another transaction won. Nothing of this one is visible. */
@@ -53,6 +56,9 @@ public final class RequestException extends RutileException {
   public static RequestException refusal(String error) {
     if (isDenial(error)) {
       return new RequestException(Kind.PERMISSION_DENIED, error);
+    }
+    if (error.startsWith(PD_DOWN)) {
+      return new RequestException(Kind.TIMEOUT, "the store cannot reach PD: " + error);
     }
     boolean wrongApi =
         error.contains("ApiVersionNotMatched") || error.startsWith("Api version in request");
