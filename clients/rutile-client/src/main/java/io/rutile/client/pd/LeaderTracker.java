@@ -42,6 +42,9 @@ import org.jspecify.annotations.Nullable;
  * <p>Safe for use by any thread; nothing blocks.
  */
 final class LeaderTracker {
+  /** Stores pass PD's errors on as text, and clients recognize an outage by this prefix. */
+  static final String NO_LEADER = "no leader among PD members";
+
   private static final long DISCOVERY_MILLIS = 3_000;
 
   /**
@@ -315,9 +318,7 @@ final class LeaderTracker {
             denied ? Kind.PERMISSION_DENIED : Kind.CLUSTER_ID_MISMATCH,
             String.join(", ", failures));
       }
-      // Stores pass this text on to clients, which match on its start.
-      return new PdException(
-          Kind.UNAVAILABLE, "no leader among PD members " + urls + ": " + failures);
+      return new PdException(Kind.UNAVAILABLE, NO_LEADER + " " + urls + ": " + failures);
     }
   }
 

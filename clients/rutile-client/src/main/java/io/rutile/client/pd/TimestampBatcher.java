@@ -201,6 +201,9 @@ final class TimestampBatcher {
 
   /** A stream broke, or no leader was found; tries again soon, or gives up on all who wait. */
   private void broken(@Nullable Stream source, Throwable failure) {
+    PdException error = UnaryCalls.toPdException(failure);
+    boolean hopeless =
+        error.kind() == Kind.CLUSTER_ID_MISMATCH || error.kind() == Kind.PERMISSION_DENIED;
     List<Waiter> abandoned = List.of();
     synchronized (this) {
       connecting = false;
@@ -212,8 +215,6 @@ final class TimestampBatcher {
         waiting.addFirst(inFlight.get(i));
       }
       inFlight = List.of();
-      Kind kind = UnaryCalls.toPdException(failure).kind();
-      boolean hopeless = kind == Kind.CLUSTER_ID_MISMATCH || kind == Kind.PERMISSION_DENIED;
       if (hopeless || ++failures >= TRIES_MAX) {
         failures = 0;
         abandoned = takeAll();
@@ -223,7 +224,15 @@ final class TimestampBatcher {
         timer.schedule(this::reconnect, RETRY_MILLIS[pause], TimeUnit.MILLISECONDS);
       }
     }
-    fail(abandoned, UnaryCalls.toPdException(failure));
+    fail(abandoned, hopeless ? error : outage(error));
+  }
+
+  /** The last attempt may have failed in discovery or on the stream; both get the same prefix. */
+  private static PdException outage(PdException last) {
+    String message = String.valueOf(last.getMessage());
+    return message.startsWith(LeaderTracker.NO_LEADER)
+        ? last
+        : new PdException(last.kind(), LeaderTracker.NO_LEADER + " answered: " + message, last);
   }
 
   private synchronized void reconnect() {

@@ -44,6 +44,7 @@ final class FakePd implements AutoCloseable {
   final AtomicInteger discoveries = new AtomicInteger();
   final List<RegionHeartbeatRequest> heartbeats = new CopyOnWriteArrayList<>();
   private final List<Server> servers = new ArrayList<>();
+  private final List<String> endpoints;
   private final List<StreamObserver<TsoResponse>> tsoStreams = new CopyOnWriteArrayList<>();
   private volatile int leader;
   private volatile boolean leaderKnown = true;
@@ -61,10 +62,11 @@ final class FakePd implements AutoCloseable {
               .build()
               .start());
     }
+    endpoints = servers.stream().map(server -> "127.0.0.1:" + server.getPort()).toList();
   }
 
   List<String> endpoints() {
-    return servers.stream().map(server -> "127.0.0.1:" + server.getPort()).toList();
+    return endpoints;
   }
 
   /** Moves leadership and breaks the streams to the old leader. */
@@ -102,6 +104,11 @@ final class FakePd implements AutoCloseable {
   void electAnother(int member) {
     leader = member;
     silent = false;
+  }
+
+  /** Stops the leader, which the others still name. */
+  void stopLeader() {
+    servers.get(leader).shutdownNow();
   }
 
   /** Only the first members belong to the cluster yet. */

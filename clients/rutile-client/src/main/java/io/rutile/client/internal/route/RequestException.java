@@ -10,7 +10,7 @@ public final class RequestException extends RutileException {
   /** How a store starts the error text of a command that it denies. */
   private static final String DENIED = "PERMISSION_DENIED";
 
-  /** How a store starts the error text of a raw write in API V2 for which it got no timestamp. */
+  /** The prefix of the error when a PD outage leaves an API V2 raw write without a timestamp. */
   private static final String PD_DOWN = "no leader among PD members";
 
   /** What the caller can conclude. */
