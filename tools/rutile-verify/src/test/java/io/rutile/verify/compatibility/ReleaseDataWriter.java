@@ -95,7 +95,8 @@ public final class ReleaseDataWriter {
   }
 
   private void writeAndCrash() throws IOException {
-    Map<Path, Long> walSizes = new HashMap<>();
+    Path wal;
+    long walSize;
     try (Connections cluster = new Connections(address(0))) {
       Awaitility.await()
           .atMost(Duration.ofMinutes(3))
@@ -104,20 +105,15 @@ public final class ReleaseDataWriter {
       write(cluster.db(), Round.COMPACTED_SST);
       compact();
       write(cluster.db(), Round.WAL);
-      for (Path file : files()) {
-        if (file.toString().endsWith(".log")) {
-          walSizes.put(file, Files.size(file));
-        }
-      }
+      // RocksDB appends only to the newest WAL, and may still be deleting the flushed ones.
+      wal = files().stream().filter(file -> file.toString().endsWith(".log")).toList().getLast();
+      walSize = Files.size(wal);
       write(cluster.db(), Round.RAFT_LOG_ONLY);
       kill();
     }
-    for (Map.Entry<Path, Long> wal : walSizes.entrySet()) {
-      try (FileChannel file = FileChannel.open(wal.getKey(), WRITE)) {
-        System.out.println(
-            "Cutting " + wal.getKey() + " from " + file.size() + " to " + wal.getValue());
-        file.truncate(wal.getValue());
-      }
+    try (FileChannel file = FileChannel.open(wal, WRITE)) {
+      System.out.println("Cutting " + wal + " from " + file.size() + " to " + walSize);
+      file.truncate(walSize);
     }
   }
 
