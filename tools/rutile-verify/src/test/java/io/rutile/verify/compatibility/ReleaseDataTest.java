@@ -41,7 +41,8 @@ class ReleaseDataTest {
     "0.3.1, 2",
     "0.3.1-wal-bypassed, 2",
     "0.4.0, 2",
-    "0.4.1, 2"
+    "0.4.1, 2",
+    "0.5.0, 2"
   })
   void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
