@@ -20,6 +20,7 @@ import io.rutile.proto.tikvpb.BatchCommandsEmptyRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
+import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.verify.server.OneNode;
 import java.nio.file.Path;
 import java.util.ArrayList;
@@ -38,15 +39,17 @@ final class BatchCommandsTarget implements FuzzTarget {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
   private final OneNode node;
-  private final OneNode.Client client;
+  private final ChannelPool channels = new ChannelPool(ByteStream.CHANNEL_OPTIONS);
   private final ManagedChannel channel;
   private final Context context;
 
   BatchCommandsTarget(Path directory) {
     node = OneNode.start(directory, Map.of());
-    client = node.client();
-    channel = client.channels.channel(node.store.address());
-    context = client.context(KEY.toByteArray());
+    channel = channels.channel(node.store.address());
+    try (OneNode.Client client = node.client()) {
+      // Jazzer runs the seeds on another cluster, which would refuse this one's ID.
+      context = client.context(KEY.toByteArray()).toBuilder().clearClusterId().build();
+    }
   }
 
   @Override
@@ -161,7 +164,7 @@ final class BatchCommandsTarget implements FuzzTarget {
 
   @Override
   public void close() {
-    client.close();
+    channels.close();
     node.close();
   }
 }

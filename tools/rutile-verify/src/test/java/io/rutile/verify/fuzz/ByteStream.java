@@ -9,6 +9,7 @@ import io.grpc.MethodDescriptor.MethodType;
 import io.grpc.Status;
 import io.grpc.stub.ClientCalls;
 import io.grpc.stub.StreamObserver;
+import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.verify.server.ByteCalls;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
@@ -18,6 +19,19 @@ import java.util.concurrent.TimeUnit;
 /** Calls with one request of any bytes. Stateless. */
 final class ByteStream {
   private static final int PATIENCE_SECONDS = 20;
+
+  /**
+   * Leaves it to the deadline to detect a hung server. Jazzer instruments classes as they load,
+   * which can block an event loop for longer than the default keepalive timeout.
+   */
+  static final ChannelOptions CHANNEL_OPTIONS =
+      new ChannelOptions(
+          ChannelOptions.DEFAULT.keepAliveMillis(),
+          TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS),
+          ChannelOptions.DEFAULT.windowBytes(),
+          ChannelOptions.DEFAULT.maxMessageBytes(),
+          null,
+          null);
 
   /** How a call ended, and its answers until then. */
   record End(Status status, List<byte[]> answers) {}

@@ -31,7 +31,6 @@ import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.WatchCreateRequest;
 import io.rutile.proto.etcdserverpb.WatchRequest;
-import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.server.OnePortServer;
 import java.nio.file.Path;
@@ -94,7 +93,7 @@ final class EtcdTarget implements FuzzTarget {
   private final PdStore pd;
   private final ThreadTimers timers = new ThreadTimers("fuzz-etcd");
   private final OnePortServer server;
-  private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final ChannelPool channels = new ChannelPool(ByteStream.CHANNEL_OPTIONS);
 
   EtcdTarget(Path directory) {
     pd = new PdStore(directory);
