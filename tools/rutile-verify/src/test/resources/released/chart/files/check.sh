@@ -1,16 +1,22 @@
-# Runs before Helm changes a release. Kubernetes would stop several pods at once in a scale-in, and would restart a pod
-# while another is down.
+# Runs before Helm changes a release. Kubernetes would replace a pod with one that cannot start, stop several pods at
+# once in a scale-in, and restart a pod while another is down.
 
-refuse() {
-  echo "$1" >&2
-  exit 1
+# check_config ROLE COMMAND...
+check_config() {
+  local output
+  output=$("${@:2}" --config "/etc/rutile/$1.toml" --config-check 2>&1) || refuse "$1.config is invalid: $output"
 }
 
-# check ROLE REPLICAS PD_PAGE READY_PAGE REMEDY
-check() {
-  local listing host pod
-  listing=$(get --fail "$PD_URL/pd/api/v1/$3") || refuse "PD does not answer at $PD_URL. To skip this check, pass --no-hooks."
-  for host in $(echo "$listing" | grep -oE "$RELEASE-$1-[0-9]+\.$RELEASE-$1-peer\.$DOMAIN" | sort -u); do
+# check_pods ROLE REPLICAS PD_PAGE READY_PAGE REMEDY
+check_pods() {
+  # The Service keeps routing to a removed or failed member until three readiness probes have failed.
+  local listing host pod deadline=$((SECONDS + 20))
+  until listing=$(get --fail "$PD_URL/pd/api/v1/$3"); do
+    ((SECONDS < deadline)) ||
+      refuse "PD does not answer at $PD_URL. If you turned tlsSecret on or off, or changed clusterDomain, undo that. If PD is down, pass --no-hooks."
+    sleep 1
+  done
+  for host in $(hosts_in "$listing" "$RELEASE-$1-peer.$DOMAIN"); do
     pod=${host%%.*}
     if ((${pod##*-} >= $2)); then
       refuse "$1.replicas=$2 would stop $pod, which is still in use. First run ${5/HOST/$host}"
@@ -23,5 +29,11 @@ check() {
   fi
 }
 
-check pd "$PD_REPLICAS" members 2379/pd/api/v2/ready "'pd-ctl member delete name' with that name."
-check store "$STORE_REPLICAS" stores 20180/ready "'pd-ctl store delete addr HOST:20160', and wait until the store is Tombstone."
+if [[ $EVENT != install ]]; then
+  check_pods pd "$PD_REPLICAS" members 2379/pd/api/v2/ready "'pd-ctl member delete name' with that name."
+  check_pods store "$STORE_REPLICAS" stores 20180/ready "'pd-ctl store delete addr HOST:20160', and wait until the store is Tombstone."
+fi
+if [[ $EVENT != rollback ]]; then
+  check_config pd /pd-server "${pd_flags[@]}"
+  check_config store /tikv-server "${store_flags[@]}"
+fi

@@ -40,6 +40,4 @@ until [[ -d /var/lib/rutile/member/wal ]] || get --fail "$PD_URL/pd/api/v2/ready
   sleep 1
 done
 
-exec /pd-server --name "$HOSTNAME" --data-dir /var/lib/rutile --config /etc/rutile/config.toml "${tls[@]}" "${origin[@]}" \
-  --client-urls "$scheme://0.0.0.0:2379" --advertise-client-urls "$scheme://$HOSTNAME.$PEER_DOMAIN:2379" \
-  --peer-urls "$scheme://0.0.0.0:2380" --advertise-peer-urls "$scheme://$HOSTNAME.$PEER_DOMAIN:2380"
+exec /pd-server "${pd_flags[@]}" --config /etc/rutile/config.toml "${origin[@]}"

@@ -1,9 +1,5 @@
-{{- $defaults := dict -}}
-{{- if include "rutile.labelsStores" . -}}
-  {{- $defaults = dict "replication" (dict "location-labels" (list "zone" "host")) -}}
-{{- end -}}
-{{- $config := include "rutile.config" (dict "root" . "role" "pd" "defaults" $defaults) -}}
-{{- $pd := dict "root" . "role" "pd" "config" $config "ports" (dict "client" 2379 "peer" 2380) "httpPort" 2379 "readyPath" "/pd/api/v2/ready" -}}
+{{- $pd := dict "root" . "role" "pd" -}}
+{{- $service := .Values.pd.service | default dict -}}
 {{ include "rutile.server" $pd }}
 ---
 # The address that clients and stores are given.
@@ -12,7 +8,11 @@ kind: Service
 metadata:
   name: {{ .Release.Name }}-pd
   labels: {{- include "rutile.selector" $pd | nindent 4 }}
+  {{- with $service.annotations }}
+  annotations: {{ toJson . }}
+  {{- end }}
 spec:
+  type: {{ $service.type | default "ClusterIP" }}
   selector: {{- include "rutile.selector" $pd | nindent 4 }}
   ports:
     - {name: client, port: 2379}
