@@ -92,6 +92,7 @@ record Calls(Executor executor) {
           case REJECTED -> new RejectedException(message);
           case PERMISSION_DENIED -> new PermissionDeniedException(message);
           case SNAPSHOT_TOO_OLD -> new SnapshotTooOldException(message);
+          case MISSED_CHANGES -> new MissedChangesException(message);
           case TIMEOUT -> new UnavailableException(message);
           case UNDETERMINED -> new UndeterminedException(message);
           case INTERRUPTED -> new RutileClientException(message);

@@ -60,7 +60,8 @@ final class Legacy {
           case CONFLICT -> KvException.Kind.CONFLICT;
           case DEADLOCK -> KvException.Kind.DEADLOCK;
           case ALREADY_EXISTS -> KvException.Kind.ALREADY_EXISTS;
-          case REJECTED, PERMISSION_DENIED, SNAPSHOT_TOO_OLD, CLOSED -> KvException.Kind.ABORTED;
+          case REJECTED, PERMISSION_DENIED, SNAPSHOT_TOO_OLD, MISSED_CHANGES, CLOSED ->
+              KvException.Kind.ABORTED;
           case TIMEOUT, INTERRUPTED -> KvException.Kind.TIMEOUT;
           case UNDETERMINED -> KvException.Kind.UNDETERMINED;
         };

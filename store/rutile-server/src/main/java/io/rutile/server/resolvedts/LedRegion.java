@@ -1,6 +1,7 @@
 package io.rutile.server.resolvedts;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.LeaderInfo;
 import io.rutile.proto.metapb.Peer;
@@ -8,6 +9,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionContext;
 import io.rutile.txn.resolvedts.RegionResolver;
 import java.util.Set;
+import java.util.function.ToLongFunction;
 
 /**
  * A region during one leadership of this store and one epoch. A change of the range makes a new
@@ -20,6 +22,18 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
     return sameRange(changed)
         ? new LedRegion(changed, term, resolver)
         : new LedRegion(changed, term, resolver.successor());
+  }
+
+  /**
+   * The resolved ts of any range of the region. Locks outside a range do not hold it back, except
+   * during a flashback, whose one lock stands for all the keys that it rewrites.
+   */
+  ToLongFunction<KeyRange> resolveRanges(long timestamp) {
+    if (region.getIsInFlashback()) {
+      long ofRegion = resolver.resolve(timestamp);
+      return _ -> ofRegion;
+    }
+    return resolver.resolveRanges(timestamp);
   }
 
   long id() {

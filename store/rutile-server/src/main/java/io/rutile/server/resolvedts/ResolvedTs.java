@@ -297,10 +297,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             progress,
             with.checks(),
             (region, _) -> {
-              RegionResolver resolver =
-                  Objects.requireNonNull(ready.get(region.getId())).resolver();
-              ToLongFunction<KeyRange> ranges = resolver.resolveRanges(limit);
-              if (progress.isObserved(region.getId(), resolver.readIndex())) {
+              LedRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
+              ToLongFunction<KeyRange> ranges = resolved.resolveRanges(limit);
+              if (progress.isObserved(region.getId(), resolved.resolver().readIndex())) {
                 onResolved.accept(region, ranges);
               }
             },

@@ -15,8 +15,10 @@ import io.rutile.client.SnapshotTooOldException;
 import io.rutile.client.Transaction;
 import io.rutile.client.TransactionOptions;
 import io.rutile.client.Watch;
+import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
@@ -154,6 +156,48 @@ class WatchTest {
                     .build();
             return !client.tikv().kvPrewrite(prewrite).hasRegionError();
           });
+    }
+  }
+
+  /** It takes many Raft entries, and the first of them makes the watch ask for a resolved ts. */
+  @Test
+  void aFlashbackArrivesWholeAlthoughItsLockIsOutsideThePrefix() throws InterruptedException {
+    String[] keys = IntStream.range(1000, 4000).mapToObj(i -> "undo/b" + i).toArray(String[]::new);
+    put("first", "undo/a");
+    long version = put("good", keys);
+    long bad = put("bad", keys);
+    try (Watch watch = db.watch(Bytes.of("undo/b"), bad)) {
+      await().atMost(Duration.ofMinutes(1)).until(() -> watch.checkpoint() > bad);
+      long commitTs = flashBack("undo/", "undo0", version);
+      for (String key : keys) {
+        assertThat(watch.poll(Duration.ofMinutes(1)))
+            .contains(change(key, "good", commitTs, key.equals("undo/b3999")));
+      }
+    }
+  }
+
+  private static long flashBack(String from, String to, long version) {
+    try (OneNode.Client client = node.client()) {
+      PrepareFlashbackToVersionRequest prepare =
+          PrepareFlashbackToVersionRequest.newBuilder()
+              .setContext(client.context(KeyCodec.encode(Bytes.of(from).toByteArray())))
+              .setStartKey(ByteString.copyFromUtf8(from))
+              .setEndKey(ByteString.copyFromUtf8(to))
+              .setVersion(version)
+              .setStartTs(db.timestamp())
+              .build();
+      assertThat(client.tikv().kvPrepareFlashbackToVersion(prepare).toString()).isEmpty();
+      FlashbackToVersionRequest finish =
+          FlashbackToVersionRequest.newBuilder()
+              .setContext(prepare.getContext())
+              .setStartKey(prepare.getStartKey())
+              .setEndKey(prepare.getEndKey())
+              .setVersion(version)
+              .setStartTs(prepare.getStartTs())
+              .setCommitTs(db.timestamp())
+              .build();
+      assertThat(client.tikv().kvFlashbackToVersion(finish).toString()).isEmpty();
+      return finish.getCommitTs();
     }
   }
 

@@ -24,6 +24,8 @@ public final class RequestException extends RutileException {
     PERMISSION_DENIED(ErrorCategory.CALLER),
     /** The timestamp is below the GC safe point. */
     SNAPSHOT_TOO_OLD(ErrorCategory.CALLER),
+    /** Rows changed in a way that a watch cannot deliver. */
+    MISSED_CHANGES(ErrorCategory.CALLER),
     /** No store served the request in time. It had no effect. */
     TIMEOUT(ErrorCategory.RETRY_LATER),
     /** The request may or may not have taken effect. */

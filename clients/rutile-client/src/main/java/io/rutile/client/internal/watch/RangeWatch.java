@@ -214,7 +214,8 @@ final class RangeWatch implements Subscription.Owner {
     regulate();
   }
 
-  void fail(RuntimeException failure) {
+  @Override
+  public void fail(RuntimeException failure) {
     stop();
     buffer.fail(failure);
   }

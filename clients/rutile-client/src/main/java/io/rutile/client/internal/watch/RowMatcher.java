@@ -26,22 +26,17 @@ final class RowMatcher {
   private final MemoryUse memory;
   private final Map<LockId, Row> prewrites = new HashMap<>();
   private final List<Row> deferred = new ArrayList<>();
+  private final long checkpointTs;
   private long bytes;
-  private long resolvedTs;
   private boolean initialized;
 
   /** Whether prewrites were dropped, so that a COMMIT without one says nothing about the scan. */
   private boolean lossy;
 
   RowMatcher(long checkpointTs, ChangeBuffer buffer, MemoryUse memory) {
-    this.resolvedTs = checkpointTs;
+    this.checkpointTs = checkpointTs;
     this.buffer = buffer;
     this.memory = memory;
-  }
-
-  /** Commits up to the timestamp are already known, and are ignored from now on. */
-  void advance(long timestamp) {
-    resolvedTs = timestamp;
   }
 
   void onRow(Row row) {
@@ -100,13 +95,13 @@ final class RowMatcher {
     }
     if (prewrite != null) {
       emit(outcome.getCommitTs(), prewrite);
-    } else if ((initialized || lossy) && outcome.getCommitTs() > resolvedTs) {
+    } else if ((initialized || lossy) && outcome.getCommitTs() > checkpointTs) {
       buffer.addMissing(Version.position(outcome.getCommitTs(), outcome.getKey()));
     } // Otherwise the scan has found it committed.
   }
 
   private void emit(long commitTs, Row row) {
-    if (commitTs > resolvedTs) {
+    if (commitTs > checkpointTs) {
       ByteString value = row.getOpType() == Row.OpType.DELETE ? null : row.getValue();
       buffer.add(new Version(commitTs, row.getKey(), value));
     }

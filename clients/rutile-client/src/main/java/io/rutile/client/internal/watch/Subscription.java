@@ -1,6 +1,7 @@
 package io.rutile.client.internal.watch;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.route.RequestException;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import java.util.Arrays;
@@ -30,6 +31,9 @@ final class Subscription implements Feeds.Listener {
     void onResolved(Subscription subscription, long timestamp);
 
     void onEnded(Subscription subscription, Supplier<CompletableFuture<Void>> verdict);
+
+    /** Ends the whole watch. */
+    void fail(RuntimeException failure);
   }
 
   private final Spans.Span span;
@@ -37,6 +41,7 @@ final class Subscription implements Feeds.Listener {
   private final RowMatcher matcher;
   private final Owner owner;
   private final Feeds.Feed feed;
+  private final long checkpointTs;
   private boolean verified;
   private long receivedTs;
 
@@ -53,7 +58,8 @@ final class Subscription implements Feeds.Listener {
     this.leader = leader;
     this.matcher = matcher;
     this.owner = owner;
-    this.feed = leader.subscribe(requestId, span.start, span.end, span.resolvedTs(), this);
+    this.checkpointTs = span.resolvedTs();
+    this.feed = leader.subscribe(requestId, span.start, span.end, checkpointTs, this);
   }
 
   Spans.Span span() {
@@ -74,14 +80,41 @@ final class Subscription implements Feeds.Listener {
     for (Row row : rows) {
       if (row.getType() == LogType.INITIALIZED) {
         matcher.onRow(row);
-        owner.checkSafePoint(this, span.resolvedTs(), this::onVerified);
+        owner.checkSafePoint(this, checkpointTs, this::onVerified);
       } else if (Bytes.inRange(row.getKey().toByteArray(), span.start, span.end)) {
-        matcher.onRow(row); // TiKV sends the whole region if the range has no end.
+        // TiKV sends the whole region if the range has no end.
+        if (isLate(row)) {
+          owner.fail(lateCommit(row));
+          return;
+        }
+        matcher.onRow(row);
         newest = Math.max(newest, row.getCommitTs());
       }
     }
     hurriedTs = verified ? Math.max(hurriedTs, newest) : hurriedTs;
     owner.onRows(newest);
+  }
+
+  /**
+   * Whether the store has broken the promise of a resolved ts. The checkpoint is no such promise:
+   * it may be any timestamp, and a transaction below it may still be committing its keys.
+   */
+  private boolean isLate(Row row) {
+    return (row.getType() == LogType.COMMIT || row.getType() == LogType.COMMITTED)
+        && row.getCommitTs() > checkpointTs
+        && row.getCommitTs() <= span.resolvedTs();
+  }
+
+  private RequestException lateCommit(Row row) {
+    return new RequestException(
+        RequestException.Kind.MISSED_CHANGES,
+        "region "
+            + leader.regionId()
+            + " sent a commit at "
+            + row.getCommitTs()
+            + " after its resolved ts "
+            + span.resolvedTs()
+            + "; read the rows again and watch from that timestamp");
   }
 
   private void onVerified() {
@@ -101,7 +134,6 @@ final class Subscription implements Feeds.Listener {
 
   private void passOn() {
     if (verified && receivedTs > span.resolvedTs()) {
-      matcher.advance(receivedTs);
       owner.onResolved(this, receivedTs);
     }
   }

@@ -119,6 +119,11 @@ final class ModelCluster implements Feeds {
     txns.add(txn);
   }
 
+  /** Breaks the promise of the resolved ts. */
+  void commitInThePast(long commitTs) {
+    publish(committed(new Version(commitTs, ByteString.copyFrom(bound(0)), null)));
+  }
+
   private Row mutation(int key, long startTs, long generation) {
     Row.Builder row =
         Row.newBuilder()

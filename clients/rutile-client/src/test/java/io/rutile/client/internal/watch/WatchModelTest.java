@@ -145,6 +145,19 @@ class WatchModelTest {
     slow.verify();
   }
 
+  @Test
+  void aCommitAtOrBelowTheResolvedTsFailsTheWatchUnlessItPrecedesTheWatch() {
+    start(3, 1 << 20);
+    long fromTs = cluster.timestamp();
+    Reader reader = new Reader(0, ModelCluster.KEYS, fromTs);
+    catchUp(reader);
+    cluster.commitInThePast(fromTs);
+    catchUp(reader);
+    cluster.commitInThePast(reader.watch.buffer().checkpoint());
+    assertThatThrownBy(() -> catchUp(reader))
+        .matches(failure -> RequestException.is(failure, RequestException.Kind.MISSED_CHANGES));
+  }
+
   private void step() {
     cluster.step();
     if (++steps % STEPS_PER_TICK == 0) {

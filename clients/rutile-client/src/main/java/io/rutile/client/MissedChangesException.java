@@ -1,0 +1,12 @@
+package io.rutile.client;
+
+/**
+ * Rows under a {@link Watch} changed in a way that it cannot deliver. Read them again at a new
+ * timestamp, and watch from there; the old watch's checkpoint is of no use.
+ */
+public final class MissedChangesException extends RutileClientException {
+  /** Creates an exception with a message for a person. */
+  public MissedChangesException(String message) {
+    super(message);
+  }
+}
