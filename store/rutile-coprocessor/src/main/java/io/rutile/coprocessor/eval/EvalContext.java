@@ -44,6 +44,7 @@ public final class EvalContext {
   private final List<Warning> warnings = new ArrayList<>();
   private long warningCount;
   private long warningChars;
+  private boolean nondeterministic;
 
   public EvalContext(
       long flags,
@@ -88,7 +89,17 @@ public final class EvalContext {
 
   /** For functions that give the present time. */
   public Instant now() {
+    markNondeterministic();
     return clock.instant();
+  }
+
+  /** Records that a value came from the clock or from chance, so that no result is cached. */
+  public void markNondeterministic() {
+    nondeterministic = true;
+  }
+
+  public boolean isNondeterministic() {
+    return nondeterministic;
   }
 
   /** Takes the present time from another clock. */

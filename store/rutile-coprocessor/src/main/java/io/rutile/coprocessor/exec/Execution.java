@@ -18,8 +18,9 @@ import java.util.List;
  * @param clock times the executors
  * @param page rows that the answer is to have at most, roughly; 0 for no such limit
  * @param paged whether the client continues a response that ends early
+ * @param keyLimit keys after which the scan ends the page; 0 for no limit
  */
-public record Execution(EvalContext context, Clock clock, long page, boolean paged) {
+public record Execution(EvalContext context, Clock clock, long page, boolean paged, long keyLimit) {
   private static final ExpressionCompiler COMPILER = new ExpressionCompiler(Functions.all());
 
   /** Makes the compiler, and with it all functions, if it is not made yet. */

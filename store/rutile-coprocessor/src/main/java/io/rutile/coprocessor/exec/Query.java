@@ -105,7 +105,7 @@ public final class Query {
     boolean chunks = request.getEncodeType() == EncodeType.TypeChunk;
     PlanBuilder plan =
         new PlanBuilder(
-            new Execution(context, clock, page.rows(), this.page.isContinued()),
+            new Execution(context, clock, page.rows(), this.page.isContinued(), page.keys()),
             store,
             ranges,
             this.page.isLimited(),
@@ -201,12 +201,20 @@ public final class Query {
 
   private Result result(SelectResponse.Builder response, @Nullable KeyRange scanned) {
     long scanNanos = Objects.requireNonNull(executors.getFirst()).nanos();
-    return new Result(response.build(), scanned, isCacheable(), scanNanos);
+    return new Result(
+        response.build(), scanned, !response.hasError() && isCacheable(scanned != null), scanNanos);
   }
 
-  /** Rows that were looked up elsewhere have versions of their own. */
-  private boolean isCacheable() {
-    return !scan.sawUnsettled() && channels.isEmpty();
+  /**
+   * TiDB's cache key holds the plan, the ranges and whether the request pages, so a partial result
+   * may be cached only for a request that does. Rows that were looked up in other regions have
+   * versions of their own.
+   */
+  private boolean isCacheable(boolean partial) {
+    return (!partial || page.isContinued())
+        && !scan.sawUnsettled()
+        && !context.isNondeterministic()
+        && channels.isEmpty();
   }
 
   private Result answer(Checkpoint checkpoint) {
@@ -234,7 +242,6 @@ public final class Query {
 
   private boolean isPageFull(long answered) {
     return (page.rows() > 0 && answered >= page.rows())
-        || (page.keys() > 0 && scan.rows() >= page.keys())
         || (page.bytes() > 0 && scan.bytes() >= page.bytes());
   }
 

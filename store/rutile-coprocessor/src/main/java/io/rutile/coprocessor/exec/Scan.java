@@ -11,8 +11,9 @@ import org.jspecify.annotations.Nullable;
 /**
  * The lowest executor: stored rows, or index entries, of the request's ranges.
  *
- * <p>It also ends a page that holds too much memory. Every executor above then emits the rows that
- * it has gathered, so the client can continue after the last key that was read.
+ * <p>It also ends a page that holds too much memory or reaches the key limit. Every executor above
+ * then emits the rows that it has gathered, so the client can continue after the last key that was
+ * read.
  */
 public final class Scan extends Executor {
   private final RangeScan source;
@@ -77,7 +78,11 @@ public final class Scan extends Executor {
   private @Nullable RuntimeException fill(RowSink rows, int wanted) {
     end = Batch.End.MORE;
     try {
-      end = source.fill(rows, memory.beginBatch(wanted)) ? Batch.End.MORE : Batch.End.LAST;
+      if (!source.fill(rows, memory.beginBatch(wanted))) {
+        end = Batch.End.LAST;
+      } else if (execution().keyLimit() > 0 && source.rows() >= execution().keyLimit()) {
+        end = Batch.End.PAGE;
+      }
       memory.batchHas(rows.size());
       return null;
     } catch (RuntimeException e) {

@@ -75,8 +75,10 @@ public final class MathFunctions {
             List.of(),
             site -> {
               RandomNumbers numbers = new RandomNumbers(Clock.system().monotonicNanos());
-              return Signature.strict(
-                  (context, arguments, row, result) -> result.appendDouble(numbers.next()));
+              return Signature.strict((context, arguments, row, result) -> {
+                context.markNondeterministic();
+                result.appendDouble(numbers.next());
+              });
             }));
     table.define(
         ScalarFuncSig.RandWithSeedFirstGen,

@@ -79,6 +79,7 @@ record Uuids(long high, long low) {
 
   /** Of version 1: made of the time, which is never the same twice, and a random node. */
   static void generate(EvalContext context, Column[] arguments, int rows, Column result) {
+    context.markNondeterministic();
     for (int row = 0; row < rows; row++) {
       long current = Clock.system().wallMillis() * TICKS_PER_MILLI + TICKS_TO_1970;
       long ticks = LAST_TICKS.updateAndGet(last -> Math.max(last + 1, current));

@@ -36,17 +36,19 @@ final class BatchedTasks {
    */
   CompletionStage<Response> serve(
       Request request, Function<Request, CompletionStage<Response>> region) {
-    CompletableFuture<Response> own =
-        region.apply(request).thenApply(this::hold).toCompletableFuture();
-    // The response of a task has no range, so a task cannot be paged. Nor is it cached.
-    Request shared =
+    // Nothing here may end early. A task's response has no range to continue from, and to continue
+    // the request's own region TiDB would send all tasks again. A cached page could end early too.
+    Request whole =
         request.toBuilder()
             .clearTasks()
-            .clearRanges()
             .clearPagingSize()
             .clearPagingSizeBytes()
+            .clearMaxKeysRead()
             .setIsCacheEnabled(false)
             .build();
+    CompletableFuture<Response> own =
+        region.apply(whole).thenApply(this::hold).toCompletableFuture();
+    Request shared = whole.toBuilder().clearRanges().build();
     List<CompletableFuture<StoreBatchTaskResponse>> tasks = new ArrayList<>();
     for (StoreBatchTask task : request.getTasksList()) {
       tasks.add(

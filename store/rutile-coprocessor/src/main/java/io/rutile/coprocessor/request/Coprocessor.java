@@ -139,7 +139,7 @@ public final class Coprocessor {
           Response.Builder response =
               Response.newBuilder()
                   .setData(AnswerBytes.of(result.response()))
-                  .setCanBeCached(request.getIsCacheEnabled() && result.cacheable());
+                  .setCanBeCached(result.cacheable());
           response
               .getExecDetailsV2Builder()
               .getTimeDetailV2Builder()

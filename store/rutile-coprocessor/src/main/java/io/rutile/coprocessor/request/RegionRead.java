@@ -113,7 +113,7 @@ final class RegionRead implements ReadCommand<Response> {
   public Response read(ReadEnv env) {
     long version = env.snapshot().dataVersion();
     long bucketsVersion = checkedBuckets(env.snapshot().buckets());
-    if (request.getIsCacheEnabled() && request.getCacheIfMatchVersion() == version) {
+    if (usesCache() && request.getCacheIfMatchVersion() == version) {
       return Response.newBuilder()
           .setIsCacheHit(true)
           .setCacheLastVersion(version)
@@ -132,11 +132,19 @@ final class RegionRead implements ReadCommand<Response> {
     ExecDetailsV2 details =
         env.execDetails().toBuilder().mergeFrom(response.getExecDetailsV2()).build();
     return response
+        // A read that ignores locks cannot tell whether it missed a commit.
+        .setCanBeCached(response.getCanBeCached() && usesCache() && spec.checksLocks())
         .setCacheLastVersion(version)
         .setLatestBucketsVersion(bucketsVersion)
         .setExecDetailsV2(details)
         .setExecDetails(ExecDetails.newBuilder().setTimeDetail(details.getTimeDetail()))
         .build();
+  }
+
+  /** When it pages by bytes alone, TiDB takes a cached page for the last one. */
+  private boolean usesCache() {
+    return request.getIsCacheEnabled()
+        && (request.getPagingSizeBytes() == 0 || request.getPagingSize() != 0);
   }
 
   private Response.Builder attempt(ReadEnv env, Checkpoint checkpoint) {

@@ -62,7 +62,7 @@ final class TableColumns {
             store.keyPrefix());
     this.scan =
         new Scan(
-            new Execution(context, clock, 0, false),
+            new Execution(context, clock, 0, false, 0),
             new RangeScan(
                 store.open(false, rows.isKeyOnly(), false),
                 ranges,

@@ -1,19 +1,16 @@
 package io.rutile.coprocessor.exec;
 
-import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertIterableEquals;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.KeyRange;
-import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.mutant.DrawsThresholds;
 import io.rutile.base.mutant.Thresholds;
 import io.rutile.base.testing.Seeds;
 import io.rutile.coprocessor.codec.Datums;
-import io.rutile.coprocessor.codec.TableKeys;
-import io.rutile.coprocessor.corpus.MemoryRows;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.EvalType;
 import io.rutile.coprocessor.eval.FieldType;
@@ -30,6 +27,7 @@ import io.rutile.proto.tipb.ExprType;
 import io.rutile.proto.tipb.Limit;
 import io.rutile.proto.tipb.Projection;
 import io.rutile.proto.tipb.ScalarFuncSig;
+import io.rutile.proto.tipb.SelectResponse;
 import io.rutile.proto.tipb.Selection;
 import io.rutile.proto.tipb.TableScan;
 import io.rutile.proto.tipb.TopN;
@@ -43,16 +41,19 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Random;
+import java.util.function.UnaryOperator;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
-/** Random plans over a table of integers, against an evaluator that takes one row at a time. */
+/**
+ * Random plans over a changing table of integers, against an evaluator that takes one row at a
+ * time. Several {@linkplain TidbModel TiDB sessions} with random limits run each plan, and share a
+ * result cache.
+ */
 class RandomPlansTest {
-  private static final int PLANS = 60;
-  private static final int TABLE = 7;
-
-  /** The flag before a number in the old row format. */
-  private static final int VAR_INT = 8;
+  private static final int PLANS = 40;
+  private static final int SESSIONS = 5;
 
   /** Compares rows by their columns, NULL first. */
   private static final Comparator<@Nullable Long> BY_VALUE =
@@ -67,41 +68,50 @@ class RandomPlansTest {
   void plansGiveWhatTheirStepsGiveRowByRow(long seed) {
     Thresholds.draw(seed);
     Random random = new Random(seed);
-    MemoryRows store = new MemoryRows();
-    List<@Nullable Long[]> rows = new ArrayList<>();
     int size = random.nextInt(4) == 0 ? random.nextInt(3) : random.nextInt(3000);
-    for (long handle = 0; handle < size; handle++) {
-      if (random.nextInt(5) > 0) {
-        Long[] row = {handle, value(random, 100), value(random, 4)};
-        rows.add(row);
-        store.put(key(handle), stored(row));
+    try (VersionedTable table = new VersionedTable()) {
+      table.commit(
+          LongStream.range(0, size)
+              .filter(_ -> random.nextInt(5) > 0)
+              .mapToObj(handle -> row(random, handle))
+              .toList());
+      TidbModel tidb = new TidbModel(table);
+      for (int i = 0; i < PLANS; i++) {
+        long planSeed = random.nextLong();
+        List<KeyRange> ranges = ranges(random, size);
+        long firstTs = table.timestamp();
+        for (int session = 0; session < SESSIONS; session++) {
+          if (random.nextInt(6) == 0) {
+            table.commitLeavingLock(row(random, random.nextInt(size + 1)));
+          }
+          long readTs = random.nextInt(6) == 0 ? firstTs : table.timestamp();
+          Plan plan = new Plan(new Random(planSeed), table.rows(readTs, ranges));
+          plan.check(tidb, TidbModel.Session.draw(random, plan.merge != null), readTs, ranges);
+        }
       }
     }
-    for (int i = 0; i < PLANS; i++) {
-      new Plan(random, rows).check(store);
+  }
+
+  private static @Nullable Long[] row(Random random, long handle) {
+    return new Long[] {handle, value(random, 100), value(random, 4)};
+  }
+
+  /** The whole table, or a few disjoint ranges of which some may hold a single key. */
+  private static List<KeyRange> ranges(Random random, int size) {
+    if (random.nextBoolean()) {
+      return List.of(VersionedTable.range(0, size + 1));
     }
+    List<KeyRange> ranges = new ArrayList<>();
+    for (long start = 0; start <= size; ) {
+      long end = start + 1 + (random.nextInt(8) == 0 ? 0 : random.nextInt(size + 1));
+      ranges.add(VersionedTable.range(start, end));
+      start = end + random.nextInt(size / 4 + 1);
+    }
+    return ranges;
   }
 
   private static @Nullable Long value(Random random, int bound) {
     return random.nextInt(8) == 0 ? null : random.nextLong(-bound, bound);
-  }
-
-  private static byte[] key(long handle) {
-    return TableKeys.record(TABLE, handle);
-  }
-
-  private static byte[] stored(@Nullable Long[] row) {
-    ByteWriter out = new ByteWriter();
-    for (int column = 1; column < row.length; column++) {
-      out.writeByte(VAR_INT).writeSignedVarint(column + 1);
-      Long value = row[column];
-      if (value == null) {
-        out.writeByte(Datums.NIL);
-      } else {
-        out.writeByte(VAR_INT).writeSignedVarint(value);
-      }
-    }
-    return out.toByteArray();
   }
 
   /** What an expression gives for a row. */
@@ -127,14 +137,21 @@ class RandomPlansTest {
     /** Whether the order of the rows is known. */
     private boolean ordered = true;
 
-    /** Whether it can be answered in pages. */
-    private boolean resumes = true;
+    /** Whether a step so far limits, sorts or aggregates. */
+    private boolean gathers;
+
+    /**
+     * How TiDB combines partial results. Null for a plan with a step after one that gathers: TiDB
+     * sends none, so it runs without limits.
+     */
+    private @Nullable UnaryOperator<List<@Nullable Long[]>> merge = UnaryOperator.identity();
 
     Plan(Random random, List<@Nullable Long[]> table) {
       this.random = random;
       this.backward = random.nextInt(4) == 0;
       this.rows = new ArrayList<>(backward ? table.reversed() : table);
-      TableScan.Builder scan = TableScan.newBuilder().setTableId(TABLE).setDesc(backward);
+      TableScan.Builder scan =
+          TableScan.newBuilder().setTableId(VersionedTable.ID).setDesc(backward);
       for (int id = 1; id <= width; id++) {
         scan.addColumns(
             ColumnInfo.newBuilder()
@@ -149,14 +166,22 @@ class RandomPlansTest {
           case 2 -> project();
           case 3 -> limit();
           case 4 -> sort();
-          default -> aggregate(false);
+          default -> aggregate();
         }
       }
       IntStream.range(0, width).forEach(request::addOutputOffsets);
     }
 
     private io.rutile.proto.tipb.Executor.Builder step(ExecType type) {
+      if (gathers) {
+        merge = null;
+      }
       return request.addExecutorsBuilder().setTp(type);
+    }
+
+    private void gather(UnaryOperator<List<@Nullable Long[]>> finalStage) {
+      merge = gathers ? null : finalStage;
+      gathers = true;
     }
 
     private void select() {
@@ -181,7 +206,7 @@ class RandomPlansTest {
       return random.nextInt(10) == 0 ? -1 : 1 + random.nextInt(random.nextBoolean() ? 10 : 2000);
     }
 
-    private List<@Nullable Long[]> first(long count) {
+    private static List<@Nullable Long[]> first(List<@Nullable Long[]> rows, long count) {
       int kept = Long.compareUnsigned(count, rows.size()) < 0 ? (int) count : rows.size();
       return new ArrayList<>(rows.subList(0, kept));
     }
@@ -190,8 +215,8 @@ class RandomPlansTest {
       if (ordered) {
         long count = limitOfRows();
         step(ExecType.TypeLimit).setLimit(Limit.newBuilder().setLimit(count));
-        rows = first(count);
-        resumes = false;
+        rows = first(rows, count);
+        gather(partial -> first(partial, count));
       }
     }
 
@@ -209,19 +234,20 @@ class RandomPlansTest {
         order = order.thenComparing(down ? next.reversed() : next);
       }
       step(ExecType.TypeTopN).setTopN(top);
-      rows.sort(order);
-      rows = first(count);
+      Comparator<@Nullable Long[]> sorted = order;
+      UnaryOperator<List<@Nullable Long[]>> topN =
+          all -> first(all.stream().sorted(sorted).toList(), count);
+      rows = topN.apply(rows);
       ordered = true;
-      resumes = false;
+      gather(topN);
       if (random.nextInt(3) == 0) {
         aggregate(columns.subList(0, random.nextInt(width + 1)), true);
       }
     }
 
-    private void aggregate(boolean sorted) {
+    private void aggregate() {
       aggregate(
-          IntStream.range(0, width).filter(column -> random.nextBoolean()).boxed().toList(),
-          sorted);
+          IntStream.range(0, width).filter(column -> random.nextBoolean()).boxed().toList(), false);
     }
 
     private void aggregate(List<Integer> groupBy, boolean sorted) {
@@ -240,7 +266,9 @@ class RandomPlansTest {
                 .setFieldType(type())
                 .addChildren(inputs.get(i).expr()));
       }
-      step(sorted ? ExecType.TypeStreamAgg : ExecType.TypeAggregation).setAggregation(aggregation);
+      // The final stage also merges the runs of a group that a stream aggregation emits apart.
+      boolean streams = sorted || (counts && !gathers && random.nextBoolean());
+      step(streams ? ExecType.TypeStreamAgg : ExecType.TypeAggregation).setAggregation(aggregation);
       Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();
       for (Long[] row : rows) {
         groups
@@ -258,7 +286,27 @@ class RandomPlansTest {
       });
       width = functions.size() + keys.size();
       ordered = sorted || keys.isEmpty();
-      resumes = false;
+      gather(partial -> mergeGroups(partial, counts));
+    }
+
+    /** Rows are a count or a maximum, a maximum, a minimum, and the group's key. */
+    private static List<@Nullable Long[]> mergeGroups(
+        List<@Nullable Long[]> partial, boolean counts) {
+      Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();
+      for (Long[] row : partial) {
+        groups
+            .computeIfAbsent(Arrays.asList(row).subList(3, row.length), key -> new ArrayList<>())
+            .add(row);
+      }
+      List<@Nullable Long[]> merged = new ArrayList<>();
+      for (List<@Nullable Long[]> group : groups.values()) {
+        Long[] row = group.getFirst().clone();
+        row[0] = counts ? present(group, 0).reduce(0L, Long::sum) : largest(group, 0);
+        row[1] = largest(group, 1);
+        row[2] = present(group, 2).min(Comparator.naturalOrder()).orElse(null);
+        merged.add(row);
+      }
+      return merged;
     }
 
     private static @Nullable Long largest(List<@Nullable Long[]> group, int column) {
@@ -365,10 +413,19 @@ class RandomPlansTest {
           .build();
     }
 
-    void check(MemoryRows store) {
-      List<List<@Nullable Long>> expected =
-          new ArrayList<>(rows.stream().map(row -> Arrays.asList(row)).toList());
-      List<List<@Nullable Long>> actual = run(store);
+    void check(TidbModel tidb, TidbModel.Session session, long readTs, List<KeyRange> ranges) {
+      List<SelectResponse> responses = tidb.select(session, request.build(), readTs, ranges);
+      // A weak read may or may not see a commit whose lock remains, but it fills the cache.
+      if (responses == null || session.weak()) {
+        return;
+      }
+      List<@Nullable Long[]> found = new ArrayList<>();
+      for (SelectResponse response : responses) {
+        assertFalse(response.hasError(), () -> response + "for " + request);
+        response.getChunksList().forEach(chunk -> read(chunk, found));
+      }
+      List<List<@Nullable Long>> expected = lists(rows);
+      List<List<@Nullable Long>> actual = lists(merge == null ? found : merge.apply(found));
       if (!ordered) {
         Comparator<List<@Nullable Long>> order = (_, _) -> 0;
         for (int column = 0; column < width; column++) {
@@ -378,39 +435,14 @@ class RandomPlansTest {
         expected.sort(order);
         actual.sort(order);
       }
-      assertEquals(expected, actual, request::toString);
+      assertIterableEquals(expected, actual, () -> session + " ran " + request);
     }
 
-    /** Reads page after page, if the plan allows for it. */
-    private List<List<@Nullable Long>> run(MemoryRows store) {
-      boolean paged = resumes && random.nextBoolean();
-      Query.Page page =
-          paged
-              ? new Query.Page(
-                  1 + random.nextInt(2000), random.nextInt(60_000), random.nextInt(2000))
-              : new Query.Page(0, 0, 0);
-      List<List<@Nullable Long>> found = new ArrayList<>();
-      KeyRange range = new KeyRange(key(0), key(1 << 20));
-      while (true) {
-        Query.Result result =
-            new Query(request.build(), List.of(range), store, page, Clock.system()).run(() -> {});
-        assertFalse(result.response().hasError(), () -> result.response() + "for " + request);
-        result.response().getChunksList().forEach(chunk -> read(chunk, found));
-        KeyRange scanned = result.scanned();
-        if (scanned == null) {
-          return found;
-        }
-        range =
-            backward
-                ? new KeyRange(range.start(), scanned.start())
-                : new KeyRange(scanned.end(), range.end());
-        if (Arrays.compareUnsigned(range.start(), range.end()) >= 0) {
-          return found;
-        }
-      }
+    private static List<List<@Nullable Long>> lists(List<@Nullable Long[]> rows) {
+      return new ArrayList<>(rows.stream().map(row -> Arrays.asList(row)).toList());
     }
 
-    private void read(Chunk chunk, List<List<@Nullable Long>> found) {
+    private void read(Chunk chunk, List<@Nullable Long[]> found) {
       ByteReader in = new ByteReader(chunk.getRowsData().toByteArray());
       while (in.hasRemaining()) {
         List<@Nullable Long> row = new ArrayList<>();
@@ -419,7 +451,7 @@ class RandomPlansTest {
           Datums.read(CONTEXT, BIGINT, in, value);
           row.add(value.isNull(0) ? null : value.longAt(0));
         }
-        found.add(row);
+        found.add(row.toArray(Long[]::new));
       }
     }
   }
