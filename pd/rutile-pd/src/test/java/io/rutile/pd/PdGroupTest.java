@@ -17,6 +17,7 @@ import io.rutile.proto.etcdserverpb.ClusterGrpc;
 import io.rutile.proto.etcdserverpb.Member;
 import io.rutile.proto.etcdserverpb.MemberListRequest;
 import io.rutile.proto.pdpb.AllocIDRequest;
+import io.rutile.proto.pdpb.BootstrapRequest;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.EventType;
 import io.rutile.proto.pdpb.GetMembersRequest;
@@ -67,6 +68,7 @@ class PdGroupTest {
       forwards(group, leader, follower);
       sharesSettings(group, leader, follower);
       redirectsHttp(leader, follower);
+      redirectsUnescapedKeys(group, leader, follower);
     }
   }
 
@@ -189,6 +191,19 @@ class PdGroupTest {
         request("POST", follower, "/pd/api/v1/members/name/pd1", "{\"color\": 1}");
     assertThat(refused.statusCode()).isEqualTo(400);
     assertThat(refused.body()).contains("unknown property color");
+  }
+
+  private static void redirectsUnescapedKeys(PdGroup group, PdServer leader, PdServer follower)
+      throws Exception {
+    PDGrpc.newBlockingStub(group.channel(leader))
+        .bootstrap(
+            BootstrapRequest.newBuilder()
+                .setHeader(group.header())
+                .setStore(PdHarness.store(1))
+                .setRegion(PdHarness.region(2, "", "", 1, 1))
+                .build());
+    assertThat(PdHarness.getVerbatim(follower, "/pd/api/v1/region/key/键|%2F?format=hex"))
+        .contains("key is not hexadecimal: 键|/");
   }
 
   private static HttpResponse<String> request(

@@ -19,10 +19,13 @@ import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
+import java.io.IOException;
+import java.net.Socket;
 import java.net.URI;
 import java.net.http.HttpClient;
 import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
+import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.concurrent.LinkedBlockingQueue;
 import org.awaitility.Awaitility;
@@ -69,7 +72,7 @@ public final class PdHarness implements AutoCloseable {
     return RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
   }
 
-  private static Store store(long id) {
+  static Store store(long id) {
     return Store.newBuilder()
         .setId(id)
         .setAddress("127.0.0.1:" + (20160 + id))
@@ -202,11 +205,21 @@ public final class PdHarness implements AutoCloseable {
             .build();
     try {
       return http.send(request, HttpResponse.BodyHandlers.ofString());
-    } catch (java.io.IOException e) {
+    } catch (IOException e) {
       throw new java.io.UncheckedIOException(e);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new IllegalStateException(e);
+    }
+  }
+
+  /** The whole response to a GET whose target is sent as it is, as curl sends it. */
+  public static String getVerbatim(PdServer member, String target) throws IOException {
+    URI server = URI.create(member.clientUrl());
+    try (Socket socket = new Socket(server.getHost(), server.getPort())) {
+      String request = "GET " + target + " HTTP/1.1\r\nconnection: close\r\n\r\n";
+      socket.getOutputStream().write(request.getBytes(StandardCharsets.UTF_8));
+      return new String(socket.getInputStream().readAllBytes(), StandardCharsets.UTF_8);
     }
   }
 

@@ -243,12 +243,13 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   }
 
   private HttpRequest toRequest(io.netty.handler.codec.http.HttpRequest message, byte[] body) {
-    QueryStringDecoder url = new QueryStringDecoder(message.uri());
+    String target = PercentEncoding.normalize(message.uri());
+    QueryStringDecoder url = new QueryStringDecoder(target);
     Map<String, String> headers = new HashMap<>();
     message
         .headers()
         .forEach(entry -> headers.put(entry.getKey().toLowerCase(Locale.ROOT), entry.getValue()));
-    headers.put(HttpRequest.TARGET, message.uri());
+    headers.put(HttpRequest.TARGET, target);
     guard.identify(headers);
     return new HttpRequest(
         message.method().name(), url.path(), Map.of(), url.parameters(), headers, body);

@@ -1,12 +1,15 @@
 package io.rutile.rpc.http;
 
+import io.netty.handler.codec.http.QueryStringDecoder;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole request.
+ * A whole request. Its strings are decoded as UTF-8, which corrupts a binary key: read those with
+ * {@link #queryBytes} and {@link #pathBytesAfter}.
  *
  * @param method upper case
  * @param path decoded, without the query
@@ -47,6 +50,30 @@ public record HttpRequest(
   public String queryParameter(String name, String otherwise) {
     String value = queryParameter(name);
     return value == null ? otherwise : value;
+  }
+
+  /** The first value of a query parameter as bytes; empty if there is none. */
+  public byte[] queryBytes(String name) {
+    List<String> values =
+        new QueryStringDecoder(target(), StandardCharsets.ISO_8859_1).parameters().get(name);
+    return values == null ? new byte[0] : values.getFirst().getBytes(StandardCharsets.ISO_8859_1);
+  }
+
+  /**
+   * The rest of the path after its fixed {@code prefix}, as bytes. Slashes are kept, and a plus
+   * sign is a space, as in a query.
+   */
+  public byte[] pathBytesAfter(String prefix) {
+    String encoded = new QueryStringDecoder(target()).rawPath().replaceFirst("^/+", "/");
+    if (!(encoded + "/").startsWith(prefix + "/")) {
+      throw new HttpException(400, "the path must start with " + prefix + "/");
+    }
+    return PercentEncoding.decode(
+        encoded.substring(Math.min(prefix.length() + 1, encoded.length())));
+  }
+
+  private String target() {
+    return Objects.requireNonNull(header(TARGET));
   }
 
   /** A whole number in the query; anything else there is the caller's mistake. */

@@ -28,6 +28,7 @@ import org.jspecify.annotations.Nullable;
 /** Pages about regions. */
 public final class RegionRoutes {
   private static final String V1 = "/pd/api/v1";
+  private static final String BY_KEY = V1 + "/region/key";
   private static final int TOP_LIMIT = 16;
   private static final int SCAN_LIMIT = 16;
 
@@ -48,7 +49,8 @@ public final class RegionRoutes {
         .get(V1 + "/regions/store/{id}", leading.scan(RegionRoutes::ofStore))
         .get(V1 + "/regions/sibling/{id}", leading.handler(RegionRoutes::siblings))
         .get(V1 + "/region/id/{id}", leading.handler(RegionRoutes::byId))
-        .get(V1 + "/region/key/{key...}", leading.handler(RegionRoutes::byKey))
+        .get(BY_KEY, leading.handler(RegionRoutes::byKey)) // the key is empty, or only slashes
+        .get(BY_KEY + "/{key...}", leading.handler(RegionRoutes::byKey))
         .get(V1 + "/stats/region", leading.scan(RegionRoutes::statistics));
     top(router, "writeflow", Comparator.comparingLong(region -> region.flow().bytesWritten()));
     top(router, "readflow", Comparator.comparingLong(region -> region.flow().bytesRead()));
@@ -95,10 +97,10 @@ public final class RegionRoutes {
     return HttpResponse.json(json);
   }
 
-  private static byte[] key(HttpRequest request, String text) {
+  private static byte[] key(HttpRequest request, byte[] given) {
     return "hex".equals(request.queryParameter("format", ""))
-        ? hexKey(text)
-        : text.getBytes(StandardCharsets.ISO_8859_1);
+        ? hexKey(new String(given, StandardCharsets.UTF_8))
+        : given;
   }
 
   private static int limit(HttpRequest request, int byDefault) {
@@ -106,8 +108,8 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse scan(LeaderSession session, HttpRequest request) {
-    byte[] start = key(request, request.queryParameter("key", ""));
-    byte[] end = key(request, request.queryParameter("end_key", ""));
+    byte[] start = key(request, request.queryBytes("key"));
+    byte[] end = key(request, request.queryBytes("end_key"));
     int limit = limit(request, SCAN_LIMIT);
     return Json.regions(regions(session).tree().scan(start, end, limit));
   }
@@ -151,7 +153,7 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse byKey(LeaderSession session, HttpRequest request) {
-    return answer(regions(session).find(key(request, request.pathParameter("key"))));
+    return answer(regions(session).find(key(request, request.pathBytesAfter(BY_KEY))));
   }
 
   private static HttpResponse answer(@Nullable RegionInfo region) {
@@ -295,8 +297,8 @@ public final class RegionRoutes {
   }
 
   private static HttpResponse statistics(LeaderSession session, HttpRequest request) {
-    byte[] start = key(request, request.queryParameter("start_key", ""));
-    byte[] end = key(request, request.queryParameter("end_key", ""));
+    byte[] start = key(request, request.queryBytes("start_key"));
+    byte[] end = key(request, request.queryBytes("end_key"));
     List<RegionInfo> found = regions(session).tree().scan(start, end, 0);
     if (request.query().containsKey("count")) {
       return HttpResponse.json(RegionStatistics.countOf(found));

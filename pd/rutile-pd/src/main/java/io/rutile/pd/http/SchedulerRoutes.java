@@ -12,9 +12,8 @@ import io.rutile.pd.schedule.schedulers.SchedulerFactory;
 import io.rutile.rpc.http.HttpException;
 import io.rutile.rpc.http.HttpRequest;
 import io.rutile.rpc.http.HttpResponse;
+import io.rutile.rpc.http.PercentEncoding;
 import io.rutile.rpc.http.Router;
-import java.net.URLDecoder;
-import java.nio.charset.StandardCharsets;
 import java.time.Instant;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
@@ -119,12 +118,7 @@ public final class SchedulerRoutes {
   /** Keys stand in the body as they stand in a URL. */
   private static byte[] rawKey(Map<String, Object> body, String item) {
     Object text = body.get(item);
-    return text == null ? new byte[0] : rawKey(text.toString());
-  }
-
-  private static byte[] rawKey(String text) {
-    return URLDecoder.decode(text, StandardCharsets.ISO_8859_1)
-        .getBytes(StandardCharsets.ISO_8859_1);
+    return text == null ? new byte[0] : PercentEncoding.decode(text.toString());
   }
 
   /** Several ranges stand as two lists of keys with commas between them. */
@@ -136,7 +130,7 @@ public final class SchedulerRoutes {
     }
     List<KeyRange> ranges = new ArrayList<>();
     for (int i = 0; i < starts.length; i++) {
-      ranges.add(new KeyRange(rawKey(starts[i]), rawKey(ends[i])));
+      ranges.add(new KeyRange(PercentEncoding.decode(starts[i]), PercentEncoding.decode(ends[i])));
     }
     return new KeyRanges(ranges);
   }

@@ -4,6 +4,9 @@ import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.error.RutileException;
 import io.rutile.bench.flags.Seconds;
+import io.rutile.cli.tikvctl.KeyText;
+import io.rutile.cli.tikvctl.TikvCtlException;
+import java.nio.charset.StandardCharsets;
 import java.util.ArrayList;
 import java.util.LinkedHashMap;
 import java.util.List;
@@ -132,5 +135,20 @@ final class Arguments {
 
   PdCtlException wrong() {
     return new PdCtlException("usage: " + verb.usage());
+  }
+
+  /** A key in the notation that {@code --format} names; {@code encode} has backslash escapes. */
+  byte[] key(String text, String defaultFormat) {
+    String format = option("format", defaultFormat);
+    try {
+      return switch (format) {
+        case "raw" -> text.getBytes(StandardCharsets.UTF_8);
+        case "encode" -> KeyText.unescape(text);
+        case "hex" -> KeyText.ofHex(text);
+        default -> throw new PdCtlException("format must be raw, encode or hex, not " + format);
+      };
+    } catch (TikvCtlException e) {
+      throw new PdCtlException(String.valueOf(e.getMessage()));
+    }
   }
 }

@@ -1,9 +1,6 @@
 package io.rutile.cli.pdctl;
 
-import io.rutile.base.codec.MemComparable;
-import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
-import java.util.Locale;
 import tools.jackson.databind.JsonNode;
 
 /** Verbs about regions. */
@@ -22,7 +19,7 @@ final class RegionVerbs {
             "region key",
             "[--format=raw|encode|hex] <key>",
             "show the region that contains a key",
-            (pd, a) -> pd.get(V1 + "/region/key/" + key(a, a.text(0)) + "?format=hex"))
+            (pd, a) -> pd.get(V1 + "/region/key/" + hex(a, a.text(0)) + "?format=hex"))
         .add(
             "region keys",
             "[--format=raw|encode|hex] <start> [<end>] [<limit>]",
@@ -31,9 +28,9 @@ final class RegionVerbs {
                 pd.get(
                     REGIONS
                         + "/key?format=hex&key="
-                        + key(a, a.text(0))
+                        + hex(a, a.text(0))
                         + "&end_key="
-                        + key(a, a.text(1, ""))
+                        + hex(a, a.text(1, ""))
                         + "&limit="
                         + a.text(2, "16")))
         .add("region scan", "[--jq=QUERY]", "scan all regions in batches", (pd, a) -> scan(pd))
@@ -111,15 +108,7 @@ final class RegionVerbs {
     return pd.get(REGIONS + "/" + page + "?limit=" + arguments.text(named ? 1 : 0, "16"));
   }
 
-  /** The key in hexadecimal. */
-  private static String key(Arguments arguments, String key) {
-    byte[] text = key.getBytes(StandardCharsets.UTF_8);
-    String format = arguments.option("format", "hex");
-    return switch (format) {
-      case "raw" -> HexFormat.of().formatHex(text);
-      case "encode" -> HexFormat.of().formatHex(MemComparable.encode(text));
-      case "hex" -> key.toLowerCase(Locale.ROOT);
-      default -> throw new PdCtlException("format must be raw, encode or hex, not " + format);
-    };
+  private static String hex(Arguments arguments, String key) {
+    return HexFormat.of().formatHex(arguments.key(key, "hex"));
   }
 }

@@ -1,5 +1,6 @@
 package io.rutile.cli.pdctl;
 
+import io.rutile.rpc.http.PercentEncoding;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
@@ -27,7 +28,7 @@ final class SchedulerVerbs {
             SchedulerVerbs::add)
         .add(
             "scheduler add scatter-range",
-            "<start key> <end key> <name> [--format=raw|hex]",
+            "<start key> <end key> <name> [--format=raw|encode|hex]",
             "add a scheduler that spreads a key range's regions across stores",
             SchedulerVerbs::addRange)
         .add(
@@ -113,11 +114,7 @@ final class SchedulerVerbs {
 
   /** As PD takes it: raw bytes, escaped as in a URL. */
   private static String key(Arguments arguments, int index) {
-    String text = arguments.text(index);
-    if (arguments.option("format", "raw").equals("raw")) {
-      return PdHttp.encode(text);
-    }
-    return text.replaceAll("(..)", "%$1");
+    return PercentEncoding.encode(arguments.key(arguments.text(index), "raw"));
   }
 
   private static String addShuffleHot(PdHttp pd, Arguments arguments) {

@@ -3,6 +3,7 @@ package io.rutile.cli.tikvctl;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.Cf;
 import io.rutile.store.region.DataKeys;
+import java.util.Arrays;
 
 /** What operators give for keys: those of the engine, with the byte 'z' in front. */
 final class EngineKeys {
@@ -15,12 +16,19 @@ final class EngineKeys {
 
   /** The user's key of an engine's key, with or without 'z' and a timestamp. */
   static byte[] decode(byte[] key) {
-    try {
-      byte[] encoded = key.length > 0 && key[0] == DataKeys.PREFIX ? DataKeys.origin(key) : key;
-      return KeyCodec.decode(encoded);
-    } catch (RuntimeException e) {
-      throw new TikvCtlException("invalid encoded key: " + e.getMessage());
+    // A user's key may start with 'z' too, but the strict encoding tells the forms apart.
+    boolean prefixed = key.length > 0 && key[0] == DataKeys.PREFIX;
+    String reason = "";
+    for (int suffix : new int[] {KeyCodec.TIMESTAMP_LENGTH, 0}) {
+      for (int prefix = 0; prefix <= (prefixed ? 1 : 0); prefix++) {
+        try {
+          return KeyCodec.decode(Arrays.copyOfRange(key, prefix, key.length - suffix));
+        } catch (RuntimeException e) {
+          reason = String.valueOf(e.getMessage());
+        }
+      }
     }
+    throw new TikvCtlException("invalid encoded key: " + reason);
   }
 
   /**

@@ -7,7 +7,8 @@ import java.util.HexFormat;
 
 /**
  * Keys and values as tikv-ctl writes them: ASCII as it is, {@code \n \r \t \" \\}, all other bytes
- * as three octal digits. Read are also {@code \xHH} and any bytes that are not escaped.
+ * as three octal digits. Input may also have Go's other escapes, such as {@code \xHH}, and
+ * unescaped bytes.
  */
 public final class KeyText {
   private KeyText() {}
@@ -59,6 +60,10 @@ public final class KeyText {
       }
       char kind = at < bytes.length ? (char) bytes[at++] : ' ';
       switch (kind) {
+        case 'a' -> out.write(0x07);
+        case 'b' -> out.write('\b');
+        case 'f' -> out.write('\f');
+        case 'v' -> out.write(0x0B);
         case 'n' -> out.write('\n');
         case 'r' -> out.write('\r');
         case 't' -> out.write('\t');

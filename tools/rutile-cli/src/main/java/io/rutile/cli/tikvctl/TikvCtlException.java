@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /** What was asked for cannot be done; the message says why. */
-final class TikvCtlException extends RutileException {
+public final class TikvCtlException extends RutileException {
   TikvCtlException(String message) {
     super("KV:Ctl:Refused", ErrorCategory.CALLER, message);
   }

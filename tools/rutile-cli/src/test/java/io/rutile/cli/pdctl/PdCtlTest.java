@@ -3,6 +3,8 @@ package io.rutile.cli.pdctl;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import com.sun.net.httpserver.HttpServer;
+import io.rutile.base.testing.Seeds;
 import io.rutile.cli.CommandRun;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;
@@ -17,14 +19,21 @@ import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 import java.io.ByteArrayInputStream;
 import java.io.ByteArrayOutputStream;
+import java.io.IOException;
 import java.io.PrintWriter;
 import java.io.StringWriter;
+import java.net.InetAddress;
+import java.net.InetSocketAddress;
+import java.net.URI;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
+import java.util.concurrent.CopyOnWriteArrayList;
 import org.jline.terminal.Terminal;
 import org.jline.terminal.impl.DumbTerminal;
 import org.junit.jupiter.api.AfterAll;
@@ -288,5 +297,43 @@ class PdCtlTest {
     }
     assertThat(out.toString(StandardCharsets.UTF_8)).contains("max_peer_count");
     assertThat(home).doesNotExist();
+  }
+
+  @Seeds(5)
+  void keysOfArbitraryBytesReachPd(long seed) throws IOException {
+    byte[] key = new byte[12];
+    new Random(seed).nextBytes(key);
+    String hex = HexFormat.of().formatHex(key);
+    List<URI> asked = new CopyOnWriteArrayList<>();
+    HttpServer recorder =
+        HttpServer.create(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0), 0);
+    recorder.createContext(
+        "/",
+        exchange -> {
+          asked.add(exchange.getRequestURI());
+          exchange.sendResponseHeaders(200, -1);
+          exchange.close();
+        });
+    recorder.start();
+    try (PdHttp http = new PdHttp("127.0.0.1:" + recorder.getAddress().getPort(), null)) {
+      for (String format : List.of("hex", "encode")) {
+        String text = format.equals("hex") ? hex : HexFormat.of().withPrefix("\\x").formatHex(key);
+        String flag = "--format=" + format;
+        VerbTable.all().run(http, List.of("region", "key", flag, text));
+        assertThat(asked.getLast()).hasPath("/pd/api/v1/region/key/" + hex);
+        VerbTable.all().run(http, List.of("region", "keys", flag, text, text));
+        assertThat(asked.getLast()).hasParameter("key", hex).hasParameter("end_key", hex);
+
+        run("scheduler add scatter-range %s %s %s r".formatted(flag, text, text + text));
+        assertThat(run("scheduler config scatter-range-r"))
+            .containsIgnoringCase('"' + hex + '"')
+            .containsIgnoringCase('"' + hex + hex + '"');
+        run("scheduler remove scatter-range-r");
+      }
+    } finally {
+      recorder.stop(0);
+    }
+    assertThatThrownBy(() -> run("scheduler add scatter-range --format=hex 616 62 r"))
+        .hasMessageContaining("not valid hexadecimal");
   }
 }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.testing.Seeds;
 import io.rutile.cli.CommandRun;
 import io.rutile.engine.api.Cf;
 import io.rutile.engine.api.KvEngine;
@@ -34,8 +35,10 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.DirectoryStream;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.util.HexFormat;
 import java.util.List;
 import java.util.Map;
+import java.util.Random;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
@@ -279,5 +282,32 @@ class TikvCtlTest {
     }
     assertThat(KeyText.unescape(KeyText.escape(all))).isEqualTo(all);
     assertThat(KeyText.unescape("\\x41\\'")).isEqualTo(new byte[] {'A', '\''});
+  }
+
+  @Seeds(3)
+  void keysOfArbitraryBytesAreFoundAndConverted(long seed) {
+    Random random = new Random(seed);
+    byte[] user = new byte[1 + random.nextInt(20)];
+    random.nextBytes(user);
+    user[0] = 'z'; // like the prefix of the engine's keys
+    byte[] encoded = KeyCodec.encode(user);
+    byte[] key = KeyCodec.dataKey(encoded);
+    try (KvEngine engine = RocksKvEngine.open(config().engineDir(), config().rocks());
+        WriteBatch batch = engine.newWriteBatch()) {
+      put(batch, key, 30, new Write(WriteType.PUT, 25, VALUE));
+      engine.write(batch, true);
+    }
+    String text = KeyText.escape(key);
+    String version = KeyText.escape(KeyCodec.appendTimestamp(key, 30));
+    assertThat(done("mvcc", "-k", text)).contains("commit_ts: 30");
+    assertThat(done("scan", "-f", text, "--limit", "1")).startsWith("key: " + text + "\n");
+    assertThat(done("print", "-c", "write", "-k", version)).contains("value");
+    assertThat(done("raw-scan", "--cf", "write", "--from", text, "--limit", "1")).contains(version);
+    assertThat(done("range-properties", "--start", HexFormat.of().formatHex(encoded)))
+        .contains("mvcc.num_rows: 1\n");
+    assertThat(done("--encode", KeyText.escape(user))).isEqualTo(KeyText.escape(encoded) + "\n");
+    for (String form : List.of(KeyText.escape(encoded), text, version)) {
+      assertThat(done("--decode", form)).isEqualTo(KeyText.escape(user) + "\n");
+    }
   }
 }
