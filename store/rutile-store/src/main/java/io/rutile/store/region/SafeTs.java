@@ -1,17 +1,20 @@
 package io.rutile.store.region;
 
 import java.util.function.LongSupplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The timestamp up to which a replica has everything: no write with a lower commit timestamp can
  * still arrive. The leader announces it together with the log index that a replica must have
- * applied first; whoever asks looks whether it has. Safe for use by any thread.
+ * applied first; whoever asks looks whether it has. Two announcements wait: the newest, and the
+ * oldest, which a replica that always lags will still reach. Safe for use by any thread.
  */
 public final class SafeTs {
+  private record Announcement(long index, long ts) {}
+
   private final LongSupplier appliedIndex;
-  private long announcedIndex;
-  private long announcedTs;
-  private volatile boolean waiting;
+  private volatile @Nullable Announcement oldest;
+  private @Nullable Announcement newest;
   private volatile long safeTs;
 
   /**
@@ -24,33 +27,43 @@ public final class SafeTs {
   /** The leader says that {@code ts} is safe once {@code index} is applied. */
   public synchronized void announce(long index, long ts) {
     settle();
-    if (Long.compareUnsigned(ts, safeTs) > 0
-        && (!waiting || Long.compareUnsigned(ts, announcedTs) > 0)) {
-      announcedIndex = index;
-      announcedTs = ts;
-      waiting = true;
+    if (Long.compareUnsigned(ts, newest == null ? safeTs : newest.ts()) > 0) {
+      newest = new Announcement(index, ts);
+      if (oldest == null) {
+        oldest = newest;
+      }
     }
   }
 
   /** What a merge took in may lag behind: nothing above {@code ts} is safe any more. */
   public synchronized void lower(long ts) {
-    waiting = false;
+    oldest = null;
+    newest = null;
     if (Long.compareUnsigned(safeTs, ts) > 0) {
       safeTs = ts;
     }
   }
 
   public long get() {
-    if (waiting) {
+    if (oldest != null) {
       settle();
     }
     return safeTs;
   }
 
   private synchronized void settle() {
-    if (waiting && appliedIndex.getAsLong() >= announcedIndex) {
-      waiting = false;
-      safeTs = announcedTs;
+    Announcement first = oldest;
+    if (first == null || newest == null) {
+      return;
+    }
+    long applied = appliedIndex.getAsLong();
+    if (applied >= newest.index()) {
+      safeTs = newest.ts();
+      newest = null;
+      oldest = null;
+    } else if (applied >= first.index()) {
+      safeTs = first.ts();
+      oldest = newest;
     }
   }
 }
