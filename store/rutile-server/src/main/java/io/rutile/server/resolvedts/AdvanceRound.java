@@ -23,10 +23,10 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>First the stores of the regions' peers are asked whether they still follow. A region whose
  * majority does is resolved: the locks that are open then bound its timestamp, and the index that
- * is applied then tells replicas how far they must be. When every store has answered, or failed to,
- * the followers are told. TiKV tells them with the next round's question instead, which leaves them
- * one interval behind. A round for watches tells no followers, and does not wait for stores that no
- * region needs for its majority.
+ * is applied then tells replicas how far they must be. Once every region has its majority, or every
+ * store has answered or failed to, the followers are told and the round is over. So a frozen store
+ * delays no round unless a region needs its answer. TiKV tells followers with the next round's
+ * question instead, which leaves them one interval behind. A round for watches tells no followers.
  *
  * <p>Safe for use by any thread: answers come on any.
  */
@@ -44,12 +44,13 @@ final class AdvanceRound {
   private final List<Resolved> resolved = new ArrayList<>();
   private int unanswered;
   private boolean forWatches;
+  private boolean over;
 
   /**
    * @param timestamp drawn from the oracle before the regions were collected, and lowered to the
    *     oldest lock in memory
    * @param onResolved hears of each region that is resolved, and up to when
-   * @param done is run when every store was heard and told
+   * @param done is run once, when the round is over
    */
   AdvanceRound(
       long ownStore,
@@ -92,10 +93,6 @@ final class AdvanceRound {
       }
       onFollowed(region.id(), ownStore);
     }
-    if (questions.isEmpty()) {
-      done.run();
-      return;
-    }
     synchronized (this) {
       unanswered = questions.size();
     }
@@ -104,23 +101,32 @@ final class AdvanceRound {
           checks.ask(store, question.setTs(timestamp).build());
       Async.whenComplete(answer, (response, failure) -> onAnswer(store, response));
     });
+    endIfDecided();
   }
 
   private void onAnswer(long store, @Nullable CheckLeaderResponse response) {
-    boolean last;
     synchronized (this) {
-      if (response != null) {
+      unanswered--;
+      if (response != null && !over) {
         response.getRegionsList().forEach(region -> onFollowed(region, store));
       }
-      last = --unanswered == 0 || (forWatches && unanswered > 0 && open.isEmpty());
-      if (last) {
-        unanswered = 0; // Late answers count below zero.
-      }
     }
-    if (last && forWatches) {
+    endIfDecided();
+  }
+
+  private void endIfDecided() {
+    synchronized (this) {
+      if (over || (unanswered > 0 && !open.isEmpty())) {
+        return;
+      }
+      over = true;
+    }
+    try {
+      if (!forWatches) {
+        tellFollowers();
+      }
+    } finally {
       done.run();
-    } else if (last) {
-      tellFollowers();
     }
   }
 
@@ -165,26 +171,12 @@ final class AdvanceRound {
           }
         }
       }
-      unanswered = told.size();
     }
-    if (told.isEmpty()) {
-      done.run();
-    }
-    told.forEach((store, infos) ->
-        Async.whenComplete(
-            checks.ask(
-                store,
-                CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build()),
-            (response, failure) -> onTold()));
-  }
-
-  private void onTold() {
-    boolean last;
-    synchronized (this) {
-      last = --unanswered == 0;
-    }
-    if (last) {
-      done.run();
-    }
+    told.forEach((store, infos) -> {
+      CheckLeaderRequest announcement =
+          CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build();
+      // The next round makes up for an announcement that is lost.
+      Async.whenComplete(checks.ask(store, announcement), (_, _) -> {});
+    });
   }
 }

@@ -105,6 +105,15 @@ class AdvanceRoundTest {
   }
 
   @Test
+  void aFrozenStoreThatNoMajorityNeedsDelaysNoRound() {
+    following.add(3L);
+    frozen.add(2L);
+    assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);
+    assertThat(asked.getLast().request().getRegions(0).hasReadState()).isTrue();
+    assertThat(run(region(PeerRole.Voter, PeerRole.Learner))).isEqualTo(TIMESTAMP);
+  }
+
+  @Test
   void aRoundForWatchesNeitherWaitsForAFrozenStoreNorTellsFollowers() {
     following.add(3L);
     frozen.add(2L);
