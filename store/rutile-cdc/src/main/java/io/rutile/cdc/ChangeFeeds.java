@@ -20,7 +20,9 @@ import io.rutile.txn.gc.CollectionLimit;
 import io.rutile.txn.gc.SafePoints;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import java.util.ArrayList;
 import java.util.Comparator;
+import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Objects;
@@ -249,8 +251,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private void add(Subscription subscription) {
     byRegion.compute(
         subscription.id().regionId(),
-        (_, existing) ->
-            Objects.requireNonNullElse(existing, RegionSubscriptions.NONE).with(subscription));
+        (_, existing) -> {
+          RegionSubscriptions region = existing == null ? new RegionSubscriptions() : existing;
+          region.add(subscription);
+          return region;
+        });
     subscription.connection().add(subscription);
     if (subscription.connection().isClosed()) {
       subscription.stop();
@@ -260,13 +265,15 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     }
   }
 
-  private RegionSubscriptions of(long regionId) {
-    return byRegion.getOrDefault(regionId, RegionSubscriptions.NONE);
+  private List<Subscription> subscriptions(long regionId) {
+    RegionSubscriptions region = byRegion.get(regionId);
+    return region == null ? List.of() : region.all();
   }
 
   @Override
   public boolean wantsBefore(long regionId) {
-    return of(regionId).hasChangefeeds();
+    RegionSubscriptions region = byRegion.get(regionId);
+    return region != null && region.hasChangefeeds();
   }
 
   @Override
@@ -275,7 +282,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       return;
     }
     for (AppliedBatch batch : batches) {
-      of(batch.region().getId()).onApplied(batch);
+      RegionSubscriptions region = byRegion.get(batch.region().getId());
+      if (region != null) {
+        region.onApplied(batch);
+      }
     }
   }
 
@@ -284,7 +294,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
    * earlier one has been passed to {@link #onApplied}.
    */
   public void onResolved(Region region, long timestamp) {
-    for (Subscription subscription : of(region.getId()).all()) {
+    for (Subscription subscription : subscriptions(region.getId())) {
       if (subscription.isOfEpoch(region)) {
         subscription.onRegionResolved(timestamp);
       }
@@ -304,35 +314,45 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   private void endAll(long regionId, Error error) {
-    of(regionId).all().forEach(subscription -> subscription.end(error));
+    subscriptions(regionId).forEach(subscription -> subscription.end(error));
   }
 
   /** A split or merge ends the region's subscriptions; a change of its peers does not. */
   @Override
   public void onRegionChange(Region region) {
-    Running now = running;
-    for (Subscription subscription : of(region.getId()).all()) {
-      if (now != null && !subscription.isOfEpoch(region) && subscription.stop()) {
-        sendEpochNotMatch(now.parts, subscription, SPLIT_POLLS);
+    Map<Long, List<Subscription>> stoppedByVersion = new HashMap<>();
+    for (Subscription subscription : subscriptions(region.getId())) {
+      if (!subscription.isOfEpoch(region) && subscription.stop()) {
+        long version = subscription.region().getRegionEpoch().getVersion();
+        stoppedByVersion.computeIfAbsent(version, _ -> new ArrayList<>()).add(subscription);
       }
+    }
+    for (List<Subscription> stopped : stoppedByVersion.values()) {
+      sendEpochNotMatch(Objects.requireNonNull(running).parts, stopped, SPLIT_POLLS);
     }
   }
 
-  /** The regions of a split appear one by one, so this waits until they cover the old range. */
-  private static void sendEpochNotMatch(Parts parts, Subscription subscription, int pollsLeft) {
+  /**
+   * The regions of a split appear one by one, so this waits until they cover the old range.
+   *
+   * @param stopped subscriptions to one version of a region
+   */
+  private static void sendEpochNotMatch(Parts parts, List<Subscription> stopped, int pollsLeft) {
+    Region former = stopped.getFirst().region();
     Runnable poll =
         () -> {
           List<Region> successors =
-              RegionRanges.successors(
-                  subscription.region(),
-                  parts.store().regions().stream().map(RegionStatus::region).toList());
-          if (pollsLeft > 0 && !RegionRanges.cover(subscription.region(), successors)) {
+              parts
+                  .store()
+                  .overlapping(
+                      former.getStartKey().toByteArray(), former.getEndKey().toByteArray());
+          if (pollsLeft > 0 && !RegionRanges.cover(former, successors)) {
             parts
                 .timers()
-                .after(
-                    SPLIT_POLL_NANOS, () -> sendEpochNotMatch(parts, subscription, pollsLeft - 1));
+                .after(SPLIT_POLL_NANOS, () -> sendEpochNotMatch(parts, stopped, pollsLeft - 1));
           } else {
-            subscription.sendError(CdcErrors.epochNotMatch(successors));
+            Error error = CdcErrors.epochNotMatch(successors);
+            stopped.forEach(subscription -> subscription.sendError(error));
           }
         };
     parts.workers().resume(Priority.NORMAL, poll);
@@ -432,8 +452,8 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       byRegion.computeIfPresent(
           subscription.id().regionId(),
           (_, existing) -> {
-            RegionSubscriptions left = existing.without(subscription);
-            return left.all().isEmpty() ? null : left;
+            existing.remove(subscription);
+            return existing.isEmpty() ? null : existing;
           });
     }
 

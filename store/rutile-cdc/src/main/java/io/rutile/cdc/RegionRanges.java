@@ -4,20 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** Finds the regions that replace a region after a split or merge. Stateless. */
+/** Tells when a split or merge has replaced a region. Stateless. */
 final class RegionRanges {
   private RegionRanges() {}
-
-  /**
-   * The regions that overlap a region's former range.
-   *
-   * @param current in key order
-   */
-  static List<Region> successors(Region former, List<Region> current) {
-    return current.stream()
-        .filter(region -> Bytes.overlap(start(region), end(region), start(former), end(former)))
-        .toList();
-  }
 
   private static byte[] start(Region region) {
     return region.getStartKey().toByteArray();

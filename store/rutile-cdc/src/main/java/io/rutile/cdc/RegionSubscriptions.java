@@ -5,53 +5,77 @@ import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 import io.rutile.region.observe.AppliedBatch;
 import java.util.LinkedHashMap;
+import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
-import java.util.stream.Stream;
+import java.util.Set;
+import java.util.concurrent.atomic.AtomicInteger;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The subscriptions of one region. A region has a few changefeeds, which get every applied entry,
  * but it can have thousands of narrow watches, which get only the entries that touch their keys.
- * Immutable.
+ *
+ * <p>Watches come and go by the thousand, at every split. So a change only drops the index, and the
+ * next reader rebuilds it. Safe for use by any thread; the monitor is never held while calling out.
  */
 final class RegionSubscriptions {
-  static final RegionSubscriptions NONE = new RegionSubscriptions(List.of());
+  private record Index(List<Subscription> changefeeds, RangeIndex<Subscription> watches) {}
 
-  private final List<Subscription> all;
-  private final List<Subscription> changefeeds;
-  private final RangeIndex<Subscription> watches;
+  private final Set<Subscription> all = new LinkedHashSet<>();
+  private final AtomicInteger changefeedCount = new AtomicInteger();
+  private volatile @Nullable Index index;
 
-  private RegionSubscriptions(List<Subscription> all) {
-    this.all = all;
-    this.changefeeds = all.stream().filter(subscription -> !subscription.isWatch()).toList();
-    this.watches =
-        new RangeIndex<>(all.stream().filter(Subscription::isWatch).toList(), Subscription::range);
+  synchronized void add(Subscription subscription) {
+    if (all.add(subscription) && !subscription.isWatch()) {
+      changefeedCount.incrementAndGet();
+    }
+    index = null;
   }
 
-  RegionSubscriptions with(Subscription added) {
-    return new RegionSubscriptions(Stream.concat(all.stream(), Stream.of(added)).toList());
+  synchronized void remove(Subscription subscription) {
+    if (all.remove(subscription) && !subscription.isWatch()) {
+      changefeedCount.decrementAndGet();
+    }
+    index = null;
   }
 
-  RegionSubscriptions without(Subscription removed) {
-    return new RegionSubscriptions(all.stream().filter(kept -> kept != removed).toList());
+  synchronized boolean isEmpty() {
+    return all.isEmpty();
   }
 
-  List<Subscription> all() {
-    return all;
+  synchronized List<Subscription> all() {
+    return List.copyOf(all);
   }
 
   boolean hasChangefeeds() {
-    return !changefeeds.isEmpty();
+    return changefeedCount.get() > 0;
+  }
+
+  private Index index() {
+    Index current = index;
+    return current == null ? rebuildIndex() : current;
+  }
+
+  private synchronized Index rebuildIndex() {
+    Index rebuilt =
+        new Index(
+            all.stream().filter(subscription -> !subscription.isWatch()).toList(),
+            new RangeIndex<>(
+                all.stream().filter(Subscription::isWatch).toList(), Subscription::range));
+    index = rebuilt;
+    return rebuilt;
   }
 
   void onApplied(AppliedBatch batch) {
-    for (Subscription changefeed : changefeeds) {
+    Index current = index();
+    for (Subscription changefeed : current.changefeeds()) {
       changefeed.onApplied(batch);
     }
-    if (watches.isEmpty()) {
+    if (current.watches().isEmpty()) {
       return;
     }
-    touchedWatches(batch)
+    touchedWatches(current.watches(), batch)
         .forEach((watch, timestamp) -> {
           watch.onApplied(batch);
           if (timestamp != 0) {
@@ -61,7 +85,8 @@ final class RegionSubscriptions {
   }
 
   /** Each with the highest timestamp of its commit and rollback records, or 0 for only locks. */
-  private Map<Subscription, Long> touchedWatches(AppliedBatch batch) {
+  private static Map<Subscription, Long> touchedWatches(
+      RangeIndex<Subscription> watches, AppliedBatch batch) {
     Map<Subscription, Long> touched = new LinkedHashMap<>();
     for (Modify modify : batch.modifies()) {
       if (!(modify instanceof Modify.Put put)) {

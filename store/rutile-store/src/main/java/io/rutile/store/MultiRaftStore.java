@@ -500,6 +500,11 @@ final class MultiRaftStore implements Store {
   }
 
   @Override
+  public List<Region> overlapping(byte[] start, byte[] end) {
+    return store.directory().overlapping(start, end).stream().map(RegionImage::region).toList();
+  }
+
+  @Override
   public List<RegionStatus> regions() {
     return store.directory().images().stream()
         .map(image -> region(image.id()))

@@ -136,6 +136,9 @@ public interface Store extends RaftKv, AutoCloseable {
   /** Every initialised region of this store, in key order. */
   List<RegionStatus> regions();
 
+  /** Those that share encoded keys with [start, end), in key order; an empty end is no bound. */
+  List<Region> overlapping(byte[] start, byte[] end);
+
   /** Every region with a peer here, including peers that have no data yet. */
   List<Long> regionIds();
 
