@@ -144,7 +144,7 @@ record StoreLayers(
             pd::tso,
             new GrpcLeaderChecks(wire.channels(), member.addresses()),
             least -> pd.reportMinResolvedTs(store.storeId(), least),
-            new FeedFollowers(movement.feeds(), movement.log(), context.live()),
+            new FeedFollowers(movement.feeds(), movement.log(), context.live(), context.clock()),
             pools.create("resolved-ts", 1, Integer.MAX_VALUE),
             context.clock(),
             wire.timers(),

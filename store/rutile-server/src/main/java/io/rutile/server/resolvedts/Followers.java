@@ -2,6 +2,7 @@ package io.rutile.server.resolvedts;
 
 import io.rutile.proto.metapb.Region;
 import java.time.Duration;
+import java.util.function.LongPredicate;
 
 /**
  * Those who want the resolved timestamps of some regions sooner than replicas need them. Called by
@@ -13,7 +14,13 @@ public interface Followers {
 
   boolean follows(long regionId);
 
+  /** The time between two rounds. */
   Duration interval();
+
+  /** Called when a periodic round begins; selects the followed regions that are due in it. */
+  default LongPredicate beginRound() {
+    return this::follows;
+  }
 
   /** The region, in this epoch, is resolved up to the timestamp. */
   void onResolved(Region region, long timestamp);

@@ -25,6 +25,7 @@ import io.rutile.txn.resolvedts.RegionResolver;
 import io.rutile.txn.storage.TxnStorage;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Collection;
 import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
@@ -34,8 +35,11 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
+import java.util.concurrent.TimeUnit;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.BiConsumer;
 import java.util.function.LongConsumer;
+import java.util.function.LongPredicate;
 import java.util.function.Supplier;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
@@ -60,11 +64,17 @@ import org.slf4j.LoggerFactory;
  *
  * So no commit at or below the resulting timestamp can still come.
  *
+ * <p>A region that has just got its leader or a new range does not wait for the interval: its locks
+ * are scanned at once, and it gets a round of its own.
+ *
  * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
  * the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
+
+  /** The regions of one split or failover share their first round. */
+  private static final long FIRST_ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
    * What it works with once the store and its transactions are there.
@@ -87,10 +97,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       MetricRegistry metrics) {}
 
   private final Map<Long, LedRegion> led = new ConcurrentHashMap<>();
+  private final Set<Long> awaitingFirstRound = ConcurrentHashMap.newKeySet();
+  private final AtomicBoolean firstRoundScheduled = new AtomicBoolean();
   private final MemoryQuota memory;
   private volatile ResolvedTsSettings settings;
   private volatile @Nullable Parts parts;
   private volatile @Nullable RoundTimes times;
+  private volatile boolean closed;
 
   private @Nullable LogThrottle quotaWarnings;
   private @Nullable Gauge minTs;
@@ -206,29 +219,69 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   private void advance(Parts with, long timestamp) {
     try {
-      long limit = fence(with, timestamp);
       RoundTimes rounds = times;
+      LongPredicate due = with.followers().beginRound();
       boolean all = rounds != null && rounds.beginForAll();
-      List<LedRegion> ready = new ArrayList<>();
-      for (LedRegion region : led.values()) {
-        if ((all || with.followers().follows(region.id())) && prepare(with, region)) {
-          ready.add(region);
-        }
-      }
-      observe(ready.size());
-      new AdvanceRound(
-              with.store().storeId(),
-              limit,
-              ready,
-              with.store().readProgress(),
-              answeringOnWorker(with),
-              (region, safeTs) -> with.followers().onResolved(region, safeTs),
-              () -> finish(with))
-          .start();
+      List<LedRegion> regions =
+          led.values().stream().filter(region -> all || due.test(region.id())).toList();
+      runRound(with, timestamp, regions, () -> finish(with));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to advance the resolved ts", e);
       later();
     }
+  }
+
+  private void runRound(Parts with, long timestamp, List<LedRegion> regions, Runnable done) {
+    long limit = fence(with, timestamp);
+    List<LedRegion> ready = new ArrayList<>();
+    for (LedRegion region : regions) {
+      if (prepare(with, region)) {
+        ready.add(region);
+      }
+    }
+    observe(ready.size());
+    new AdvanceRound(
+            with.store().storeId(),
+            limit,
+            ready,
+            with.store().readProgress(),
+            answeringOnWorker(with),
+            with.followers()::onResolved,
+            done)
+        .start();
+  }
+
+  /** If this round fails for any reason, the periodic ones take over. */
+  private void scheduleFirstRound(long regionId) {
+    Parts with = parts;
+    if (with == null || closed || !(settings.enabled() || with.followers().follows(regionId))) {
+      return;
+    }
+    awaitingFirstRound.add(regionId);
+    if (firstRoundScheduled.compareAndSet(false, true)) {
+      with.timers().after(FIRST_ROUND_DELAY_NANOS, () -> beginFirstRound(with));
+    }
+  }
+
+  private void beginFirstRound(Parts with) {
+    firstRoundScheduled.set(false);
+    List<Long> regionIds = List.copyOf(awaitingFirstRound);
+    regionIds.forEach(awaitingFirstRound::remove);
+    if (closed) {
+      return;
+    }
+    Async.whenComplete(
+        with.oracle().get(),
+        (timestamp, _) -> {
+          if (timestamp != null) {
+            with.worker()
+                .resume(Priority.LOW, () -> runRound(with, timestamp, led(regionIds), () -> {}));
+          }
+        });
+  }
+
+  private List<LedRegion> led(Collection<Long> regionIds) {
+    return regionIds.stream().map(led::get).filter(Objects::nonNull).toList();
   }
 
   /** An answer can name all regions of the store, which is too much work for an event loop. */
@@ -315,8 +368,8 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Reads the locks of a region; it takes part in the next round. */
-  private static void read(Parts with, LedRegion region) {
+  /** Scans the locks of a region. */
+  private void read(Parts with, LedRegion region) {
     ReadProgress.State state = with.store().readProgress().state(region.id());
     long number = state == null ? 0 : region.resolver().begin();
     if (state == null || number == 0) {
@@ -333,9 +386,15 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         });
   }
 
-  private static void read(LedRegion region, long number, RegionSnapshot taken) {
+  private void read(LedRegion region, long number, RegionSnapshot taken) {
+    RegionResolver resolver = region.resolver();
+    // Scans under memory pressure repeat, so they are left to the pace of the periodic rounds.
+    boolean first = !resolver.isReady() && !resolver.isOverQuota();
     try (RegionSnapshot snapshot = taken) {
-      region.resolver().read(number, snapshot);
+      resolver.read(number, snapshot);
+      if (first && resolver.isReady()) {
+        scheduleFirstRound(region.id());
+      }
     } catch (RuntimeException | Error e) {
       LOG.atWarn()
           .setCause(e)
@@ -375,6 +434,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     if (leader) {
       RegionResolver resolver = new RegionResolver(this::pipelinedFloor, memory);
       release(led.put(region.getId(), new LedRegion(region, term, resolver)));
+      scheduleFirstRound(region.getId());
     } else {
       release(led.remove(region.getId()));
     }
@@ -405,7 +465,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void onRegionChange(Region region) {
-    led.computeIfPresent(region.getId(), (id, known) -> known.with(region));
+    LedRegion changed = led.computeIfPresent(region.getId(), (id, known) -> known.with(region));
+    if (changed != null && !changed.resolver().isReady()) {
+      scheduleFirstRound(region.getId());
+    }
   }
 
   @Override
@@ -425,6 +488,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   @Override
   public void close() {
+    closed = true;
     RoundTimes rounds = times;
     if (rounds != null) {
       rounds.close();
