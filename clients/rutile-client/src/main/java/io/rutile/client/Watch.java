@@ -12,13 +12,15 @@ import io.rutile.client.internal.watch.Version;
 import io.rutile.client.internal.watch.Watches;
 import java.time.Duration;
 import java.util.Iterator;
+import java.util.NoSuchElementException;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Consumer;
-import java.util.stream.Stream;
+import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The committed changes of the keys with a prefix, each exactly once, ordered by commit timestamp
@@ -34,7 +36,8 @@ import java.util.stream.Stream;
  *
  * <p>A watch follows splits, merges and failovers, and waits out an outage of any length. It may be
  * consumed as slowly as you like, provided that garbage collection does not overtake it; then it
- * throws {@link SnapshotTooOldException}. A watch that has thrown stays failed.
+ * throws {@link SnapshotTooOldException}. If rows change in a way that it cannot deliver, it throws
+ * {@link MissedChangesException}. A watch that has thrown stays failed.
  *
  * <p>Any thread may use it. If several consume it, each change goes to one of them.
  */
@@ -62,7 +65,7 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
    * @throws InterruptedException if the thread is interrupted; no change is lost
    */
   public Change take() throws InterruptedException {
-    return next(Long.MAX_VALUE).orElseThrow(Watch::closed);
+    return next(buffer::poll, Long.MAX_VALUE).orElseThrow(Watch::closed);
   }
 
   /**
@@ -73,7 +76,8 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
    * @throws InterruptedException if the thread is interrupted; no change is lost
    */
   public Optional<Change> poll(Duration timeout) throws InterruptedException {
-    Optional<Change> change = next(Math.max(0, TimeUnit.NANOSECONDS.convert(timeout)));
+    Optional<Change> change =
+        next(buffer::poll, Math.max(0, TimeUnit.NANOSECONDS.convert(timeout)));
     if (change.isEmpty() && buffer.isClosed()) {
       throw closed();
     }
@@ -85,10 +89,11 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
   }
 
   /** Empty at the timeout, or once the watch is closed. */
-  private Optional<Change> next(long timeoutNanos) throws InterruptedException {
+  private Optional<Change> next(Supplier<ChangeBuffer.@Nullable Delivery> source, long timeoutNanos)
+      throws InterruptedException {
     long startNanos = clock.monotonicNanos();
     while (true) {
-      Optional<Change> change = ready();
+      Optional<Change> change = ready(source);
       long leftNanos = timeoutNanos - (clock.monotonicNanos() - startNanos);
       if (change.isPresent() || leftNanos <= 0 || buffer.isClosed()) {
         return change;
@@ -97,9 +102,9 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
     }
   }
 
-  private Optional<Change> ready() {
+  private Optional<Change> ready(Supplier<ChangeBuffer.@Nullable Delivery> source) {
     try {
-      return Optional.ofNullable(buffer.poll()).map(this::toChange);
+      return Optional.ofNullable(source.get()).map(this::toChange);
     } catch (RequestException e) {
       throw Calls.translate(e);
     }
@@ -121,15 +126,31 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
    */
   @Override
   public Iterator<Change> iterator() {
-    return Stream.generate(this::nextUntilClosed)
-        .takeWhile(Optional::isPresent)
-        .map(Optional::orElseThrow)
-        .iterator();
+    return new Iterator<>() {
+      private Optional<Change> ahead = Optional.empty();
+
+      @Override
+      public boolean hasNext() {
+        ahead = ahead.or(Watch.this::borrowUntilClosed);
+        return ahead.isPresent();
+      }
+
+      @Override
+      public Change next() {
+        if (!hasNext()) {
+          throw new NoSuchElementException("the watch is closed");
+        }
+        Change change = ahead.orElseThrow();
+        ahead = Optional.empty();
+        buffer.acknowledge(change.commitTimestamp());
+        return change;
+      }
+    };
   }
 
-  private Optional<Change> nextUntilClosed() {
+  private Optional<Change> borrowUntilClosed() {
     try {
-      return next(Long.MAX_VALUE);
+      return next(buffer::borrow, Long.MAX_VALUE);
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new RutileClientException("interrupted while waiting for a change");
@@ -174,11 +195,12 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
       Executor executor, Consumer<Change> listener, CompletableFuture<Void> ended) {
     try {
       for (int i = 0; i < CHANGES_PER_TASK; i++) {
-        Optional<Change> change = ready();
+        Optional<Change> change = ready(buffer::borrow);
         if (change.isEmpty()) {
           break;
         }
         listener.accept(change.get());
+        buffer.acknowledge(change.get().commitTimestamp());
       }
     } catch (RuntimeException | Error e) {
       ended.completeExceptionally(e);
@@ -191,7 +213,8 @@ public final class Watch implements AutoCloseable, Iterable<Change> {
   }
 
   /**
-   * Returns the timestamp up to which every change has been handed out. It advances even while
+   * Returns the timestamp up to which every change has been handed out. A change that goes to a
+   * listener counts once the listener has returned normally. The checkpoint advances even while
    * nothing changes, and stays valid after the watch has failed or been closed. A new watch from it
    * misses nothing; it repeats nothing if the latest change was {@link Change#lastInCommit}.
    */

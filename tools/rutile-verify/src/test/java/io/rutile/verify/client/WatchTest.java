@@ -16,10 +16,12 @@ import io.rutile.client.Transaction;
 import io.rutile.client.TransactionOptions;
 import io.rutile.client.Watch;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
+import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.StoreSafeTSRequest;
 import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
 import java.nio.file.Path;
@@ -214,7 +216,7 @@ class WatchTest {
   }
 
   @Test
-  void aListenerThatThrowsEndsItsWatch() {
+  void aListenerThatThrowsEndsItsWatchWithTheCheckpointBeforeItsChange() {
     Watch watch = db.watch(Bytes.of("listen/"));
     CompletableFuture<Void> ended =
         watch.listen(
@@ -222,11 +224,40 @@ class WatchTest {
             change -> {
               throw new ArithmeticException(change.key().toUtf8());
             });
-    put("1", "listen/a");
+    long commitTs = put("1", "listen/a");
     assertThatThrownBy(ended::join).hasRootCauseMessage("listen/a");
+    assertThat(watch.checkpoint()).isEqualTo(commitTs - 1);
     await()
         .untilAsserted(() ->
             assertThatThrownBy(() -> watch.poll(Duration.ZERO)).hasMessage("the watch is closed"));
+  }
+
+  @Test
+  void anIteratorMovesTheCheckpointOnlyWhenItReturnsTheChange() {
+    try (Watch watch = db.watch(Bytes.of("iterate/"))) {
+      long commitTs = put("1", "iterate/a");
+      Iterator<Change> changes = watch.iterator();
+      assertThat(changes.hasNext()).isTrue();
+      assertThat(watch.checkpoint()).isEqualTo(commitTs - 1);
+      assertThat(changes.next()).isEqualTo(change("iterate/a", "1", commitTs, true));
+      assertThat(watch.checkpoint()).isGreaterThanOrEqualTo(commitTs);
+    }
+  }
+
+  @Test
+  void aRegionGetsASafeTsRightAfterItSplits() {
+    byte[] key = KeyCodec.encode(Bytes.of("zplit").toByteArray());
+    long before = db.timestamp();
+    await().atMost(Duration.ofMinutes(1)).until(() -> admin.split(key));
+    StoreSafeTSRequest request =
+        StoreSafeTSRequest.newBuilder()
+            .setKeyRange(KeyRange.newBuilder().setStartKey(ByteString.copyFrom(key)))
+            .build();
+    try (OneNode.Client client = node.client()) {
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .until(() -> client.tikv().getStoreSafeTS(request).getSafeTs() > before);
+    }
   }
 
   @Test

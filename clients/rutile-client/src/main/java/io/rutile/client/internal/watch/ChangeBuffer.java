@@ -2,7 +2,9 @@ package io.rutile.client.internal.watch;
 
 import com.google.protobuf.ByteString;
 import java.util.NavigableSet;
+import java.util.PriorityQueue;
 import java.util.TreeSet;
+import java.util.concurrent.CountDownLatch;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
@@ -25,6 +27,10 @@ public final class ChangeBuffer {
   public record Delivery(Version version, boolean lastInCommit) {}
 
   private final NavigableSet<Version> changes = new TreeSet<>(Version.ORDER);
+
+  /** The commit ts of each change that was {@linkplain #borrow borrowed} and not acknowledged. */
+  private final PriorityQueue<Long> unacknowledged = new PriorityQueue<>();
+
   private final MemoryUse memory;
   private final Runnable onExhausted;
   private Version floor;
@@ -32,6 +38,10 @@ public final class ChangeBuffer {
   private long resolvedTs;
   private long bytes;
   private @Nullable Runnable onReady;
+
+  /** What consumers wait on. Waiting on the monitor would pin a virtual thread before Java 24. */
+  private @Nullable CountDownLatch readySignal;
+
   private @Nullable RuntimeException failure;
   private boolean closed;
 
@@ -134,7 +144,10 @@ public final class ChangeBuffer {
       if (!isReady()) {
         return;
       }
-      notifyAll();
+      if (readySignal != null) {
+        readySignal.countDown();
+        readySignal = null;
+      }
       callback = onReady;
       onReady = null;
     }
@@ -160,6 +173,19 @@ public final class ChangeBuffer {
 
   /** The next change; null if there is none yet, or if the buffer is closed. */
   public @Nullable Delivery poll() {
+    return remove(false);
+  }
+
+  /** Like {@link #poll}, but the checkpoint stays below the change until {@link #acknowledge}. */
+  public @Nullable Delivery borrow() {
+    return remove(true);
+  }
+
+  public synchronized void acknowledge(long commitTs) {
+    unacknowledged.remove(commitTs);
+  }
+
+  private @Nullable Delivery remove(boolean borrowed) {
     Delivery delivery;
     boolean exhausted;
     synchronized (this) {
@@ -171,7 +197,10 @@ public final class ChangeBuffer {
       }
       Version change = changes.pollFirst();
       account(-change.bytes());
-      delivery = new Delivery(change, checkpoint() >= change.commitTs());
+      if (borrowed) {
+        unacknowledged.add(change.commitTs());
+      }
+      delivery = new Delivery(change, removedUpTo() >= change.commitTs());
       exhausted = isExhausted();
     }
     if (exhausted) {
@@ -181,10 +210,18 @@ public final class ChangeBuffer {
   }
 
   /** Waits until {@link #poll} has something to say, for at most so long; may return early. */
-  public synchronized void await(long nanos) throws InterruptedException {
-    if (!isReady()) {
-      TimeUnit.NANOSECONDS.timedWait(this, nanos);
+  public void await(long nanos) throws InterruptedException {
+    CountDownLatch signal;
+    synchronized (this) {
+      if (isReady()) {
+        return;
+      }
+      if (readySignal == null) {
+        readySignal = new CountDownLatch(1);
+      }
+      signal = readySignal;
     }
+    boolean unused = signal.await(nanos, TimeUnit.NANOSECONDS);
   }
 
   /** Runs the callback once, as soon as {@link #poll} has something to say. It must not block. */
@@ -197,6 +234,11 @@ public final class ChangeBuffer {
 
   /** The highest timestamp up to which every change has been consumed. */
   public synchronized long checkpoint() {
+    Long oldest = unacknowledged.peek();
+    return oldest == null ? removedUpTo() : Math.min(removedUpTo(), oldest - 1);
+  }
+
+  private long removedUpTo() {
     Version next = changes.isEmpty() ? ceiling : changes.first();
     return Math.min(resolvedTs, next.commitTs() - 1);
   }
