@@ -27,6 +27,13 @@ public record KeyRange(byte[] start, byte[] end) {
     return new KeyRange(laterStart, Bytes.smallerEnd(end, other.end));
   }
 
+  /** The smallest range that contains both. */
+  public KeyRange span(KeyRange other) {
+    return new KeyRange(
+        Bytes.compare(start, other.start) <= 0 ? start : other.start,
+        Arrays.equals(Bytes.smallerEnd(end, other.end), end) ? other.end : end);
+  }
+
   @Override
   public boolean equals(Object other) {
     return other instanceof KeyRange range

@@ -25,7 +25,8 @@ import org.jspecify.annotations.Nullable;
 /**
  * Computes from a log what an incremental backup from the backup to the restore point would have as
  * its checksum: that of each key's newest commit in between. On the way it finds commits whose long
- * value the log lacks.
+ * value the log lacks, or has in two versions. It never chooses between those: the restore could
+ * make the same wrong choice.
  *
  * <p>The files overlap and may repeat each other, so the newest commits are collected in memory.
  * When they exceed the budget, the highest keys are left to a further pass, which reads only the
@@ -46,7 +47,7 @@ final class LogChecksum {
   /**
    * @param row null until the long value is found
    */
-  private record Commit(long commitTs, long startTs, @Nullable Checksum row) {}
+  private record Commit(long commitTs, long startTs, boolean isLong, @Nullable Checksum row) {}
 
   private final LogPlan plan;
   private final Reader reader;
@@ -123,7 +124,10 @@ final class LogChecksum {
       return;
     }
     byte[] value = write.type() == WriteType.DELETE ? Bytes.EMPTY : write.shortValue();
-    newest.put(key, new Commit(commitTs, write.startTs(), value == null ? null : row(key, value)));
+    newest.put(
+        key,
+        new Commit(
+            commitTs, write.startTs(), value == null, value == null ? null : row(key, value)));
     heldBytes += known == null ? key.length + COMMIT_OVERHEAD_BYTES : 0;
     while (heldBytes > memoryBytes && newest.size() > 1) {
       end = newest.pollLastEntry().getKey();
@@ -133,10 +137,23 @@ final class LogChecksum {
 
   private void addValue(byte[] key, LogEvent event) {
     Commit commit = newest.get(key);
-    if (commit != null
-        && commit.row() == null
-        && commit.startTs() == KeyCodec.timestamp(event.key())) {
-      newest.put(key, new Commit(commit.commitTs(), commit.startTs(), row(key, event.value())));
+    if (commit == null || !commit.isLong() || commit.startTs() != KeyCodec.timestamp(event.key())) {
+      return;
+    }
+    Checksum row = row(key, event.value());
+    if (commit.row() == null) {
+      newest.put(key, new Commit(commit.commitTs(), commit.startTs(), true, row));
+    } else if (!row.equals(commit.row())) {
+      throw new BackupException(
+          BackupException.Kind.CORRUPT,
+          Texts.format(
+              "%s has two values for key %s, committed at %s, and cannot tell which is final."
+                  + " Releases up to 0.5.0 logged a row that way if a transaction wrote it twice;"
+                  + " restore with --to %d or earlier, or from a backup taken after that commit",
+              plan.source(),
+              Bytes.hex(key),
+              Timestamps.format(commit.commitTs()),
+              commit.commitTs() - 1));
     }
   }
 

@@ -32,7 +32,7 @@ final class CheckpointAdvancer {
 
   void tick() {
     List<KeyRange> ranges = context.task().ranges();
-    if (ranges.isEmpty() || !context.regions.contains(ranges.getFirst().start())) {
+    if (!context.regions.leadsFirstKey()) {
       context.health.onSuccess(Job.ADVANCE);
       return;
     }

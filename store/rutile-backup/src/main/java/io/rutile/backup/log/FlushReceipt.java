@@ -14,7 +14,8 @@ import java.util.zip.CRC32C;
  *
  * @param metadata the path of the metadata file
  * @param checksum the CRC-32C of its content
- * @param pipelined whether the flush holds values of a pipelined transaction
+ * @param pipelined whether the flush holds uncommitted values of a pipelined transaction, which
+ *     releases up to 0.5.0 logged
  */
 record FlushReceipt(String metadata, long checksum, boolean pipelined) {
   private static final String PIPELINED = ".pipelined";

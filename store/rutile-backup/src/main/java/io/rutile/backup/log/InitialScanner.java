@@ -1,6 +1,7 @@
 package io.rutile.backup.log;
 
 import io.rutile.backup.log.RegionLog.Observation;
+import io.rutile.backup.log.RegionLog.Rescan;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.text.Texts;
@@ -13,11 +14,12 @@ import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
+import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
  * Catches up on the changes that a region had between its checkpoint and the start of its
- * observation.
+ * observation, and runs its {@linkplain Rescan rescans}.
  *
  * <p>A scan waits for flushes when memory is full, with its cursors closed. It counts only once the
  * GC safe point is known not to have passed its start: otherwise it may have missed deletions, and
@@ -52,14 +54,16 @@ final class InitialScanner {
     observing = any;
     long now = context.clock.monotonicNanos();
     List<RegionLog> due =
-        context.regions.all().stream()
-            .filter(log -> !log.isScanned() && log.scanDueNanos() <= now)
+        context.regions.unscanned().stream()
+            .filter(log -> log.scanDueNanos() <= now)
             .sorted(Comparator.comparingLong(RegionLog::scanDueNanos))
             .toList();
     if (!due.isEmpty() && context.health.fatal() == null) {
       scanRound(due, now);
     }
-    if (failed == null || failed.isScanned() || !context.regions.all().contains(failed)) {
+    if (failed == null
+        || failed.isScanned()
+        || !failed.equals(context.regions.get(failed.region().getId()))) {
       failed = null;
       context.health.onSuccess(Job.SCAN);
     }
@@ -79,7 +83,7 @@ final class InitialScanner {
     for (RegionLog log : due) {
       long since = log.checkpoint();
       oldestStart = Math.min(oldestStart, since);
-      Observation observation = log.observe();
+      Observation observation = Objects.requireNonNullElseGet(log.beginRescan(), log::observe);
       if (scan(observation, since)) {
         finished.add(observation);
       } else {
@@ -103,11 +107,22 @@ final class InitialScanner {
   private boolean scan(Observation observation, long since) {
     RegionLog log = observation.log();
     long startNanos = context.clock.monotonicNanos();
+    Rescan rescan = observation.rescan();
     try (RegionSnapshot snapshot = context.regions.snapshot(log);
         DeltaScanner changes =
-            DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), since)) {
+            rescan == null
+                ? DeltaScanner.allChanges(snapshot, snapshot.startKey(), snapshot.endKey(), since)
+                : DeltaScanner.allChanges(
+                    snapshot,
+                    rescan.keys().start(),
+                    rescan.keys().end(),
+                    Math.max(since, rescan.sinceTs()))) {
       for (Change change = changes.next(); change != null; change = changes.next()) {
-        if (context.regions.isLogged(change.key()) && !deliver(observation, changes, change)) {
+        boolean wanted =
+            rescan == null || (change instanceof Change.Commit && change.hasLongValue());
+        if (wanted
+            && context.regions.isLogged(change.key())
+            && !deliver(observation, changes, change)) {
           return false;
         }
       }
@@ -123,12 +138,15 @@ final class InitialScanner {
     }
   }
 
-  /** The value of a prewrite is logged now, because its commit will be observed without it. */
+  /** An ordinary prewrite's value is logged now, because its commit will be observed without it. */
   private boolean deliver(Observation observation, DeltaScanner changes, Change change) {
     if (change.hasLongValue()) {
+      if (change instanceof Change.Prewrite open && open.lock().generation() != 0) {
+        observation.onPipelinedLock(change.key(), change.startTs());
+        return true;
+      }
       byte[] key = KeyCodec.appendTimestamp(change.key(), change.startTs());
-      boolean pipelined = change instanceof Change.Prewrite open && open.lock().generation() != 0;
-      LogChange value = new LogChange(Cf.DEFAULT, key, changes.value(change), pipelined);
+      LogChange value = new LogChange(Cf.DEFAULT, key, changes.value(change));
       if (!buffer(observation, changes, value)) {
         return false;
       }

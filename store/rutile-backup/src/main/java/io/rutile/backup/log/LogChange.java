@@ -1,22 +1,37 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteCodec;
+import io.rutile.txn.record.WriteType;
 
 /**
  * A commit record, or the long value that one refers to.
  *
  * @param cf write or default
  * @param key encoded, with its timestamp
- * @param pipelined a value of a pipelined transaction, whose locks do not hold the checkpoint back
  */
-record LogChange(Cf cf, byte[] key, byte[] value, boolean pipelined) {
+record LogChange(Cf cf, byte[] key, byte[] value) {
   private static final long OVERHEAD_BYTES = 64;
-
-  LogChange(Cf cf, byte[] key, byte[] value) {
-    this(cf, key, value, false);
-  }
 
   long bytes() {
     return OVERHEAD_BYTES + key.length + value.length;
+  }
+
+  /** Whether this commits a long value of a transaction that started at or before the timestamp. */
+  boolean hasLongValueUpTo(long startTs) {
+    if (cf != Cf.WRITE || key.length <= KeyCodec.TIMESTAMP_LENGTH) {
+      return false;
+    }
+    try {
+      Write write = WriteCodec.decode(value);
+      return write.type() == WriteType.PUT
+          && write.shortValue() == null
+          && write.startTs() <= startTs;
+    } catch (CorruptionException e) {
+      return false; // RawKV data of API V1 may be written to any column family
+    }
   }
 }

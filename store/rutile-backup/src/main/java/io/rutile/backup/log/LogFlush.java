@@ -20,6 +20,7 @@ import io.rutile.txn.record.WriteCodec;
 import java.io.ByteArrayOutputStream;
 import java.nio.ByteBuffer;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -76,19 +77,18 @@ final class LogFlush {
   void write(List<RegionLog.Taken> regions) {
     checkpoint = regions.stream().mapToLong(RegionLog.Taken::reached).min().orElseThrow();
     Map<FileKey, List<LogChange>> files = new TreeMap<>(FileKey.ORDER);
-    boolean pipelined = false;
+
     for (RegionLog.Taken taken : regions) {
       for (LogChange change : taken.changes()) {
         FileKey key = fileKey(taken.log().region(), change);
         if (key != null) {
           files.computeIfAbsent(key, _ -> new ArrayList<>()).add(change);
-          pipelined |= change.pipelined();
         }
       }
     }
     files.forEach(this::addFiles);
     writeObject();
-    writeMetadata(pipelined);
+    writeMetadata();
   }
 
   /** Null for a raw pair of API V1 among the rows: the log holds transactions only. */
@@ -115,11 +115,11 @@ final class LogFlush {
         : KeyCodec.timestamp(change.key());
   }
 
-  private void addFiles(FileKey key, List<LogChange> changes) {
+  private void addFiles(FileKey key, List<LogChange> buffered) {
     if (!objectFiles.isEmpty() && objectFiles.getFirst().getIsMeta() != key.meta()) {
       writeObject();
     }
-    changes.sort((a, b) -> Bytes.compare(a.key(), b.key()));
+    List<LogChange> changes = lastOfEachKey(buffered);
     int from = 0;
     int size = 0;
     for (int i = 0; i < changes.size(); i++) {
@@ -130,6 +130,19 @@ final class LogFlush {
         size = 0;
       }
     }
+  }
+
+  /** In key order. One request may write a key twice, and the engine keeps the last. */
+  private static List<LogChange> lastOfEachKey(List<LogChange> changes) {
+    changes.sort((a, b) -> Bytes.compare(a.key(), b.key())); // stable
+    List<LogChange> last = new ArrayList<>(changes.size());
+    for (LogChange change : changes) {
+      if (!last.isEmpty() && Arrays.equals(last.getLast().key(), change.key())) {
+        last.removeLast();
+      }
+      last.add(change);
+    }
+    return last;
   }
 
   private void addFile(FileKey key, List<LogChange> changes, int size) {
@@ -199,7 +212,7 @@ final class LogFlush {
     objectFiles.clear();
   }
 
-  private void writeMetadata(boolean pipelined) {
+  private void writeMetadata() {
     List<DataFileInfo> files =
         groups.stream().flatMap(group -> group.getDataFilesInfoList().stream()).toList();
     long minTs = files.stream().mapToLong(DataFileInfo::getMinTs).min().orElse(checkpoint);
@@ -224,7 +237,7 @@ final class LogFlush {
     storage.write(path, metadata);
     if (!files.isEmpty()) {
       storage.write(
-          new FlushReceipt(path, FlushReceipt.checksumOf(metadata), pipelined).path(), Bytes.EMPTY);
+          new FlushReceipt(path, FlushReceipt.checksumOf(metadata), false).path(), Bytes.EMPTY);
     }
   }
 }

@@ -24,12 +24,14 @@ final class LogFlusher {
   private final SealedKeys sealer = new SealedKeys();
   private List<Taken> pending = List.of();
   private long flushedNanos;
+  private long checkedNanos;
   private long keysRefreshedNanos;
 
   LogFlusher(TaskContext context, FlushSignals signals) {
     this.context = context;
     this.signals = signals;
     this.flushedNanos = context.clock.monotonicNanos();
+    this.checkedNanos = flushedNanos;
     this.keysRefreshedNanos = flushedNanos;
   }
 
@@ -47,6 +49,7 @@ final class LogFlusher {
       }
       flushPending();
       flushedNanos = context.clock.monotonicNanos();
+      checkedNanos = flushedNanos;
       context.health.onSuccess(Job.FLUSH);
     } catch (RuntimeException e) {
       error = context.health.describe(e);
@@ -65,14 +68,19 @@ final class LogFlusher {
         || context.memory.needsFlush()
         || context.health.isFailing(Job.FLUSH)
         || waitedNanos >= intervalNanos
-        || (waitedNanos >= intervalNanos / MAX_EARLY_FLUSHES && hasOverdueRegion());
+        || hasOverdueRegion(intervalNanos / MAX_EARLY_FLUSHES);
   }
 
   /**
    * Whether a region has missed a flush. If its leader keeps moving, it could miss the flushes of
    * every store, and hold back the global checkpoint without limit.
    */
-  private boolean hasOverdueRegion() {
+  private boolean hasOverdueRegion(long checkPeriodNanos) {
+    long now = context.clock.monotonicNanos();
+    if (now - checkedNanos < checkPeriodNanos) {
+      return false;
+    }
+    checkedNanos = now;
     long overdueMillis = context.settings().flushInterval().toMillis() * 3 / 2;
     return context.regions.all().stream()
         .anyMatch(log ->

@@ -97,7 +97,8 @@ public final class LogTruncation {
 
   /**
    * Values are also needed while their transactions may still commit. The checkpoint cannot pass an
-   * ordinary lock, so those have ended once it has passed the flush.
+   * ordinary lock, so those have ended once it has passed the flush. It can pass a pipelined one,
+   * whose values earlier releases logged before the commit.
    */
   private boolean isNeeded(String path, LogFile file, long keepFromTs) {
     if (file.info().getMaxTs() >= keepFromTs) {

@@ -1,6 +1,7 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.kvrpcpb.APIVersion;
@@ -18,8 +19,10 @@ import io.rutile.txn.record.LockCodec;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
+import java.util.HashSet;
 import java.util.List;
 import java.util.Map;
+import java.util.Set;
 import java.util.concurrent.CompletionException;
 import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
@@ -33,9 +36,14 @@ final class ObservedRegions {
   private static final byte RAW_KEY_PREFIX = 'r';
 
   private final Map<Long, RegionLog> logs = new ConcurrentHashMap<>();
+
+  /** The regions that may need a scan, so that idle ones cost nothing. */
+  private final Set<Long> unscanned = ConcurrentHashMap.newKeySet();
+
   private final LogTask task;
   private final LogBackup.Parts parts;
   private final LogMemory memory;
+  private volatile long firstRegionId;
 
   ObservedRegions(LogTask task, LogBackup.Parts parts, LogMemory memory) {
     this.task = task;
@@ -47,9 +55,13 @@ final class ObservedRegions {
   void add(Region region, long checkpoint) {
     remove(region.getId());
     if (task.overlaps(region.getStartKey().toByteArray(), region.getEndKey().toByteArray())) {
-      logs.put(
-          region.getId(),
-          new RegionLog(region, checkpoint, memory, parts.clock().monotonicNanos()));
+      Long id = region.getId();
+      long now = parts.clock().monotonicNanos();
+      logs.put(id, new RegionLog(region, checkpoint, memory, now, () -> unscanned.add(id)));
+      unscanned.add(id);
+      if (hasFirstKey(region)) {
+        firstRegionId = id;
+      }
     }
   }
 
@@ -83,12 +95,31 @@ final class ObservedRegions {
     return logs.values();
   }
 
-  boolean contains(byte[] key) {
-    return logs.values().stream()
-        .map(RegionLog::region)
-        .anyMatch(region ->
-            Bytes.inRange(
-                key, region.getStartKey().toByteArray(), region.getEndKey().toByteArray()));
+  /** The regions that need a scan. Only the scanner calls it. */
+  List<RegionLog> unscanned() {
+    List<RegionLog> found = new ArrayList<>();
+    for (Long id : List.copyOf(unscanned)) {
+      unscanned.remove(id); // before the check, so that a concurrent addition is not lost
+      RegionLog log = logs.get(id);
+      if (log != null && log.needsScan()) {
+        unscanned.add(id);
+        found.add(log);
+      }
+    }
+    return found;
+  }
+
+  /** Whether this store leads the task's first key. */
+  boolean leadsFirstKey() {
+    RegionLog log = logs.get(firstRegionId);
+    return log != null && hasFirstKey(log.region());
+  }
+
+  private boolean hasFirstKey(Region region) {
+    return Bytes.inRange(
+        task.ranges().getFirst().start(),
+        region.getStartKey().toByteArray(),
+        region.getEndKey().toByteArray());
   }
 
   void onApplied(AppliedBatch batch) {
@@ -97,20 +128,26 @@ final class ObservedRegions {
       return;
     }
     List<LogChange> changes = new ArrayList<>();
-    Boolean pipelined = null;
+    Set<Long> pipelined = null;
+    long pipelinedTs = 0;
     for (Modify modify : batch.modifies()) {
       if (!(modify instanceof Modify.Put put) || !isLogged(put.key())) {
         continue;
       }
-      if (put.cf() == Cf.DEFAULT) {
-        pipelined = pipelined == null ? isPipelined(batch) : pipelined;
-        changes.add(new LogChange(Cf.DEFAULT, put.key(), put.value(), pipelined));
+      if (put.cf() == Cf.DEFAULT && put.key().length > KeyCodec.TIMESTAMP_LENGTH) {
+        pipelined = pipelined == null ? pipelinedTransactions(batch) : pipelined;
+        long startTs = KeyCodec.timestamp(put.key());
+        if (pipelined.contains(startTs)) {
+          pipelinedTs = Math.max(pipelinedTs, startTs);
+        } else {
+          changes.add(new LogChange(Cf.DEFAULT, put.key(), put.value()));
+        }
       } else if (put.cf() == Cf.WRITE && changesValue(put.value())) {
         changes.add(new LogChange(Cf.WRITE, put.key(), put.value()));
       }
     }
-    if (!changes.isEmpty()) {
-      log.onApplied(changes);
+    if (!changes.isEmpty() || pipelinedTs != 0) {
+      log.onApplied(changes, pipelinedTs);
     }
   }
 
@@ -127,18 +164,22 @@ final class ObservedRegions {
     return record.length > 0 && (record[0] == 'P' || record[0] == 'D');
   }
 
-  /** An entry that writes long values is one transaction's prewrite, so any of its locks tells. */
-  private static boolean isPipelined(AppliedBatch batch) {
+  /** Their start timestamps. One entry may hold the writes of several transactions. */
+  private static Set<Long> pipelinedTransactions(AppliedBatch batch) {
+    Set<Long> found = new HashSet<>();
     for (Modify modify : batch.modifies()) {
-      if (modify instanceof Modify.Put put && put.cf() == Cf.LOCK) {
-        try {
-          return LockCodec.decode(put.value()) instanceof Lock lock && lock.generation() != 0;
-        } catch (CorruptionException e) {
-          return false; // raw pairs of API V1 may be written to any column family
+      try {
+        if (modify instanceof Modify.Put put
+            && put.cf() == Cf.LOCK
+            && LockCodec.decode(put.value()) instanceof Lock lock
+            && lock.generation() != 0) {
+          found.add(lock.startTs());
         }
+      } catch (CorruptionException e) {
+        // RawKV data of API V1 may be written to any column family.
       }
     }
-    return false;
+    return found;
   }
 
   /** A leader's snapshot of the region in the epoch of its log. Blocks. */

@@ -1,5 +1,7 @@
 package io.rutile.backup.log;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.KeyCodec;
 import io.rutile.proto.metapb.Region;
 import java.util.ArrayList;
 import java.util.List;
@@ -16,10 +18,16 @@ import org.jspecify.annotations.Nullable;
  * <p>A change is observed before the resolved ts passes it. So the resolved ts that {@link #take}
  * reads covers only changes that it returns or that earlier calls returned.
  *
+ * <p>A long value is logged when it is prewritten, except in a pipelined transaction. That may
+ * replace the value under the same key and start ts, and a restore applies files in any order. So
+ * its commits leave a {@link Rescan}, which reads the final values and holds the checkpoint until
+ * it has. The log thus has one value for each key and start ts.
+ *
  * <p>Safe for use by any thread.
  */
 final class RegionLog {
   private final LogMemory memory;
+  private final Runnable onScanNeeded;
   private volatile Region region;
   private @Nullable Observation current;
   private boolean closed;
@@ -34,14 +42,26 @@ final class RegionLog {
    */
   record Taken(RegionLog log, long reached, List<LogChange> changes, long bytes) {}
 
+  /** The commits after {@code sinceTs} in a range of encoded keys may lack their long values. */
+  record Rescan(KeyRange keys, long sinceTs) {
+    Rescan plus(@Nullable Rescan other) {
+      return other == null
+          ? this
+          : new Rescan(keys.span(other.keys), Math.min(sinceTs, other.sinceTs));
+    }
+  }
+
   /**
    * @param checkpoint everything up to it is in the log already
+   * @param onScanNeeded runs when {@link #needsScan} may have become true; must be short
    */
-  RegionLog(Region region, long checkpoint, LogMemory memory, long nowNanos) {
+  RegionLog(
+      Region region, long checkpoint, LogMemory memory, long nowNanos, Runnable onScanNeeded) {
     this.region = region;
     this.checkpoint = checkpoint;
     this.memory = memory;
     this.scanDueNanos = nowNanos;
+    this.onScanNeeded = onScanNeeded;
   }
 
   Region region() {
@@ -65,11 +85,32 @@ final class RegionLog {
     return started;
   }
 
-  /** Buffers the changes of an applied entry, or cancels the observation if they do not fit. */
-  synchronized void onApplied(List<LogChange> changes) {
-    if (current != null && !current.tryAdd(changes)) {
-      discard();
+  /**
+   * Buffers the changes of an applied entry, or cancels the observation if they do not fit.
+   *
+   * @param pipelinedTs the newest start ts whose long values were left out; 0 for none
+   */
+  synchronized void onApplied(List<LogChange> changes, long pipelinedTs) {
+    Observation observation = current;
+    if (observation == null) {
+      return;
     }
+    observation.pipelinedTs = Math.max(observation.pipelinedTs, pipelinedTs);
+    if (!observation.tryAdd(changes)) {
+      discard();
+    } else if (observation.pipelinedTs != 0) {
+      changes.forEach(observation::rescanIfPipelined);
+    }
+  }
+
+  /** Starts the rescan that is wanted; null if the region needs a new observation instead. */
+  synchronized @Nullable Observation beginRescan() {
+    if (current == null || !current.scanned || current.running != null) {
+      return null;
+    }
+    current.running = current.wanted;
+    current.wanted = null;
+    return current;
   }
 
   synchronized void onResolved(long timestamp) {
@@ -77,10 +118,10 @@ final class RegionLog {
   }
 
   synchronized Taken take() {
-    long reached = isScanned() ? Math.max(checkpoint, resolvedTs) : checkpoint;
     if (current == null) {
-      return new Taken(this, reached, List.of(), 0);
+      return new Taken(this, checkpoint, List.of(), 0);
     }
+    long reached = Math.max(checkpoint, Math.min(resolvedTs, current.completeTs()));
     Taken taken = new Taken(this, reached, current.changes, current.bytes);
     current.changes = new ArrayList<>();
     current.bytes = 0;
@@ -103,11 +144,16 @@ final class RegionLog {
       memory.release(current.bytes);
       current.changes = List.of();
       current = null;
+      onScanNeeded.run();
     }
   }
 
   synchronized boolean isScanned() {
     return current != null && current.scanned;
+  }
+
+  synchronized boolean needsScan() {
+    return current == null || current.completeTs() != Long.MAX_VALUE;
   }
 
   synchronized long checkpoint() {
@@ -133,6 +179,12 @@ final class RegionLog {
     private List<LogChange> changes = new ArrayList<>();
     private long bytes;
     private boolean scanned;
+
+    /** No transaction that started later has had a value left out. */
+    private long pipelinedTs;
+
+    private @Nullable Rescan wanted;
+    private @Nullable Rescan running;
 
     RegionLog log() {
       return RegionLog.this;
@@ -160,10 +212,44 @@ final class RegionLog {
       }
     }
 
-    /** The initial scan has delivered everything between the checkpoint and its snapshot. */
+    /** The rescan in progress; null during the initial scan. */
+    @Nullable Rescan rescan() {
+      synchronized (RegionLog.this) {
+        return running;
+      }
+    }
+
+    /** The initial scan has left out a value, whose commit may have been observed already. */
+    void onPipelinedLock(byte[] key, long startTs) {
+      synchronized (RegionLog.this) {
+        pipelinedTs = Math.max(pipelinedTs, startTs);
+        want(key, Math.max(startTs, checkpoint));
+      }
+    }
+
+    /** An ordinary transaction that started earlier is rescanned too, which does no harm. */
+    private void rescanIfPipelined(LogChange change) {
+      if (change.hasLongValueUpTo(pipelinedTs)) {
+        want(KeyCodec.truncateTimestamp(change.key()), KeyCodec.timestamp(change.key()) - 1);
+      }
+    }
+
+    private void want(byte[] key, long sinceTs) {
+      wanted = new Rescan(KeyRange.withPrefix(key), sinceTs).plus(wanted);
+      onScanNeeded.run();
+    }
+
+    /** Up to when no scan is outstanding. */
+    private long completeTs() {
+      Rescan outstanding = wanted == null ? running : wanted.plus(running);
+      return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();
+    }
+
+    /** The initial scan or the rescan has delivered everything up to its snapshot. */
     void onScanned() {
       synchronized (RegionLog.this) {
         scanned = true;
+        running = null;
       }
     }
 

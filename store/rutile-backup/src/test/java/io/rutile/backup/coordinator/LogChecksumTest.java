@@ -129,4 +129,20 @@ class LogChecksumTest {
     assertThatThrownBy(() -> compute(List.of(), commits, LogChecksum.MEMORY_BYTES))
         .hasMessageContaining("lacks the value of key 6B14");
   }
+
+  @Test
+  void refusesToChooseBetweenTwoValuesOfACommit() {
+    byte[] versioned = KeyCodec.encode(key(20), 299);
+    List<LogFile> values =
+        List.of(
+            file(List.of(new LogEvent(versioned, new byte[300]))),
+            file(List.of(new LogEvent(versioned, new byte[301]))));
+    List<LogFile> asLong = List.of(file(List.of(commit(key(20), 300, WriteType.PUT, null))));
+    List<LogFile> asShort =
+        List.of(file(List.of(commit(key(20), 300, WriteType.PUT, new byte[1]))));
+
+    assertThatThrownBy(() -> compute(values, asLong, LogChecksum.MEMORY_BYTES))
+        .hasMessageContainingAll("two values for key 6B14", "--to 299");
+    assertThat(compute(values, asShort, LogChecksum.MEMORY_BYTES).keys()).isOne();
+  }
 }

@@ -208,6 +208,16 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
     return keys;
   }
 
+  /** The distinct sizes of the long values that the log has, committed or not. */
+  SortedSet<Integer> loggedValueSizes() {
+    SortedSet<Integer> sizes = new TreeSet<>();
+    for (LogArchive.LogFile file : archive().window(startTs, Long.MAX_VALUE).values()) {
+      archive()
+          .read(file, CipherInfo.getDefaultInstance(), event -> sizes.add(event.value().length));
+    }
+    return sizes;
+  }
+
   // Regions and transactions.
 
   static byte[] encode(String key) {
@@ -252,7 +262,10 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
    * @param generation not 0 for a pipelined transaction
    */
   long prewrite(String key, byte[] value, long generation) {
-    long start = timestamp();
+    return prewrite(key, value, generation, timestamp());
+  }
+
+  long prewrite(String key, byte[] value, long generation, long start) {
     Lock lock =
         Lock.builder(LockType.PUT, key.getBytes(UTF_8), start).generation(generation).build();
     apply(

@@ -17,6 +17,8 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.logbackuppb.RegionIdentity;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockType;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -24,6 +26,8 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The checkpoint never passes a change that is not in the log, whatever happens in between. */
 class LogSessionTest {
@@ -169,6 +173,100 @@ class LogSessionTest {
     store.commit("long", start);
     written.add("long");
     assertCatchesUp();
+  }
+
+  @ParameterizedTest
+  @ValueSource(ints = {-1, 0, 1, 2})
+  void onlyTheFinalValueOfAPipelinedTransactionIsLogged(int electionAfterStep) {
+    long start = store.timestamp();
+    List<Runnable> steps =
+        List.of(
+            () -> store.prewrite("bulk", new byte[301], 1, start),
+            () -> store.prewrite("bulk", new byte[302], 2, start),
+            () -> store.commit("bulk", start));
+    store.round();
+
+    for (int step = 0; step < steps.size(); step++) {
+      steps.get(step).run();
+      if (step == electionAfterStep) {
+        store.reelect();
+      }
+      store.round();
+    }
+
+    written.add("bulk");
+    assertCatchesUp();
+    assertThat(store.loggedValueSizes()).containsExactly(302);
+  }
+
+  @Test
+  void checkpointWaitsForTheValueOfAPipelinedCommit() {
+    store.round();
+    long start = store.prewrite("bulk", new byte[300], 1);
+    long open = store.round();
+    assertThat(store.archive().checkpoint()).isEqualTo(open);
+
+    store.commit("bulk", start);
+    long committed = store.timestamp();
+    store.resolve();
+    store.flush();
+    store.advance();
+
+    assertThat(store.archive().checkpoint()).isLessThan(committed - 1);
+    written.add("bulk");
+    assertCatchesUp();
+  }
+
+  @Test
+  void pipelinedCommitThatOvertakesTheScanOfItsLockGetsItsValue() {
+    for (int i = 0; i < 40; i++) {
+      store.prewrite("a" + i, new byte[300], 0);
+    }
+    long start = store.prewrite("bulk", new byte[301], 1);
+    store.whileScanWaits =
+        () -> {
+          store.whileScanWaits = store::flush;
+          store.flush();
+          store.commit("bulk", start);
+        };
+
+    store.round();
+
+    written.add("bulk");
+    assertCatchesUp();
+  }
+
+  @Test
+  void entryOfSeveralTransactionsLeavesOutOnlyPipelinedValues() {
+    store.round();
+    List<Modify.Put> puts = new ArrayList<>();
+    for (int generation = 0; generation < 2; generation++) {
+      byte[] key = LogFixture.encode("k" + generation);
+      long start = store.timestamp();
+      Lock lock = Lock.builder(LockType.PUT, key, start).generation(generation).build();
+      puts.add(new Modify.Put(Cf.LOCK, key, lock.encode()));
+      puts.add(
+          new Modify.Put(
+              Cf.DEFAULT, KeyCodec.appendTimestamp(key, start), new byte[300 + generation]));
+    }
+
+    store.apply(puts.removeFirst(), puts.toArray(Modify[]::new));
+    store.round();
+
+    assertThat(store.loggedValueSizes()).containsExactly(300);
+  }
+
+  @Test
+  void prewriteThatRepeatsAKeyLogsItsLastValue() {
+    store.round();
+    byte[] key = KeyCodec.appendTimestamp(LogFixture.encode("k"), store.timestamp());
+
+    store.apply(
+        new Modify.Put(Cf.DEFAULT, key, new byte[302]),
+        new Modify.Put(Cf.DEFAULT, key, new byte[301]));
+    store.round();
+
+    assertThat(store.loggedValueSizes()).containsExactly(301);
   }
 
   @Test

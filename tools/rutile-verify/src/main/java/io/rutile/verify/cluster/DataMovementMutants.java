@@ -5,7 +5,6 @@ import static io.rutile.base.mutant.Mutations.doNothing;
 import static io.rutile.base.mutant.Mutations.insteadOfCall;
 import static io.rutile.base.mutant.Mutations.returnBoolean;
 import static java.lang.constant.ConstantDescs.CD_Long;
-import static java.lang.constant.ConstantDescs.CD_boolean;
 import static java.lang.constant.ConstantDescs.CD_byte;
 import static java.lang.constant.ConstantDescs.CD_long;
 import static java.lang.constant.ConstantDescs.CD_void;
@@ -98,7 +97,7 @@ public final class DataMovementMutants {
             "LogFlush",
             "writeMetadata",
             code ->
-                code.invokevirtual(flush, "writeMetadata", MethodTypeDesc.of(CD_void, CD_boolean))
+                code.invokevirtual(flush, "writeMetadata", MethodTypeDesc.of(CD_void))
                     .aload(0)
                     .getfield(flush, "storage", storage)
                     .aload(0)
