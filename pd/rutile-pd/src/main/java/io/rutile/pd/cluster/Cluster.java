@@ -1,5 +1,6 @@
 package io.rutile.pd.cluster;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.release.ReleaseVersion;
@@ -16,6 +17,7 @@ import io.rutile.pd.heat.HeatHistory;
 import io.rutile.pd.id.IdAllocator;
 import io.rutile.pd.meta.MetaPaths;
 import io.rutile.pd.recovery.RecoveryCluster;
+import io.rutile.pd.recovery.RecoveryGaps;
 import io.rutile.pd.recovery.UnsafeRecovery;
 import io.rutile.pd.replication.ReplicationMode;
 import io.rutile.pd.schedule.AdminOperators;
@@ -41,6 +43,7 @@ import java.util.Optional;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.Function;
+import java.util.function.LongSupplier;
 import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
@@ -87,6 +90,7 @@ public final class Cluster implements AutoCloseable {
       PlacementRules placement,
       RegionLabeler labeler,
       IdAllocator ids,
+      LongSupplier timestamps,
       PeerIds peerIds,
       HotHistory hotHistory) {
     this.clock = clock;
@@ -107,7 +111,8 @@ public final class Cluster implements AutoCloseable {
     this.heat = new HeatHistory(clock, loop::image);
     this.usage = new ClusterUsage(loop::image);
     this.regionCapacity = new RegionCapacity(clock, Runtime.getRuntime().maxMemory());
-    this.recovery = new UnsafeRecovery(clock, new Recovered(ids));
+    this.recovery =
+        new UnsafeRecovery(clock, new Recovered(ids, new RecoveryGaps(meta, timestamps)));
     this.replicationMode =
         new ReplicationMode(
             clock,
@@ -132,9 +137,11 @@ public final class Cluster implements AutoCloseable {
   /** The hands of a recovery. */
   private final class Recovered implements RecoveryCluster {
     private final IdAllocator ids;
+    private final RecoveryGaps gaps;
 
-    private Recovered(IdAllocator ids) {
+    private Recovered(IdAllocator ids, RecoveryGaps gaps) {
       this.ids = ids;
+      this.gaps = gaps;
     }
 
     @Override
@@ -172,6 +179,11 @@ public final class Cluster implements AutoCloseable {
     public void forgetRegions() {
       Cluster.this.forgetRegions();
     }
+
+    @Override
+    public void recordGap(KeyRange range) {
+      gaps.record(range);
+    }
   }
 
   /** Whether the cluster of these paths was ever bootstrapped. */
@@ -186,7 +198,8 @@ public final class Cluster implements AutoCloseable {
       MetaPaths paths,
       PdConfig config,
       long clusterId,
-      IdAllocator ids) {
+      IdAllocator ids,
+      LongSupplier timestamps) {
     Clock clock = surroundings.clock();
     LocalRecords records = surroundings.records();
     HeartbeatStreams streams = new HeartbeatStreams(clusterId);
@@ -224,6 +237,7 @@ public final class Cluster implements AutoCloseable {
             placement,
             labeler,
             ids,
+            timestamps,
             peerIds,
             records.hotHistory());
     cluster.stores.load();

@@ -119,10 +119,19 @@ public final class LeaderSession implements AutoCloseable {
   }
 
   private void startCluster() {
-    Cluster loaded = Cluster.load(surroundings, meta, paths, config.inForce(), clusterId, ids);
+    Cluster loaded =
+        Cluster.load(surroundings, meta, paths, config.inForce(), clusterId, ids, this::timestamp);
     cluster = loaded;
     markKeyspaces(loaded);
     surroundings.threads().start(loaded.loop());
+  }
+
+  private long timestamp() {
+    long timestamp = oracle.allocate(1);
+    if (timestamp == TimestampOracle.RETRY) {
+      throw ClusterException.unknown("the timestamp window is used up");
+    }
+    return timestamp;
   }
 
   /** Every keyspace has its boundaries; those that got none when they were made get them now. */

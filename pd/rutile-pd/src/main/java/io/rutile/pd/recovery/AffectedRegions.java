@@ -1,14 +1,20 @@
 package io.rutile.pd.recovery;
 
+import com.google.common.collect.Range;
+import com.google.common.collect.RangeSet;
+import com.google.common.collect.TreeRangeSet;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.MemComparable;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.metapb.Region;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.List;
 import java.util.Set;
 import java.util.TreeSet;
 import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Whose data may be incomplete after a recovery, so that people can check it: tables by the ids in
@@ -17,25 +23,59 @@ import java.util.stream.Collectors;
 final class AffectedRegions {
   private static final int TABLE_KEY_LENGTH = 1 + Long.BYTES;
 
+  private static final KeyRange META_KEYS = KeyRange.withPrefix(new byte[] {'m'});
+
+  /** Those of table IDs that are not negative. */
+  private static final KeyRange TABLE_KEYS =
+      new KeyRange(
+          Arrays.copyOf(new byte[] {'t', (byte) 0x80}, TABLE_KEY_LENGTH), new byte[] {'u'});
+
   private final Set<Long> metaRegions = new TreeSet<>();
-  private final Set<Long> tables = new TreeSet<>();
+  private final RangeSet<Long> tables = TreeRangeSet.create();
   private final Set<Long> created = new TreeSet<>();
 
+  /** Spans the regions that were added since the last gap was recorded. */
+  private @Nullable KeyRange unrecorded;
+
   void add(Region region) {
-    byte[] key = plain(region.getStartKey().toByteArray());
-    if (key.length > 0 && key[0] == 'm') {
+    KeyRange encoded = KeyRanges.of(region);
+    unrecorded = unrecorded == null ? encoded : unrecorded.span(encoded);
+    KeyRange keys = new KeyRange(plain(encoded.start()), plain(encoded.end()));
+    if (keys.overlaps(META_KEYS)) {
       metaRegions.add(region.getId());
-    } else if (key.length >= TABLE_KEY_LENGTH && key[0] == 't') {
-      tables.add(Numbers.getLong(key, 1) ^ Long.MIN_VALUE);
+    }
+    KeyRange rows = keys.intersection(TABLE_KEYS);
+    if (!rows.isEmpty()) {
+      tables.add(tablesOf(rows));
     }
   }
 
-  /** A boundary that is no encoded key belongs to no table. */
+  private static Range<Long> tablesOf(KeyRange rows) {
+    long first = tableOf(rows.start());
+    if (rows.end()[0] != 't' || tableOf(rows.end()) == Long.MAX_VALUE) {
+      return Range.atLeast(first);
+    }
+    return Range.closedOpen(
+        first, tableOf(rows.end()) + (rows.end().length > TABLE_KEY_LENGTH ? 1 : 0));
+  }
+
+  private static long tableOf(byte[] key) {
+    return Numbers.getLong(Arrays.copyOf(key, TABLE_KEY_LENGTH), 1) ^ Long.MIN_VALUE;
+  }
+
+  /** The boundaries of raw data are not encoded. */
   private static byte[] plain(byte[] encoded) {
     try {
       return MemComparable.decode(encoded);
     } catch (CorruptionException e) {
-      return new byte[0];
+      return encoded;
+    }
+  }
+
+  void recordGap(RecoveryCluster cluster) {
+    if (unrecorded != null) {
+      cluster.recordGap(unrecorded);
+      unrecorded = null;
     }
   }
 
@@ -50,13 +90,26 @@ final class AffectedRegions {
       lines.add("affected meta regions: " + join(metaRegions));
     }
     if (!tables.isEmpty()) {
-      lines.add("affected table ids: " + join(tables));
+      lines.add(
+          "affected table ids: "
+              + tables.asRanges().stream()
+                  .map(AffectedRegions::describe)
+                  .collect(Collectors.joining(", ")));
     }
     lines.add(
         created.isEmpty()
             ? "no newly created empty regions"
             : "newly created empty regions: " + join(created));
     return lines;
+  }
+
+  private static String describe(Range<Long> ids) {
+    long first = ids.lowerEndpoint();
+    if (!ids.hasUpperBound()) {
+      return first + " and above";
+    }
+    long last = ids.upperEndpoint() - 1;
+    return first == last ? String.valueOf(first) : first + " to " + last;
   }
 
   private static String join(Set<Long> ids) {

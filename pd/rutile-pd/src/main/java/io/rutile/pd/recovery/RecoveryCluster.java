@@ -1,5 +1,6 @@
 package io.rutile.pd.recovery;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.proto.metapb.Peer;
 
@@ -21,4 +22,7 @@ public interface RecoveryCluster {
 
   /** Forgets all regions: those that were recovered come back with epochs that may look old. */
   void forgetRegions();
+
+  /** See {@link RecoveryGaps}. */
+  void recordGap(KeyRange range);
 }

@@ -218,7 +218,12 @@ public final class UnsafeRecovery {
           && silent.isEmpty()) {
         advance();
       }
-      return stage.isRunning() ? planFor(storeId) : null;
+      if (!stage.isRunning()) {
+        return null;
+      }
+      // Before any store can act on the plan. If this fails, the next heartbeat tries again.
+      affected.recordGap(cluster);
+      return planFor(storeId);
     } finally {
       lock.unlock();
     }

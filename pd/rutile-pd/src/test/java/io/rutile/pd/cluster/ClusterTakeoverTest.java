@@ -94,7 +94,8 @@ class ClusterTakeoverTest {
             PATHS,
             PdConfig.DEFAULT,
             CLUSTER_ID,
-            ids);
+            ids,
+            clock::wallMillis);
   }
 
   private void reportStore(long id, int regions) {

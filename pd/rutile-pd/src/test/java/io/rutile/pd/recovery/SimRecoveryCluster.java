@@ -1,6 +1,7 @@
 package io.rutile.pd.recovery;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.ManualClock;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterImage;
@@ -52,6 +53,10 @@ final class SimRecoveryCluster implements RecoveryCluster {
   /** Every plan that was sent, as {@code store: plan}. */
   final List<String> sent = new ArrayList<>();
 
+  /** Each gap that was recorded. */
+  final List<String> gaps = new ArrayList<>();
+
+  boolean refusesGaps;
   boolean halted;
   boolean forgotten;
   private LongTree<StoreInfo> infos = LongTree.empty();
@@ -260,5 +265,13 @@ final class SimRecoveryCluster implements RecoveryCluster {
   @Override
   public void forgetRegions() {
     forgotten = true;
+  }
+
+  @Override
+  public void recordGap(KeyRange range) {
+    if (refusesGaps) {
+      throw new IllegalStateException("etcdserver: request timed out");
+    }
+    gaps.add(range.toString());
   }
 }

@@ -59,6 +59,23 @@ class UnsafeRecoveryTest {
   }
 
   @Test
+  void noLeaderIsForcedUntilItsRangeIsRecordedAsAGap() {
+    cluster.addLiving(1, 2);
+    cluster.addLost(3, 4);
+    cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 3, 4));
+    cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
+    cluster.refusesGaps = true;
+    cluster.recovery.begin(Set.of(3L, 4L), 600, false);
+
+    assertThatThrownBy(cluster::run).hasMessageContaining("timed out");
+    assertThat(cluster.at(1, 10).forced).isFalse();
+
+    cluster.refusesGaps = false;
+    assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
+    assertThat(cluster.gaps).containsOnly("[, 6D)");
+  }
+
+  @Test
   void aTermCountsBeforeALongerLog() {
     cluster.addLiving(1, 2);
     cluster.addLost(3, 4, 5);

@@ -4,6 +4,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
@@ -74,6 +75,11 @@ record Backup(StorageBackend backend, BackupMeta meta) {
     if (!span().equals(keys)) {
       throw incompatible(this + " covers keys " + span() + ", but " + changes + " covers " + keys);
     }
+  }
+
+  /** Whether a gap overlaps a span of transactional keys. */
+  static boolean touches(LogGap gap, KeyRange span) {
+    return gap.overlaps(KeyFormat.TXN.encode(span.start()), KeyFormat.TXN.encode(span.end()));
   }
 
   static BackupException incompatible(String message) {

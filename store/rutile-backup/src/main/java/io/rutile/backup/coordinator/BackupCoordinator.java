@@ -121,24 +121,6 @@ public final class BackupCoordinator {
     return base;
   }
 
-  /**
-   * An SST ingest may add versions that are older than the base. Neither the base nor an increment
-   * would contain them. Keys that GC has removed since do no harm.
-   */
-  private void requireUnchanged(Backup base) {
-    for (RangeInspector.Difference difference :
-        new RangeInspector(cluster, context).differences(base)) {
-      if (!difference.lacksKeys()) {
-        throw Backup.incompatible(
-            "data older than "
-                + base
-                + " has been ingested since (ADD INDEX, IMPORT INTO or a restore),"
-                + " which an incremental backup would miss; take a full backup: "
-                + difference);
-      }
-    }
-  }
-
   private static BackupMeta resumed(BackupMeta header, BackupMeta checkpoint, BackupSpec spec) {
     long backupTs = checkpoint.getEndVersion();
     if (checkpoint.getClusterId() != header.getClusterId()
@@ -179,8 +161,10 @@ public final class BackupCoordinator {
                 ? "back up a later time to a new location"
                 : "take a full backup to a new location");
     try (Lease _ = guard.acquire(context)) {
-      base.ifPresent(this::requireUnchanged);
+      Optional<BaseCheck> check = base.map(earlier -> new BaseCheck(cluster, context, earlier));
+      check.ifPresent(it -> it.beforeExport(header.getEndVersion()));
       BackupMeta meta = export(spec, header, storage, done);
+      check.ifPresent(BaseCheck::afterExport);
       guard.renew();
       return meta;
     }

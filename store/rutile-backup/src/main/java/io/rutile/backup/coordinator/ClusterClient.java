@@ -2,6 +2,7 @@ package io.rutile.backup.coordinator;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.gap.LogGap;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
@@ -40,6 +41,9 @@ public interface ClusterClient {
    * @param end encoded like {@code start}; empty for no bound
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
+
+  /** The changes that no stream delivers, and that ended after the timestamp. */
+  List<LogGap> gapsSince(long timestamp);
 
   /** The highest GC safe point that applies to any key of the span. */
   long gcSafePoint(KeyRange span);

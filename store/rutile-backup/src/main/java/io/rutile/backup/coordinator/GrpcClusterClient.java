@@ -1,8 +1,11 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.backup.log.GapBoard;
+import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.gap.LogGap;
 import io.rutile.client.bulk.BulkClient;
 import io.rutile.client.bulk.BulkException;
 import io.rutile.client.internal.route.Cluster;
@@ -103,6 +106,11 @@ public final class GrpcClusterClient implements ClusterClient {
   @Override
   public List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
     return PdClient.await(pd.scanRegions(start, end, limit));
+  }
+
+  @Override
+  public List<LogGap> gapsSince(long timestamp) {
+    return new GapBoard(new PdTaskBoard(pd)).since(timestamp);
   }
 
   @Override

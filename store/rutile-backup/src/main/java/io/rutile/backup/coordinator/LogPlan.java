@@ -4,13 +4,13 @@ import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.log.LogBackupException;
-import io.rutile.backup.log.LogGap;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;
 
 /**
@@ -31,6 +31,8 @@ record LogPlan(
       requireNoGap(log, base, restoreTs);
       return new LogPlan(
           source, base.span(), base.backupTs(), restoreTs, log.window(base.backupTs(), restoreTs));
+    } catch (CorruptionException e) {
+      throw new BackupException(Kind.CORRUPT, source + ": " + e.getMessage());
     } catch (LogBackupException e) {
       Kind kind = e.kind() == LogBackupException.Kind.NO_LOG ? Kind.INVALID_ARGUMENT : Kind.CORRUPT;
       throw new BackupException(kind, source + ": " + e.getMessage());
@@ -75,15 +77,16 @@ record LogPlan(
   }
 
   private static void requireNoGap(LogArchive log, Backup base, long restoreTs) {
-    byte[] start = KeyFormat.TXN.encode(base.span().start());
-    byte[] end = KeyFormat.TXN.encode(base.span().end());
     for (LogGap gap : log.gaps(base.backupTs(), restoreTs)) {
-      if (gap.overlaps(start, end)) {
+      if (Backup.touches(gap, base.span())) {
         throw new BackupException(
             Kind.LOG_GAP,
-            "the log does not contain the data of "
-                + gap.describe()
-                + "; restore to an earlier time with --to, or from a full backup taken after it");
+            Texts.format(
+                "the log does not contain the data of %s; restore %s, or from a full backup taken after it",
+                gap.describe(),
+                gap.beginTs() > base.backupTs()
+                    ? "with --to " + (gap.beginTs() - 1) + " or earlier"
+                    : "without --log"));
       }
     }
   }

@@ -18,7 +18,7 @@ final class CheckpointAdvancer {
 
   private final TaskContext context;
   private final CheckpointSpans spans = new CheckpointSpans();
-  private final PendingGaps gaps;
+  private final GapBoard gaps;
   private long nextRoundNanos;
   private long collected;
   private long published;
@@ -26,7 +26,7 @@ final class CheckpointAdvancer {
 
   CheckpointAdvancer(TaskContext context) {
     this.context = context;
-    this.gaps = new PendingGaps(context.parts.board());
+    this.gaps = new GapBoard(context.parts.board());
     this.nextRoundNanos = context.clock.monotonicNanos();
   }
 
@@ -65,6 +65,9 @@ final class CheckpointAdvancer {
     }
     long storeId = context.parts.storeId();
     try (ObjectStorage storage = context.openStorage()) {
+      if (task.storageCheckpoint() == 0) {
+        gaps.copyHistory(storage, task.info().getStartTs(), context.cluster::timestamp);
+      }
       gaps.moveTo(storage, context.cluster::timestamp);
       LogLayout.raiseCheckpoint(storage, storeId, checkpoint);
     }

@@ -1,17 +1,26 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
 import io.rutile.region.RegionErrors;
-import java.util.Optional;
+import java.time.Duration;
+import java.util.List;
+import java.util.Objects;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.concurrent.Executor;
+import java.util.concurrent.RejectedExecutionException;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.concurrent.atomic.AtomicReference;
 import java.util.function.Supplier;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Records a {@link LogGap} ahead of each write that bypasses a log backup.
+ * Records a {@link LogGap} ahead of each write that no stream delivers.
  *
  * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
  * before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write
@@ -21,18 +30,34 @@ import org.slf4j.LoggerFactory;
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
 
+  private static final int WRITES_PER_COMPACTION = 32;
+  private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
+
   private final LogTasks tasks;
-  private final PendingGaps gaps;
+  private final GapBoard gaps;
   private final LogCluster cluster;
+  private final Clock clock;
   private final Executor executor;
+  private final AtomicInteger writes = new AtomicInteger();
+
+  /** The late commits that PD does not have yet; null when no task is recording any. */
+  private final AtomicReference<@Nullable Late> late = new AtomicReference<>();
+
+  private record Late(KeyRange range, long commitTs) {}
 
   /**
-   * @param executor runs short tasks that block on PD
+   * @param pending whether a log backup has been told of it
    */
-  public GapRecorder(TaskBoard board, LogCluster cluster, Executor executor) {
+  private record Begun(GapRecord record, boolean pending) {}
+
+  /**
+   * @param executor runs tasks that block on PD
+   */
+  public GapRecorder(TaskBoard board, LogCluster cluster, Clock clock, Executor executor) {
     this.tasks = new LogTasks(board);
-    this.gaps = new PendingGaps(board);
+    this.gaps = new GapBoard(board);
     this.cluster = cluster;
+    this.clock = clock;
     this.executor = executor;
   }
 
@@ -43,54 +68,94 @@ public final class GapRecorder implements UnloggedWrites {
         .thenCompose(begun ->
             CompletableFuture.supplyAsync(write, Runnable::run)
                 .thenCompose(started -> started)
-                .whenCompleteAsync((_, _) -> finish(begun, kind, range), executor));
+                .whenCompleteAsync((_, _) -> finish(begun), executor));
   }
 
   @Override
   public void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write) {
-    Optional<GapRecord> begun = begin(kind, range);
+    Begun begun = begin(kind, range);
     try {
       write.run();
     } finally {
-      finish(begun, kind, range);
+      finish(begun);
     }
   }
 
-  private Optional<GapRecord> begin(LogGap.Kind kind, KeyRange range) {
+  private Begun begin(LogGap.Kind kind, KeyRange range) {
     try {
-      if (taskOf(range).isEmpty()) {
-        return Optional.empty();
-      }
       long now = cluster.timestamp();
       GapRecord record = GapRecord.begun(now, kind, now, range);
-      gaps.put(record);
-      return Optional.of(record);
+      boolean pending = concernsTask(record.gap());
+      gaps.put(record, pending);
+      return new Begun(record, pending);
     } catch (RuntimeException e) {
       throw RegionErrors.serverIsBusy("failed to notify log backup through PD: " + e.getMessage());
     }
   }
 
   /** Also after a failure: a write whose outcome is undetermined may have been applied. */
-  private void finish(Optional<GapRecord> begun, LogGap.Kind kind, KeyRange range) {
+  private void finish(Begun begun) {
+    GapRecord record = begun.record();
     try {
-      begun
-          .or(() ->
-              // A task that started during the write has to hear of it too.
-              taskOf(range)
-                  .map(task ->
-                      GapRecord.begun(cluster.timestamp(), kind, task.info().getStartTs(), range)))
-          .ifPresent(record -> gaps.put(record.finishedAt(cluster.timestamp())));
+      // A task that started during the write has to hear of it too.
+      put(record.finishedAt(cluster.timestamp()), begun.pending());
     } catch (RuntimeException e) {
       LOG.atWarn()
-          .addKeyValue("kind", kind)
+          .addKeyValue("kind", record.gap().kind())
           .addKeyValue("err", e.getMessage())
           .log("failed to record the end of a write that bypasses log backup");
     }
   }
 
-  private Optional<LogTask> taskOf(KeyRange range) {
-    return tasks.all().stream()
-        .filter(task -> task.overlaps(range.start(), range.end()))
-        .findFirst();
+  private void put(GapRecord finished, boolean pending) {
+    gaps.put(finished, pending || concernsTask(finished.gap()));
+    if (writes.getAndIncrement() % WRITES_PER_COMPACTION == 0) {
+      gaps.compact(cluster::timestamp);
+    }
+  }
+
+  private boolean concernsTask(LogGap gap) {
+    return gap.kind() != LogGap.Kind.DROPPED_TABLE
+        && tasks.all().stream()
+            .anyMatch(task -> task.overlaps(gap.range().start(), gap.range().end()));
+  }
+
+  @Override
+  public CompletionStage<List<LogGap>> since(long timestamp) {
+    return CompletableFuture.supplyAsync(() -> gaps.since(timestamp), executor);
+  }
+
+  @Override
+  public void onLateCommit(KeyRange range, long commitTs) {
+    Late before =
+        late.getAndUpdate(known ->
+            known == null
+                ? new Late(range, commitTs)
+                : new Late(range.span(known.range()), Math.min(commitTs, known.commitTs())));
+    try {
+      if (before == null) {
+        executor.execute(this::recordLateCommits);
+      }
+    } catch (RejectedExecutionException e) {
+      LOG.warn("failed to record a late commit: the store is stopping");
+    }
+  }
+
+  private void recordLateCommits() {
+    do {
+      Late commits = Objects.requireNonNull(late.get());
+      try {
+        long now = cluster.timestamp();
+        put(
+            GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
+                .finishedAt(now),
+            false);
+        if (late.compareAndSet(commits, null)) {
+          return;
+        }
+      } catch (RuntimeException e) {
+        LOG.atWarn().addKeyValue("err", e.getMessage()).log("failed to record a late commit");
+      }
+    } while (clock.awaitMonotonic(clock.monotonicNanos() + RETRY_DELAY.toNanos()));
   }
 }

@@ -2,6 +2,8 @@ package io.rutile.backup.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
 import io.rutile.engine.api.Cf;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
@@ -121,9 +123,9 @@ public final class LogArchive {
       }
     }
     return records.values().stream()
-        .filter(record -> record.endTs() > fromTs && record.beginTs() <= toTs)
-        .sorted(Comparator.comparingLong(GapRecord::beginTs))
         .map(GapRecord::gap)
+        .filter(gap -> gap.endTs() > fromTs && gap.beginTs() <= toTs)
+        .sorted(Comparator.comparingLong(LogGap::beginTs))
         .toList();
   }
 

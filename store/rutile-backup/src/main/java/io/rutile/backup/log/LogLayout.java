@@ -3,6 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.base.text.Texts;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;

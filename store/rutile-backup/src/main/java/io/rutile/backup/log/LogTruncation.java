@@ -3,6 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.backup.log.LogArchive.LogFile;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.base.text.Texts;
 import java.time.Duration;
 import java.util.HashSet;

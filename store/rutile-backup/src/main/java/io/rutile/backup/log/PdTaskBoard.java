@@ -40,7 +40,14 @@ public record PdTaskBoard(PdClient pd) implements TaskBoard {
     TxnRequest.Builder txn = TxnRequest.newBuilder();
     conditions.forEach(condition -> txn.addCompare(compare(condition)));
     edits.forEach(edit -> txn.addSuccess(operation(edit)));
-    return PdClient.await(pd.metaTxn(txn.build())).getSucceeded();
+    try {
+      return PdClient.await(pd.metaTxn(txn.build())).getSucceeded();
+    } catch (PdException e) {
+      if (e.kind() != PdException.Kind.UNIMPLEMENTED) {
+        throw e;
+      }
+      return false; // as in get: such a PD has no task, and keeps no gaps
+    }
   }
 
   private static Compare.Builder compare(Condition condition) {

@@ -1,13 +1,16 @@
 package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.LogGap;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Runs writes that log backup cannot express. A write starts once every log that it bypasses is
- * sure to learn of it. If that cannot be ensured, it fails with a retryable region error instead.
- * Safe for use by any thread.
+ * Runs writes that no stream can deliver. A write starts once PD has its {@link LogGap}, so that
+ * every log backup, incremental backup and watch is sure to learn of it. If that cannot be ensured,
+ * it fails with a retryable region error instead. Safe for use by any thread.
  */
 public interface UnloggedWrites {
   /** For a store that belongs to no cluster with log backup. */
@@ -23,6 +26,14 @@ public interface UnloggedWrites {
         public void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write) {
           write.run();
         }
+
+        @Override
+        public CompletionStage<List<LogGap>> since(long timestamp) {
+          return CompletableFuture.completedFuture(List.of());
+        }
+
+        @Override
+        public void onLateCommit(KeyRange range, long commitTs) {}
       };
 
   /**
@@ -34,4 +45,13 @@ public interface UnloggedWrites {
 
   /** The same on the caller's thread. */
   void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write);
+
+  /** The cluster's gaps that end after the timestamp, from one read of PD. Does not block. */
+  CompletionStage<List<LogGap>> since(long timestamp);
+
+  /**
+   * A commit in a range of encoded keys was applied at or below a published resolved ts. Its gap is
+   * recorded in the background. Does not block or throw.
+   */
+  void onLateCommit(KeyRange range, long commitTs);
 }

@@ -4,7 +4,11 @@ import static io.rutile.backup.log.LogFixture.ALL_KEYS;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
 import io.rutile.region.RegionErrorException;
+import java.nio.charset.StandardCharsets;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -13,7 +17,7 @@ import org.junit.jupiter.api.Test;
 
 class GapRecorderTest {
   private final LogFixture store = new LogFixture();
-  private final GapRecorder recorder = new GapRecorder(store.board, store, Runnable::run);
+  private final GapRecorder recorder = new GapRecorder(store.board, store, store, Runnable::run);
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {
@@ -35,7 +39,7 @@ class GapRecorderTest {
     assertThat(log.gaps(during, end)).hasSize(1);
     assertThat(log.gaps(store.startTs, before)).isEmpty();
     assertThat(log.gaps(after, end)).isEmpty();
-    assertThat(store.board.get("/rutile/")).isEmpty();
+    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
   }
 
   @Test
@@ -48,7 +52,7 @@ class GapRecorderTest {
     long later = store.round();
     assertThat(store.archive().gaps(soon, later)).hasSize(1);
     assertThat(store.archive().gaps(later - 1, later)).isEmpty();
-    assertThat(store.board.get("/rutile/")).isEmpty();
+    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
   }
 
   @Test
@@ -68,7 +72,7 @@ class GapRecorderTest {
   void taskThatStartsDuringAnIngestHearsOfIt() {
     store.admin.stop();
     CompletableFuture<String> result = begin();
-    assertThat(store.board.pairs).isEmpty();
+    assertThat(store.board.get(GapRecord.PENDING)).isEmpty();
     store.startTask();
     store.watch();
     long backup = store.timestamp();
@@ -88,5 +92,104 @@ class GapRecorderTest {
         .isInstanceOfSatisfying(
             RegionErrorException.class, e -> assertThat(e.error().hasServerIsBusy()).isTrue());
     assertThat(applied).isEmpty();
+  }
+
+  private List<LogGap> history(long since) {
+    return recorder.since(since).toCompletableFuture().join();
+  }
+
+  @Test
+  void deletionReachesBackToTheCheckpointOnlyIfUnflushedChangesHadToBeScanned() {
+    long checkpoint = store.round();
+    store.put("a");
+    long before = store.timestamp();
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    long next = store.round();
+    assertThat(store.archive().gaps(checkpoint, before)).isEmpty();
+
+    store.put("b");
+    before = store.timestamp();
+    recorder.runBlocking(LogGap.Kind.DELETE_RANGE, ALL_KEYS, () -> {});
+    long after = store.timestamp();
+    store.reelect();
+    long end = store.round();
+
+    assertThat(store.archive().gaps(next, before))
+        .extracting(LogGap::beginTs)
+        .containsExactly(next + 1);
+    assertThat(store.archive().gaps(after, end)).isEmpty();
+  }
+
+  @Test
+  void taskThatStartsInThePastLearnsOfEarlierGaps() {
+    var past = store.task().info();
+    store.admin.stop();
+    recorder.runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> {});
+    recorder.runBlocking(LogGap.Kind.DROPPED_TABLE, ALL_KEYS, () -> {});
+
+    new LogTasks(store.board).create(past);
+    long end = store.round();
+
+    assertThat(store.archive().gaps(store.startTs, end))
+        .extracting(LogGap::kind)
+        .containsExactly(LogGap.Kind.INGEST);
+  }
+
+  @Test
+  void lateCommitIsAGapFromItsCommitTs() {
+    long commitTs = store.timestamp();
+    long resolved = store.round();
+
+    recorder.onLateCommit(ALL_KEYS, commitTs);
+    store.round();
+
+    assertThat(history(resolved)).extracting(LogGap::kind).containsExactly(LogGap.Kind.LATE_COMMIT);
+    assertThat(store.archive().gaps(store.startTs, commitTs)).hasSize(1);
+    assertThat(store.archive().gaps(store.startTs, commitTs - 1)).isEmpty();
+  }
+
+  @Test
+  void historyIsBoundedAndCoversEveryGap() {
+    store.admin.stop();
+    List<LogGap> written = new ArrayList<>();
+    for (int i = 0; i < 2 * GapBoard.HISTORY_RECORDS_MAX; i++) {
+      LogGap.Kind kind = i == 3 ? LogGap.Kind.DELETE_RANGE : LogGap.Kind.INGEST;
+      KeyRange range = KeyRange.withPrefix(LogFixture.encode(String.valueOf(i).repeat(100)));
+      long before = store.timestamp();
+      recorder.runBlocking(kind, range, () -> {});
+      written.add(new LogGap(kind, before, before, range));
+    }
+
+    List<LogGap> history = history(0);
+    assertThat(history).hasSizeLessThan(GapBoard.HISTORY_RECORDS_MAX + 32);
+    for (LogGap gap : written) {
+      assertThat(
+              history.stream()
+                  .anyMatch(kept ->
+                      kept.kind() == gap.kind()
+                          && kept.endTs() > gap.endTs()
+                          && kept.range().span(gap.range()).equals(kept.range())))
+          .as("%s is covered", gap)
+          .isTrue();
+    }
+    assertThat(history(store.timestamp())).isEmpty();
+  }
+
+  @Test
+  void recordsAreInTheFormOfEarlierReleases() {
+    String old =
+        """
+        [{"id":5,"kind":"DELETE_RANGE","beginTs":3,"endTs":7,"finished":true,"startKey":"61","endKey":""}]\
+        """;
+    KeyRange range = new KeyRange(new byte[] {'a'}, new byte[0]);
+    List<GapRecord> recovery =
+        List.of(GapRecord.begun(5, LogGap.Kind.UNSAFE_RECOVERY, 3, range).finishedAt(7));
+
+    assertThat(GapRecord.decode(old.getBytes(StandardCharsets.UTF_8), "old"))
+        .containsExactly(new GapRecord(5, new LogGap(LogGap.Kind.DELETE_RANGE, 3, 7, range), true));
+    assertThat(GapRecord.encode(recovery))
+        .asString()
+        .isEqualTo(old.replace("\"beginTs", "\"cause\":\"UNSAFE_RECOVERY\",\"beginTs"));
+    assertThat(GapRecord.decode(GapRecord.encode(recovery), "new")).isEqualTo(recovery);
   }
 }

@@ -33,7 +33,7 @@ final class LogBackupWiring implements AutoCloseable {
     TaskBoard board = new PdTaskBoard(with.pd());
     LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
     this.log = log;
-    this.unlogged = new GapRecorder(board, cluster, pdCalls);
+    this.unlogged = new GapRecorder(board, cluster, with.clock(), pdCalls);
     if (config.logBackup().enable()) {
       log.start(
           new LogBackup.Parts(

@@ -1,11 +1,11 @@
 package io.rutile.server.service;
 
 import com.google.protobuf.ByteString;
-import io.rutile.backup.log.LogGap;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.gap.LogGap;
 import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.DeleteRangeResponse;
 import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
@@ -18,18 +18,19 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * Range deletions leave no commit record, so log backup has to be told of them: a restore would
- * bring their keys back. Safe for use by any thread.
+ * Range deletions leave no commit record, so backups and watches have to be told of them: a restore
+ * would bring their keys back. Safe for use by any thread.
  */
-record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
+public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   /** How the keys of TiDB's tables start: a letter and the top byte of an encoded id. */
   private static final ByteString TABLE_PREFIX = ByteString.copyFrom(new byte[] {'t', (byte) 0x80});
 
-  CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
+  public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     if (request.getNotifyOnly()) {
       return txn.deleteRange(request);
     }
     return recorded(
+        LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
         request.getEndKey(),
         () -> txn.deleteRange(request),
@@ -40,12 +41,11 @@ record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
    * TiDB's GC destroys only tables and indexes that no schema refers to any more. A restore that
    * brings them back wastes space but is correct, so it must not be refused.
    */
-  CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
+  public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {
-    if (isOfTable(request.getStartKey()) && isOfTable(request.getEndKey())) {
-      return txn.unsafeDestroyRange(request);
-    }
+    boolean table = isOfTable(request.getStartKey()) && isOfTable(request.getEndKey());
     return recorded(
+        table ? LogGap.Kind.DROPPED_TABLE : LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
         request.getEndKey(),
         () -> txn.unsafeDestroyRange(request),
@@ -58,6 +58,7 @@ record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
   }
 
   private <T> CompletionStage<T> recorded(
+      LogGap.Kind kind,
       ByteString start,
       ByteString end,
       Supplier<CompletionStage<T>> deletion,
@@ -68,7 +69,7 @@ record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
       return deletion.get(); // empty or invalid, so nothing is deleted
     }
     return unlogged
-        .run(LogGap.Kind.DELETE_RANGE, range, deletion)
+        .run(kind, range, deletion)
         .exceptionallyCompose(failure ->
             failure.getCause() instanceof RegionErrorException refusal
                 ? CompletableFuture.completedFuture(refused.apply(refusal))

@@ -197,10 +197,28 @@ class RestoreChecksTest {
     Path old = backup("ing", "ing");
     Path base = directory.resolve("ing-base");
     assertThat(tryBackup(target, base, "ing").err()).isEmpty();
+    Path increment = directory.resolve("ing-increment");
+    assertThat(tryBackup(target, increment, "ing", "--since", base).err()).isEmpty();
     assertThat(run(target, "restore", old).err()).isEmpty();
+
+    Path next = directory.resolve("ing-next");
+    assertFails(tryBackup(target, next, "ing", "--since", base), "take a full backup");
+    assertFails(tryBackup(target, next, "ing", "--since", increment), "name the full backup");
+  }
+
+  @Test
+  void anIncrementWouldMissARangeDeletion() {
+    write(source, "cut1", "v");
+    Path base = backup("cut", "cut");
+    Path beside = backup("uncut", "uncut");
+    source.destroyRange("cut", "cuu");
+
     assertFails(
-        tryBackup(target, directory.resolve("ing-next"), "ing", "--since", base),
+        tryBackup(source, directory.resolve("cut-next"), "cut", "--since", base),
+        "a range deletion",
         "take a full backup");
+    backup("uncut-next", "uncut", "--since", beside);
+    backup("cut-later-next", "cut", "--since", backup("cut-later", "cut"));
   }
 
   @Test

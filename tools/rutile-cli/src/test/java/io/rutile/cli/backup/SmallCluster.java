@@ -28,6 +28,8 @@ import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
@@ -179,6 +181,15 @@ public final class SmallCluster implements AutoCloseable {
     assertThat(response.getErrorsList()).isEmpty();
     assertThat(response.hasRegionError()).isFalse();
     return start;
+  }
+
+  void destroyRange(String start, String end) {
+    UnsafeDestroyRangeRequest.Builder request =
+        UnsafeDestroyRangeRequest.newBuilder()
+            .setStartKey(ByteString.copyFromUtf8(start))
+            .setEndKey(ByteString.copyFromUtf8(end));
+    assertThat(tikv().unsafeDestroyRange(request.build()))
+        .isEqualTo(UnsafeDestroyRangeResponse.getDefaultInstance());
   }
 
   void rollBack(byte[] key, long start) {

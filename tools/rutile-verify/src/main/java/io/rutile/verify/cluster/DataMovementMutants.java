@@ -116,8 +116,7 @@ public final class DataMovementMutants {
   }
 
   private static Mutant ingestIsNotRecorded() {
-    return new Mutant(
-        "ingests are not recorded in the log", LOG + "PendingGaps", "put", doNothing());
+    return new Mutant("ingests are not recorded in the log", LOG + "GapBoard", "put", doNothing());
   }
 
   private static Mutant flashbackIsNotOnePhase() {

@@ -125,7 +125,7 @@ final class MovementStore implements SimUpper.Extension {
             with.engine(),
             files,
             this::replicate,
-            new GapRecorder(cluster.pd, others, with.fibers()),
+            new GapRecorder(cluster.pd, others, with.fibers(), with.fibers()),
             new SimDisk(),
             APIVersion.V1,
             with.fibers(),

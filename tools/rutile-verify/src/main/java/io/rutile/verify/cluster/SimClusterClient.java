@@ -4,11 +4,13 @@ import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.CoordinatorContext;
 import io.rutile.backup.coordinator.ProgressListener;
+import io.rutile.backup.log.GapBoard;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Randoms;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
+import io.rutile.base.gap.LogGap;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.proto.backup.BackupRequest;
 import io.rutile.proto.backup.BackupResponse;
@@ -102,6 +104,11 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   @Override
   public List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit) {
     return cluster.pd.scanRegions(start, end, limit);
+  }
+
+  @Override
+  public List<LogGap> gapsSince(long timestamp) {
+    return new GapBoard(cluster.pd).since(timestamp);
   }
 
   @Override

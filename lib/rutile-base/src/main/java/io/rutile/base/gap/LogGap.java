@@ -1,4 +1,4 @@
-package io.rutile.backup.log;
+package io.rutile.base.gap;
 
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
@@ -6,8 +6,9 @@ import io.rutile.base.codec.TimeStamp;
 import java.time.Instant;
 
 /**
- * A write that bypassed the log. It took effect at some time between the two timestamps, whatever
- * timestamps its data carries, so only a backup taken after {@code endTs} is sure to have it.
+ * A change that no stream delivers. It took effect at some time between the two timestamps,
+ * whatever timestamps its data carries, so only a backup taken after {@code endTs} is sure to have
+ * it.
  *
  * @param range encoded keys
  */
@@ -15,12 +16,21 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
   public enum Kind {
     INGEST("an SST ingest (ADD INDEX, IMPORT INTO, Lightning or a restore)"),
     LOG_RESTORE("a restore of another log"),
-    DELETE_RANGE("a range deletion");
+    DELETE_RANGE("a range deletion"),
+    UNSAFE_RECOVERY("an unsafe recovery"),
+    LATE_COMMIT("a commit below the resolved ts"),
+    /** No schema refers to its rows any more, so backups ignore it. */
+    DROPPED_TABLE("the destruction of a dropped table");
 
     private final String description;
 
     Kind(String description) {
       this.description = description;
+    }
+
+    /** Whether it removes committed versions, which a later scan then cannot find. */
+    public boolean erasesHistory() {
+      return this == DELETE_RANGE || this == UNSAFE_RECOVERY;
     }
   }
 

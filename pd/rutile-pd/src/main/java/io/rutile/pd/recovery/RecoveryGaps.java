@@ -1,0 +1,58 @@
+package io.rutile.pd.recovery;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
+import io.rutile.meta.MetaKv;
+import io.rutile.proto.backup.StreamBackupTaskInfo;
+import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.mvccpb.KeyValue;
+import java.util.List;
+import java.util.function.LongSupplier;
+
+/**
+ * Tells backups and watches that a range may have lost committed writes. The lost stores commit
+ * nothing any more, so the gap ends when it is recorded. For a log backup it begins at the
+ * checkpoint, since those stores may not have flushed anything later. Blocks. Stateless.
+ *
+ * @param timestamps gives a new timestamp at each call
+ */
+public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
+  private static final String TASKS = "/tidb/br-stream/info/";
+  private static final String CHECKPOINTS = "/tidb/br-stream/checkpoint/";
+
+  /**
+   * @param range encoded keys
+   */
+  public void record(KeyRange range) {
+    long now = timestamps.getAsLong();
+    List<Long> checkpoints = meta.prefix(TASKS).stream().map(this::checkpoint).toList();
+    long beginTs = checkpoints.stream().map(checkpoint -> checkpoint + 1).reduce(now, Math::min);
+    GapRecord record =
+        GapRecord.begun(now, LogGap.Kind.UNSAFE_RECOVERY, beginTs, range).finishedAt(now);
+    byte[] value = GapRecord.encode(List.of(record));
+    TxnRequest.Builder txn =
+        TxnRequest.newBuilder().addSuccess(MetaKv.putOp(record.key(GapRecord.HISTORY), value));
+    if (!checkpoints.isEmpty()) {
+      txn.addSuccess(MetaKv.putOp(record.key(GapRecord.PENDING), value));
+    }
+    meta.exempt().commit(txn.build());
+  }
+
+  /** Paused tasks have one too. Until the first, the task's start stands in. */
+  private long checkpoint(KeyValue task) {
+    String name = task.getKey().toStringUtf8().substring(TASKS.length());
+    byte[] stored = meta.get(CHECKPOINTS + name + "/central_global");
+    return stored == null ? startTs(task) : MetaKv.number(stored);
+  }
+
+  /** A corrupt task must not stop the recovery. */
+  private static long startTs(KeyValue task) {
+    try {
+      return StreamBackupTaskInfo.parseFrom(task.getValue()).getStartTs();
+    } catch (InvalidProtocolBufferException e) {
+      return 0;
+    }
+  }
+}

@@ -1,0 +1,71 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.gap.LogGap;
+import java.util.List;
+
+/**
+ * Checks that the commits since a backup are all that has happened to its keys, so that an
+ * incremental backup can continue it. Immutable.
+ */
+record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base) {
+  /**
+   * An ingest may add versions that are older than the base, which neither the base nor the
+   * increment would contain. Only a full base has the checksums to rule that out. Keys that GC has
+   * removed do no harm, but could hide ingested ones.
+   */
+  void beforeExport(long backupTs) {
+    long now = cluster.timestamp();
+    List<LogGap> ingests = requireOnlyIngests();
+    for (LogGap ingest : ingests) {
+      if (ingest.endTs() > now && ingest.beginTs() <= backupTs) {
+        throw StoreErrors.failed("backup", "an SST ingest or a restore is in flight");
+      }
+      if (base.isIncremental()) {
+        throw Backup.incompatible(
+            "an incremental backup on top of "
+                + base
+                + " could miss the data of "
+                + ingest.describe()
+                + "; name the full backup in --since, or take a new one");
+      }
+    }
+    for (RangeInspector.Difference difference :
+        new RangeInspector(cluster, context).differences(base)) {
+      if (!difference.lacksKeys()
+          || ingests.stream()
+              .anyMatch(ingest -> Backup.touches(ingest, difference.group().span()))) {
+        throw Backup.incompatible(
+            "data older than "
+                + base
+                + " has been ingested since (ADD INDEX, IMPORT INTO or a restore),"
+                + " which an incremental backup would miss; take a full backup: "
+                + difference);
+      }
+    }
+  }
+
+  /** A deletion during the export may have erased versions that it had yet to read. */
+  void afterExport() {
+    requireOnlyIngests();
+  }
+
+  /** Refuses the gaps that no increment can express, and returns the others. */
+  private List<LogGap> requireOnlyIngests() {
+    List<LogGap> gaps =
+        cluster.gapsSince(base.backupTs()).stream()
+            .filter(
+                gap -> gap.kind() != LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, base.span()))
+            .toList();
+    for (LogGap gap : gaps) {
+      if (gap.kind().erasesHistory() || gap.kind() == LogGap.Kind.LATE_COMMIT) {
+        throw Backup.incompatible(
+            "an incremental backup on top of "
+                + base
+                + " would miss "
+                + gap.describe()
+                + "; take a full backup");
+      }
+    }
+    return gaps;
+  }
+}

@@ -1,0 +1,143 @@
+package io.rutile.backup.log;
+
+import com.google.protobuf.ByteString;
+import io.rutile.backup.log.TaskBoard.Condition;
+import io.rutile.backup.log.TaskBoard.Delete;
+import io.rutile.backup.log.TaskBoard.Edit;
+import io.rutile.backup.log.TaskBoard.Put;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.GapRecord;
+import io.rutile.base.gap.LogGap;
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.List;
+import java.util.TreeMap;
+import java.util.function.LongSupplier;
+import java.util.stream.Collectors;
+import java.util.stream.Gatherers;
+
+/**
+ * The gaps in PD, which survives the crash of a store and does not make an ingest depend on
+ * external storage. The history has all of them, for watches and incremental backups. Those that a
+ * log backup must learn of are also pending, until they have been copied to its log. Blocks.
+ * Stateless.
+ */
+public record GapBoard(TaskBoard board) {
+  static final int HISTORY_RECORDS_MAX = 256;
+
+  /** Half of etcd's limit on the operations of a transaction. */
+  private static final int DELETES_MAX = 64;
+
+  private record Stored(String key, ByteString value, GapRecord record) {}
+
+  /** The gaps that end after the timestamp. Old ones may be wider than the changes were. */
+  public List<LogGap> since(long timestamp) {
+    return read(GapRecord.HISTORY).stream()
+        .map(stored -> stored.record().gap())
+        .filter(gap -> gap.endTs() > timestamp)
+        .toList();
+  }
+
+  private List<Stored> read(String prefix) {
+    List<Stored> found = new ArrayList<>();
+    board
+        .get(prefix)
+        .forEach((key, value) ->
+            found.add(
+                new Stored(key, value, GapRecord.decode(value.toByteArray(), key).getFirst())));
+    return found;
+  }
+
+  /** Adds a record to the history, or replaces its earlier version. */
+  void put(GapRecord record, boolean pending) {
+    Edit history = edit(GapRecord.HISTORY, record);
+    board.commit(
+        List.of(), pending ? List.of(history, edit(GapRecord.PENDING, record)) : List.of(history));
+  }
+
+  /** Records a gap that only the log has. */
+  void putPending(GapRecord record) {
+    board.commit(List.of(), List.of(edit(GapRecord.PENDING, record)));
+  }
+
+  private static Edit edit(String prefix, GapRecord record) {
+    return new Put(record.key(prefix), ByteString.copyFrom(GapRecord.encode(List.of(record))));
+  }
+
+  /** Bounds the history: merges the oldest records of the most frequent kind into one. */
+  void compact(LongSupplier timestamps) {
+    for (List<Stored> all; (all = read(GapRecord.HISTORY)).size() > HISTORY_RECORDS_MAX; ) {
+      long now = timestamps.getAsLong();
+      List<Stored> oldest =
+          Collections.max(
+                  all.stream()
+                      .collect(
+                          Collectors.groupingBy(
+                              one -> one.record().gap().kind(), TreeMap::new, Collectors.toList()))
+                      .values(),
+                  Comparator.comparingInt(List::size))
+              .stream()
+              .filter(one -> one.record().isSettled(now))
+              .sorted(Comparator.comparingLong(one -> one.record().gap().endTs()))
+              .limit(DELETES_MAX)
+              .toList();
+      if (oldest.size() < 2) {
+        return;
+      }
+      LogGap merged =
+          oldest.stream().map(one -> one.record().gap()).reduce(GapBoard::merge).orElseThrow();
+      if (!replace(oldest, List.of(edit(GapRecord.HISTORY, new GapRecord(now, merged, true))))) {
+        return; // another store is compacting
+      }
+    }
+  }
+
+  private static LogGap merge(LogGap one, LogGap other) {
+    KeyRange range = one.range().span(other.range());
+    return new LogGap(
+        one.kind(),
+        Math.min(one.beginTs(), other.beginTs()),
+        Math.max(one.endTs(), other.endTs()),
+        range);
+  }
+
+  /** Copies the pending records to the log, and removes those that will not change any more. */
+  void moveTo(ObjectStorage storage, LongSupplier timestamps) {
+    List<Stored> pending = read(GapRecord.PENDING);
+    if (!pending.isEmpty()) {
+      long now = timestamps.getAsLong();
+      write(storage, pending, now);
+      pending.stream()
+          .filter(one -> one.record().isSettled(now))
+          .gather(Gatherers.windowFixed(DELETES_MAX))
+          .forEach(settled -> replace(settled, List.of()));
+    }
+  }
+
+  /** BR can start a task in the past, when its gaps were not made pending. */
+  void copyHistory(ObjectStorage storage, long startTs, LongSupplier timestamps) {
+    List<Stored> missed =
+        read(GapRecord.HISTORY).stream()
+            .filter(one -> one.record().gap().endTs() > startTs)
+            .filter(one -> one.record().gap().kind() != LogGap.Kind.DROPPED_TABLE)
+            .toList();
+    if (!missed.isEmpty()) {
+      write(storage, missed, timestamps.getAsLong());
+    }
+  }
+
+  private static void write(ObjectStorage storage, List<Stored> records, long now) {
+    storage.write(
+        LogLayout.gapFile(now), GapRecord.encode(records.stream().map(Stored::record).toList()));
+  }
+
+  /** Returns false, and changes nothing, if any of the records has changed. */
+  private boolean replace(List<Stored> records, List<Edit> replacement) {
+    List<Edit> edits = new ArrayList<>(replacement);
+    records.forEach(one -> edits.add(new Delete(one.key())));
+    return board.commit(
+        records.stream().map(one -> new Condition(one.key(), one.value())).toList(), edits);
+  }
+}
