@@ -169,20 +169,24 @@ public final class DateFunctions {
     byMode(table, ScalarFuncSig.YearWeekWithMode, TimeMath::yearWeek);
   }
 
+  /** A NULL mode is mode 0, as in TiDB. */
   private static void byMode(FunctionTable table, ScalarFuncSig name, LongBinaryOperator function) {
     table.define(
         name,
-        Signature.strict(
+        Signature.of(
             INT,
             List.of(DATETIME, INT),
-            (context, arguments, row, result) -> {
-              long time = arguments[0].longAt(row);
-              if (refuses(context, time)) {
-                result.appendNull();
-              } else {
-                result.appendLong(function.applyAsLong(time, arguments[1].longAt(row)));
-              }
-            }));
+            site ->
+                (context, arguments, rows, result) -> {
+                  for (int row = 0; row < rows; row++) {
+                    if (arguments[0].isNull(row) || refuses(context, arguments[0].longAt(row))) {
+                      result.appendNull();
+                    } else {
+                      long mode = arguments[1].isNull(row) ? 0 : arguments[1].longAt(row);
+                      result.appendLong(function.applyAsLong(arguments[0].longAt(row), mode));
+                    }
+                  }
+                }));
   }
 
   private static void distances(FunctionTable table) {

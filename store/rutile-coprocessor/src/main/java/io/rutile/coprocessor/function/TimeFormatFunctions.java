@@ -165,7 +165,9 @@ public final class TimeFormatFunctions {
   private static Function unixTimestamp(CallSite site) {
     int fsp = site.type().decimal();
     return Signature.strict((context, arguments, row, result) -> {
-      long micros = unixMicros(context, arguments[0].longAt(row));
+      long time = arguments[0].longAt(row);
+      // With a fraction, TiDB gives 0 for a time that daylight saving time skips.
+      long micros = TimeMath.isSkipped(context, time) ? 0 : unixMicros(context, time);
       result.appendDecimal(
           micros == 0
               ? Decimal.ZERO

@@ -136,7 +136,11 @@ public final class Durations {
   /** With this many digits of the fraction; INVALID if it rounds up beyond the longest. */
   public static long round(long duration, int fsp) {
     int digits = Math.max(fsp, 0);
-    return digits >= fsp(duration) ? withFsp(duration, digits) : ofNanos(nanos(duration), digits);
+    // TiDB rounds a half upwards, so a negative one towards zero.
+    long nanos = nanos(duration);
+    return digits >= fsp(duration)
+        ? withFsp(duration, digits)
+        : ofNanos(nanos < 0 ? nanos + 1 : nanos, digits);
   }
 
   /** With the greater fsp; INVALID if it is out of range. */

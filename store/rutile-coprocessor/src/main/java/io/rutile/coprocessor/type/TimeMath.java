@@ -197,6 +197,12 @@ public final class TimeMath {
         : second * MICROS_PER_SECOND + Times.micro(time);
   }
 
+  /** Whether the clocks of the request's time zone jump over this time. */
+  public static boolean isSkipped(EvalContext context, long time) {
+    return Times.isReal(time)
+        && context.zone().toEpochSecond(Times.localSecond(time)) == Zone.SKIPPED;
+  }
+
   /** Whole months from one time to the other, negative if that is earlier. */
   public static long monthsBetween(long from, long to) {
     if (Times.compare(from, to) > 0) {

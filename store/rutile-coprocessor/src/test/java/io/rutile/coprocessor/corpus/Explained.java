@@ -10,6 +10,10 @@ enum Explained {
    */
   LOST_CARRY("MultiplyDecimal select decimal decimal:9999999999999999999.999999999 decimal:6632"),
 
+  /** TiDB and MySQL take a NULL mode for mode 0. */
+  NULL_WEEK_MODE("WeekWithMode select bigint datetime:2020-01-01 00:00:00 bigint:NULL"),
+  NULL_YEAR_WEEK_MODE("YearWeekWithMode select bigint datetime:2020-01-01 00:00:00 bigint:NULL"),
+
   /** Samoa gave up its summer time in 2021, of which TiKV's older table of zones does not know. */
   OLDER_TIME_ZONES("FromUnixTime1Arg select;tz=Pacific/Apia datetime decimal(20,0):1700000000");
 
