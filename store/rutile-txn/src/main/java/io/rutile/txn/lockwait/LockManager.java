@@ -14,6 +14,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.deadlock.DeadlockResponse;
 import io.rutile.proto.deadlock.WaitForEntry;
 import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
@@ -391,6 +392,39 @@ public final class LockManager implements LockEvents {
     for (Waiter waiter : cancelled) {
       remove(waiter, () -> waiter.request.answers().refuse(reason));
     }
+  }
+
+  /**
+   * Ends the waits that a rollback covers, as if they had timed out. The client of a killed
+   * statement is gone, so a lock that its request took later would stay until its TTL.
+   */
+  public void cancel(PessimisticRollbackRequest rollback) {
+    if (waiting.get() == 0) {
+      return;
+    }
+    List<Waiter> cancelled = new ArrayList<>();
+    Consumer<Waiter> collect =
+        waiter -> {
+          WaitRequest request = waiter.request;
+          if (request.regionId() == rollback.getContext().getRegionId()
+              && request.startTs() == rollback.getStartVersion()
+              && Long.compareUnsigned(request.forUpdateTs(), rollback.getForUpdateTs()) <= 0) {
+            cancelled.add(waiter);
+          }
+        };
+    if (rollback.getKeysCount() == 0) {
+      forEachWaiter(collect);
+    }
+    for (ByteString key : rollback.getKeysList()) {
+      KeyQueue queue =
+          queues.get(UnsafeByteOperations.unsafeWrap(KeyCodec.encode(key.toByteArray())));
+      if (queue != null) {
+        synchronized (this) {
+          queue.all().forEach(collect);
+        }
+      }
+    }
+    cancelled.forEach(this::onTimeout);
   }
 
   /** Takes a waiter out of its queue and answers it, if nobody else has. */

@@ -85,6 +85,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
         wait.encodedKey(),
         wait.lock().getKey().toByteArray(),
         request.getStartVersion(),
+        request.getForUpdateTs(),
         request.getPrimaryLock().toByteArray(),
         request.getIsFirstLock(),
         shared,

@@ -9,6 +9,7 @@ import io.rutile.txn.error.TxnError;
  *
  * @param rawKey the contended key
  * @param startTs of the waiting transaction
+ * @param forUpdateTs of its statement
  * @param primary its primary key
  * @param firstLock the transaction holds no lock yet, so it cannot be part of a cycle
  * @param shared it wants to share the lock
@@ -20,6 +21,7 @@ record WaitRequest(
     byte[] encodedKey,
     byte[] rawKey,
     long startTs,
+    long forUpdateTs,
     byte[] primary,
     boolean firstLock,
     boolean shared,

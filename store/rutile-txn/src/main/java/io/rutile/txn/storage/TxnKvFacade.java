@@ -341,9 +341,14 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PessimisticRollbackResponse> pessimisticRollback(
       PessimisticRollbackRequest request) {
-    return request.getKeysCount() == 0
-        ? afterAnswered(request.getContext(), () -> run(PessimisticRollback.of(request)))
-        : run(PessimisticRollback.of(request));
+    // Before, so that no release resumes a waiter behind the rollback; after, for a request that
+    // was still queued for its latch.
+    parts.locks().cancel(request);
+    CompletionStage<PessimisticRollbackResponse> done =
+        request.getKeysCount() == 0
+            ? afterAnswered(request.getContext(), () -> run(PessimisticRollback.of(request)))
+            : run(PessimisticRollback.of(request));
+    return done.whenComplete((_, _) -> parts.locks().cancel(request));
   }
 
   @Override

@@ -63,7 +63,17 @@ class WaitReportsTest {
     for (int i = 0; i < WAITERS; i++) {
       locks.await(
           new WaitRequest(
-              1, KEY, RAW_KEY, 1000 + i, RAW_KEY, true, false, false, ByteString.EMPTY, IGNORED),
+              1,
+              KEY,
+              RAW_KEY,
+              1000 + i,
+              1000 + i,
+              RAW_KEY,
+              true,
+              false,
+              false,
+              ByteString.EMPTY,
+              IGNORED),
           large,
           1);
     }
@@ -112,6 +122,7 @@ class WaitReportsTest {
               1,
               KEY,
               RAW_KEY,
+              1000 + i,
               1000 + i,
               RAW_KEY,
               false,

@@ -9,8 +9,10 @@ import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockKeyResultType;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import io.rutile.txn.deadlock.KeyHash;
@@ -80,6 +82,39 @@ class PessimisticLockTest extends PessimisticLockFixture {
     KeyError held = onlyError(send(lockOf(40, "k", NO_WAIT)));
     assertThat(held.getLocked().getLockVersion()).isEqualTo(20);
     assertThat(held.getLocked().getLockForUpdateTs()).isEqualTo(30);
+  }
+
+  @Test
+  void aKilledStatementsWaiterDoesNotTakeTheLockAfterItsRollback() {
+    lock(10, "k");
+    var killed = sendWaiting(fair(20));
+    var laterStatement = sendWaiting(fair(30).setForUpdateTs(35));
+    rollback(20, "k");
+    rollback(30, "k");
+    assertThat(onlyError(killed).getLocked().getLockVersion()).isEqualTo(10);
+    assertThat(laterStatement).isNotDone();
+    rollback(10, "k");
+    assertThat(await(laterStatement).getErrorsList()).isEmpty();
+  }
+
+  @Test
+  void aRollbackWithoutKeysEndsTheWaitsOfItsTransaction() {
+    lock(10, "k");
+    var killed = sendWaiting(fair(20));
+    var rollback =
+        PessimisticRollbackRequest.newBuilder()
+            .setContext(CONTEXT)
+            .setStartVersion(20)
+            .setForUpdateTs(20);
+    await(store.storage().txn().pessimisticRollback(rollback.build()));
+    assertThat(onlyError(killed).hasLocked()).isTrue();
+    write(10, 30, "k", "v");
+    lock(40, "k");
+  }
+
+  private static PessimisticLockRequest.Builder fair(long startTs) {
+    return lockOf(startTs, "k", SERVER_TIME)
+        .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
   }
 
   @Test
