@@ -1,5 +1,6 @@
 package io.rutile.rpc.server;
 
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.grpc.Metadata;
 import io.grpc.ServerStreamTracer;
 import io.grpc.Status;
@@ -80,13 +81,19 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
    * @param calls counts open calls, not bytes
    * @param peerPaths see {@link OnePortServer.Builder#peerStream}
    */
-  record Limits(MemoryQuota requests, MemoryQuota calls, Set<String> peerPaths, Duration stall) {}
+  record Limits(
+      MemoryQuota requests,
+      MemoryQuota calls,
+      Set<String> peerPaths,
+      Duration stall,
+      int messageBytes) {}
 
   private final class Call {
     private final BufferAccount buffers;
     private final CallMemory memory;
     private final ChannelHandlerContext ctx;
     private final Http2Stream stream;
+    private @Nullable OversizedBatches oversized;
     private boolean counted;
     private boolean resetAfterTrailers;
     private int sendWindow;
@@ -257,6 +264,9 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     calls.put(streamId, call);
     String path = String.valueOf(headers.path());
     call.resetAfterTrailers = path.equals(TSO_PATH);
+    if (path.equals(OversizedBatches.PATH)) {
+      call.oversized = new OversizedBatches(limits.messageBytes());
+    }
     if (limits.peerPaths().contains(path)) {
       call.buffers.markPeer();
     } else if (http2.numActiveStreams() > FREE_CALLS && !tryCount(call)) {
@@ -292,16 +302,32 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     }
     // gRPC may keep the frame, which would pin a read buffer that other calls share.
     int length = data.readableBytes();
-    ByteBuf copy = call.buffers.directBuffer(length, length);
+    int capacity = length + (call.oversized == null ? 0 : call.oversized.pendingBytes());
+    ByteBuf copy = call.buffers.directBuffer(capacity, capacity);
     try {
-      copy.writeBytes(data, data.readerIndex(), length);
+      int discarded = 0;
+      if (call.oversized == null) {
+        copy.writeBytes(data, data.readerIndex(), length);
+      } else {
+        discarded = call.oversized.filter(data.slice(), copy);
+      }
       call.buffers.onProgress();
       if (!call.buffers.admit()) {
         return length + padding;
       }
-      int processed = super.onDataRead(ctx, streamId, copy, padding, last);
+      if (discarded > 0
+          && ctx.pipeline().get(DirectStreams.class) instanceof DirectStreams direct) {
+        direct.onDiscarded(call.stream, discarded);
+      }
+      int processed =
+          copy.isReadable() || length == 0 || last
+              ? super.onDataRead(ctx, streamId, copy, padding, last)
+              : padding;
       call.countUnread();
-      return processed;
+      return processed + discarded;
+    } catch (InvalidProtocolBufferException e) {
+      call.end(Status.RESOURCE_EXHAUSTED.withDescription(e.getMessage()));
+      return length + padding;
     } finally {
       copy.release();
     }

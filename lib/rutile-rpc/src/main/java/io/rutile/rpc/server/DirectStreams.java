@@ -94,6 +94,14 @@ final class DirectStreams extends ChannelDuplexHandler {
     return stream == null ? null : stream.getProperty(directKey);
   }
 
+  /** Some bytes that were passed on will never reach gRPC's deframer. */
+  void onDiscarded(Http2Stream stream, int bytes) {
+    DirectStream direct = stream.getProperty(directKey);
+    if (direct != null) {
+      direct.onPassedToGrpc(-bytes);
+    }
+  }
+
   @Override
   public void handlerAdded(ChannelHandlerContext added) {
     context = added;

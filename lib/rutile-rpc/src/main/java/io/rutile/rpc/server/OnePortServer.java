@@ -316,7 +316,11 @@ public final class OnePortServer implements AutoCloseable {
           new ConnectionLimit(maxConnections),
           buffers,
           new ConnectionCalls.Limits(
-              limit, new MemoryQuota(maxCalls), Set.copyOf(peerPaths), stall),
+              limit,
+              new MemoryQuota(maxCalls),
+              Set.copyOf(peerPaths),
+              stall,
+              messageBytesMax(limit)),
           this::beforeGrpc);
     }
 

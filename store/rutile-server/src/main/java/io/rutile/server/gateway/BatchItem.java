@@ -8,18 +8,22 @@ import com.google.protobuf.Message;
 import com.google.protobuf.WireFormat;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
+import io.rutile.rpc.server.OversizedBatches;
+import io.rutile.rpc.server.OversizedBatches.Stub;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.util.ArrayList;
 import java.util.List;
+import org.jspecify.annotations.Nullable;
 
 /**
  * One request of a {@code BatchCommands} frame, and the encoding of frames.
  *
  * @param command its field number, which is also that of its response
  * @param storeId 0 if it names no store
+ * @param stub what is left of it if its message was too large, otherwise null
  */
-record BatchItem(long id, int command, long storeId, ByteString encoded) {
+record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullable Stub stub) {
   /** Far above any client's batches. It bounds the objects and refusals that a frame turns into. */
   static final int PER_FRAME_MAX = 1 << 15;
 
@@ -50,11 +54,16 @@ record BatchItem(long id, int command, long storeId, ByteString encoded) {
 
   private static BatchItem of(long id, ByteString encoded) throws IOException {
     CodedInputStream in = encoded.newCodedInput();
-    int command = WireFormat.getTagFieldNumber(in.readTag());
+    int tag = in.readTag();
+    if (tag == OversizedBatches.STUB_TAG) {
+      Stub stub = Stub.read(in);
+      return new BatchItem(id, stub.command(), 0, encoded, stub);
+    }
+    int command = WireFormat.getTagFieldNumber(tag);
     if (command != 0) {
       var _ = in.pushLimit(in.readRawVarint32());
     }
-    return new BatchItem(id, command, Messages.storeId(in), encoded);
+    return new BatchItem(id, command, Messages.storeId(in), encoded, null);
   }
 
   /** The IDs in a frame of requests or responses. */

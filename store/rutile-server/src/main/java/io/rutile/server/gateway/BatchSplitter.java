@@ -106,6 +106,11 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   }
 
   private void route(BatchItem item) {
+    if (item.stub() != null) {
+      long bytes = item.stub().excessiveBytes();
+      answer(item.id(), item.refusal(bytes == 0 ? BUSY : Messages.tooLarge(bytes)));
+      return;
+    }
     if (item.storeId() == 0) {
       answer(item.id(), item.refusal(NO_STORE));
       return;

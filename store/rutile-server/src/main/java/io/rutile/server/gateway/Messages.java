@@ -17,6 +17,7 @@ import io.rutile.proto.errorpb.NotLeader;
 import io.rutile.proto.errorpb.ServerIsBusy;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
+import io.rutile.region.RegionErrors;
 import java.io.ByteArrayInputStream;
 import java.io.DataInputStream;
 import java.io.IOException;
@@ -119,6 +120,14 @@ final class Messages {
         .setMessage(reason)
         .setServerIsBusy(ServerIsBusy.newBuilder().setReason(reason))
         .build();
+  }
+
+  static Error tooLarge(long bytes) {
+    return RegionErrors.requestTooLarge(
+            "request is too large for the gateway: "
+                + bytes
+                + " bytes; send less data per request, or raise the gateway's heap size")
+        .error();
   }
 
   /** A response of this type with just the error; null if the type has no region error. */

@@ -294,8 +294,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
       MemoryQuota memory = context.memory();
       RegionErrorException error =
-          skipped.bytes() > memory.messageLimitBytes()
-              ? RegionErrors.requestTooLarge(memory.tooLarge(skipped.bytes()))
+          skipped.excessiveBytes() > 0
+              ? RegionErrors.requestTooLarge(memory.tooLarge(skipped.excessiveBytes()))
               : RegionErrors.serverIsBusy(memory.refusal());
       Command<?, ?> command = commands.of(skipped.command());
       if (command == null) {

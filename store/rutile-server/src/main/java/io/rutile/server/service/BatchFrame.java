@@ -10,6 +10,7 @@ import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.rpc.server.DecodedSize;
+import io.rutile.rpc.server.OversizedBatches;
 import io.rutile.txn.raw.RawGet;
 import io.rutile.txn.raw.RawPoint;
 import io.rutile.txn.raw.RawPut;
@@ -66,9 +67,9 @@ final class BatchFrame {
   /**
    * An item that was not decoded, because the frame would have taken too much memory.
    *
-   * @param bytes the {@link DecodedSize} of this item alone
+   * @param excessiveBytes the memory that it needs if it is too large by itself, otherwise 0
    */
-  record Skipped(Request.CmdCase command, long bytes) {}
+  record Skipped(Request.CmdCase command, long excessiveBytes) {}
 
   private final byte[] encoded;
   private final List<@Nullable RawPoint> points = new ArrayList<>(ITEMS_EXPECTED);
@@ -182,7 +183,12 @@ final class BatchFrame {
     int from = in.getTotalBytesRead();
     int tag = length > 0 ? in.readTag() : 0;
     checkCount(points.size());
-    if (!reserve(tag, from, length)) {
+    boolean stub = tag == OversizedBatches.STUB_TAG;
+    if (stub) {
+      OversizedBatches.Stub discarded = OversizedBatches.Stub.read(in);
+      skip(discarded.command(), discarded.excessiveBytes());
+    }
+    if (stub || !reserve(tag, from, length)) {
       points.add(null);
       in.skipRawBytes(in.getBytesUntilLimit());
       in.popLimit(outer);
@@ -213,10 +219,15 @@ final class BatchFrame {
       decodedBytes += bytes;
       return true;
     }
-    Request.CmdCase command = Request.CmdCase.forNumber(WireFormat.getTagFieldNumber(tag));
-    skipped.put(
-        points.size(), new Skipped(command == null ? Request.CmdCase.CMD_NOT_SET : command, bytes));
+    skip(WireFormat.getTagFieldNumber(tag), bytes > limitBytes ? bytes : 0);
     return false;
+  }
+
+  private void skip(int field, long excessiveBytes) {
+    Request.CmdCase command = Request.CmdCase.forNumber(field);
+    skipped.put(
+        points.size(),
+        new Skipped(command == null ? Request.CmdCase.CMD_NOT_SET : command, excessiveBytes));
   }
 
   /** Reads a RawGetRequest that ends at the limit. */

@@ -216,6 +216,19 @@ class GatewayTest {
   }
 
   @Test
+  void anOversizedRequestIsRefusedAndTheStreamGoesOn() {
+    Batches batches = new Batches();
+    batches.send(
+        put(1).toBuilder().setValue(ByteString.copyFrom(new byte[9 << 20])).build(), put(2));
+    batches.send(put(1));
+
+    assertThat(batches.put(0).getRegionError().hasRaftEntryTooLarge()).isTrue();
+    assertThat(batches.put(0).getRegionError().getMessage()).contains("too large for the gateway");
+    assertThat(batches.put(1).getRegionError().hasServerIsBusy()).isTrue();
+    assertThat(batches.put(2).getError()).isEqualTo("1");
+  }
+
+  @Test
   void anOversizedResponseNamesTheRemedy() {
     first.signed = RawPutResponse.newBuilder().setError("x".repeat(32 << 20)).build();
     assertThat(catchThrowable(() -> tikv().rawPut(put(1))))

@@ -7,6 +7,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.ManagedChannel;
+import io.grpc.Metadata;
 import io.grpc.Server;
 import io.grpc.Status;
 import io.grpc.StatusRuntimeException;
@@ -14,6 +15,7 @@ import io.grpc.netty.NettyChannelBuilder;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.ClientCallStreamObserver;
 import io.grpc.stub.ClientResponseObserver;
+import io.grpc.stub.MetadataUtils;
 import io.grpc.stub.StreamObserver;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.ThreadTimers;
@@ -32,6 +34,7 @@ import io.rutile.proto.kvrpcpb.RawGetResponse;
 import io.rutile.proto.kvrpcpb.RawPutRequest;
 import io.rutile.proto.kvrpcpb.RawPutResponse;
 import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.metapb.Store;
 import io.rutile.proto.tikvpb.BatchCommandsEmptyRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
@@ -40,6 +43,9 @@ import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
+import io.rutile.rpc.server.OnePortServer;
 import io.rutile.rpc.server.OpenStreams;
 import io.rutile.txn.request.InlineLoop;
 import java.net.InetAddress;
@@ -63,6 +69,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 class BatchCommandsTest {
   private static final long CLUSTER = 7;
@@ -72,6 +79,7 @@ class BatchCommandsTest {
   private final ThreadTimers delays = new ThreadTimers("delays");
   private final MemoryQuota memory = new MemoryQuota(4 << 20);
   private final OpenStreams streams = new OpenStreams();
+  private TikvService service;
   private Server server;
   private ManagedChannel channel;
   private Stream stream;
@@ -92,16 +100,17 @@ class BatchCommandsTest {
             memory,
             streams,
             () -> new InlineLoop(writers, _ -> {}));
+    service =
+        new TikvService(
+            fake.storage(),
+            request -> new CompletableFuture<>(),
+            new SplitRpc(FakeStorage.store(), APIVersion.V1),
+            new RaftRpcs(FakeStorage.store(), Runnable::run, Runnable::run, streams),
+            context);
     server =
         NettyServerBuilder.forAddress(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0))
             .directExecutor()
-            .addService(
-                new TikvService(
-                    fake.storage(),
-                    request -> new CompletableFuture<>(),
-                    new SplitRpc(FakeStorage.store(), APIVersion.V1),
-                    new RaftRpcs(FakeStorage.store(), Runnable::run, Runnable::run, streams),
-                    context))
+            .addService(service)
             .build()
             .start();
     channel =
@@ -118,6 +127,44 @@ class BatchCommandsTest {
     server.shutdownNow().awaitTermination();
     writers.shutdownNow();
     delays.close();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anOversizedRequestIsRefusedAndTheStreamGoesOn(boolean forwarded) {
+    fake.methods.put("get", BatchCommandsTest::echoRawGet);
+    Store far = Store.newBuilder().setAddress("127.0.0.1:" + server.getPort()).build();
+    KnownStores stores =
+        new KnownStores(Clock.system(), delays, () -> CLUSTER, () -> completedFuture(List.of(far)));
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+        OnePortServer near =
+            OnePortServer.builder()
+                .onEventLoop()
+                .direct(TikvGrpc.getBatchCommandsMethod())
+                .memoryQuota(memory)
+                .service(service)
+                .interceptor(new ForwardingInterceptor("near:1", stores, channels, 1))
+                .start()) {
+      Metadata headers = new Metadata();
+      if (forwarded) {
+        headers.put(
+            Metadata.Key.of("tikv-forwarded-host", Metadata.ASCII_STRING_MARSHALLER),
+            far.getAddress());
+      }
+      Stream client =
+          new Stream(
+              TikvGrpc.newStub(channels.channel("127.0.0.1:" + near.port()))
+                  .withInterceptors(MetadataUtils.newAttachHeadersInterceptor(headers)));
+      client.send(Map.of(1L, rawGet("a"), 2L, rawPut("k".repeat(9 << 20))), List.of(1L, 2L));
+      client.send(Map.of(3L, rawGet("b")), List.of(3L));
+
+      await().atMost(Duration.ofMinutes(1)).until(() -> client.answers.size() == 3);
+      assertThat(client.answers.get(1L).getRawGet().getRegionError().hasServerIsBusy()).isTrue();
+      var refusal = client.answers.get(2L).getRawPut().getRegionError();
+      assertThat(refusal.hasRaftEntryTooLarge()).isTrue();
+      assertThat(refusal.getMessage()).startsWith("request is too large");
+      assertThat(client.answers.get(3L).getRawGet().getValue().toStringUtf8()).isEqualTo("b");
+    }
   }
 
   @Test

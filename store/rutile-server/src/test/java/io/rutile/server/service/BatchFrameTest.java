@@ -289,8 +289,8 @@ class BatchFrameTest {
     BatchFrame frame = BatchFrame.decode(request.build().toByteArray(), limit);
     assertThat(frame.count()).isEqualTo(4);
     assertThat(frame.point(0)).isInstanceOf(RawPut.class);
-    assertThat(Objects.requireNonNull(frame.skipped(1)).bytes()).isGreaterThan(limit);
-    assertThat(Objects.requireNonNull(frame.skipped(2)).bytes()).isLessThan(limit);
+    assertThat(Objects.requireNonNull(frame.skipped(1)).excessiveBytes()).isGreaterThan(limit);
+    assertThat(Objects.requireNonNull(frame.skipped(2)).excessiveBytes()).isZero();
     assertThat(frame.point(3)).isInstanceOf(RawPut.class);
     assertThat(frame.decodedBytes()).isLessThanOrEqualTo(limit);
   }

@@ -1,0 +1,256 @@
+package io.rutile.rpc.server;
+
+import com.google.protobuf.CodedInputStream;
+import com.google.protobuf.InvalidProtocolBufferException;
+import com.google.protobuf.WireFormat;
+import io.netty.buffer.ByteBuf;
+import io.rutile.proto.tikvpb.BatchCommandsRequest;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Discards the messages of a {@code BatchCommands} stream that exceed the server's limit, as they
+ * arrive. gRPC would end the stream instead, which clients take for a network error: they resend
+ * the request for minutes, and lose all others on the stream each time.
+ *
+ * <p>gRPC gets a small substitute with the same IDs and a {@link Stub} for each request, which the
+ * service refuses one by one. It is a valid message, so it can be forwarded. Compressed messages
+ * pass unchanged.
+ *
+ * <p><b>Flow control.</b> gRPC returns the substitute's bytes to the client's window, so that many
+ * of the discarded bytes must be held back for it.
+ *
+ * <p>Owned by the connection's event loop.
+ */
+public final class OversizedBatches {
+  static final String PATH = "/tikvpb.Tikv/BatchCommands";
+
+  /** Starts a stub. No command has this field number. */
+  public static final int STUB_TAG = 2047 << 3 | WireFormat.WIRETYPE_VARINT;
+
+  /** Enough for about a thousand requests, and well below half of any flow control window. */
+  private static final int SUBSTITUTE_BYTES_MAX = 16 << 10;
+
+  /** What a message needs around its only request. */
+  private static final int ENVELOPE_BYTES = 64;
+
+  private static final int PREFIX_BYTES = 5;
+
+  /**
+   * What is left of a discarded request.
+   *
+   * @param command its field number
+   * @param excessiveBytes its size if it is too large by itself; 0 if only its message was
+   */
+  public record Stub(int command, long excessiveBytes) {
+    /** Reads what follows {@link #STUB_TAG}. */
+    public static Stub read(CodedInputStream in) throws IOException {
+      long bytes = in.readUInt64();
+      return new Stub(WireFormat.getTagFieldNumber(in.readTag()), bytes);
+    }
+  }
+
+  private final int limitBytes;
+  private long prefix;
+  private int prefixBytes;
+
+  /** Of the current message. */
+  private long left;
+
+  private @Nullable Substitute substitute;
+
+  /** Discarded bytes that are not yet returned to the window or covered by a substitute. */
+  private int heldBytes;
+
+  OversizedBatches(int limitBytes) {
+    this.limitBytes = limitBytes;
+  }
+
+  /** How much longer than its input the next output of {@link #filter} can be. */
+  int pendingBytes() {
+    return substitute == null ? prefixBytes : PREFIX_BYTES + heldBytes;
+  }
+
+  /**
+   * Consumes the payload of a DATA frame, and writes what gRPC is to see.
+   *
+   * @return how many bytes gRPC will never see, which the caller returns to the window
+   * @throws InvalidProtocolBufferException if an oversized message is malformed or has too many
+   *     requests
+   */
+  int filter(ByteBuf in, ByteBuf out) throws InvalidProtocolBufferException {
+    int returned = 0;
+    while (in.isReadable()) {
+      if (left == 0) {
+        readPrefix(in, out);
+        continue;
+      }
+      int length = (int) Math.min(left, in.readableBytes());
+      left -= length;
+      if (substitute == null) {
+        out.writeBytes(in, length);
+        continue;
+      }
+      substitute.skim(in.readSlice(length));
+      heldBytes += length;
+      int kept = Math.min(heldBytes, SUBSTITUTE_BYTES_MAX);
+      if (left == 0) {
+        byte[] message = substitute.finish(kept);
+        out.writeByte(0).writeInt(message.length).writeBytes(message);
+        substitute = null;
+        returned += heldBytes - message.length;
+        heldBytes = 0;
+      } else {
+        returned += heldBytes - kept;
+        heldBytes = kept;
+      }
+    }
+    return returned;
+  }
+
+  private void readPrefix(ByteBuf in, ByteBuf out) {
+    prefix = prefix << 8 | in.readUnsignedByte();
+    if (++prefixBytes == PREFIX_BYTES) {
+      int flags = (int) (prefix >>> 32);
+      left = prefix & 0xFFFF_FFFFL;
+      if (flags == 0 && left > limitBytes) {
+        substitute = new Substitute();
+      } else {
+        out.writeByte(flags).writeInt((int) left);
+      }
+      prefix = 0;
+      prefixBytes = 0;
+    }
+  }
+
+  /** What the next varint of a discarded message is. */
+  private enum Next {
+    TAG,
+    VALUE,
+    LENGTH,
+    COMMAND
+  }
+
+  /**
+   * Parses the top level of a message in pieces, and keeps its IDs and the kinds of its requests.
+   */
+  private final class Substitute {
+    private final ByteArrayOutputStream kept = new ByteArrayOutputStream();
+    private Next next = Next.TAG;
+    private long varint;
+    private int varintBytes;
+    private int tag;
+    private long requestBytes;
+
+    /** The rest of the current field's contents. */
+    private long fieldLeft;
+
+    void skim(ByteBuf in) throws InvalidProtocolBufferException {
+      while (in.isReadable()) {
+        if (fieldLeft == 0) {
+          readVarintByte(in.readByte());
+        } else if (isIds()) {
+          kept.write(in.readByte());
+          fieldLeft--;
+        } else {
+          int skipped = (int) Math.min(fieldLeft, in.readableBytes());
+          in.skipBytes(skipped);
+          fieldLeft -= skipped;
+        }
+        require(kept.size() <= SUBSTITUTE_BYTES_MAX);
+      }
+    }
+
+    byte[] finish(int maxBytes) throws InvalidProtocolBufferException {
+      require(next == Next.TAG && varintBytes == 0 && fieldLeft == 0 && kept.size() <= maxBytes);
+      return kept.toByteArray();
+    }
+
+    private boolean isIds() {
+      return WireFormat.getTagFieldNumber(tag) == BatchCommandsRequest.REQUEST_IDS_FIELD_NUMBER;
+    }
+
+    private void readVarintByte(byte b) throws InvalidProtocolBufferException {
+      require(varintBytes < 10);
+      varint |= (b & 0x7FL) << (7 * varintBytes++);
+      if (b >= 0) {
+        next = onVarint(varint);
+        varint = 0;
+        varintBytes = 0;
+        require(fieldLeft >= 0);
+      }
+    }
+
+    private Next onVarint(long value) throws InvalidProtocolBufferException {
+      return switch (next) {
+        case TAG -> {
+          tag = (int) value;
+          int type = WireFormat.getTagWireType(tag);
+          require(
+              type == WireFormat.WIRETYPE_VARINT || type == WireFormat.WIRETYPE_LENGTH_DELIMITED);
+          yield type == WireFormat.WIRETYPE_VARINT ? Next.VALUE : Next.LENGTH;
+        }
+        case VALUE -> {
+          keepIfIds(value);
+          yield Next.TAG;
+        }
+        case LENGTH -> onLength(value);
+        case COMMAND -> {
+          keepStub(WireFormat.getTagFieldNumber((int) value));
+          fieldLeft = requestBytes - varintBytes;
+          yield Next.TAG;
+        }
+      };
+    }
+
+    private Next onLength(long length) {
+      if (WireFormat.getTagFieldNumber(tag) != BatchCommandsRequest.REQUESTS_FIELD_NUMBER) {
+        keepIfIds(length);
+        fieldLeft = length;
+        return Next.TAG;
+      }
+      requestBytes = length;
+      if (length == 0) {
+        keepStub(0);
+        return Next.TAG;
+      }
+      return Next.COMMAND;
+    }
+
+    private void keepIfIds(long value) {
+      if (isIds()) {
+        writeVarint(kept, tag);
+        writeVarint(kept, value);
+      }
+    }
+
+    private void keepStub(int command) {
+      ByteArrayOutputStream stub = new ByteArrayOutputStream();
+      writeVarint(stub, STUB_TAG);
+      writeVarint(stub, requestBytes > limitBytes - ENVELOPE_BYTES ? requestBytes : 0);
+      if (command != 0) {
+        writeVarint(stub, (long) command << 3 | WireFormat.WIRETYPE_LENGTH_DELIMITED);
+        writeVarint(stub, 0);
+      }
+      writeVarint(kept, tag);
+      writeVarint(kept, stub.size());
+      kept.writeBytes(stub.toByteArray());
+    }
+
+    private void require(boolean condition) throws InvalidProtocolBufferException {
+      if (!condition) {
+        throw new InvalidProtocolBufferException(
+            "gRPC message exceeds maximum size " + limitBytes + "; send smaller batches");
+      }
+    }
+  }
+
+  private static void writeVarint(ByteArrayOutputStream out, long value) {
+    long rest = value;
+    for (; (rest & ~0x7FL) != 0; rest >>>= 7) {
+      out.write((int) rest | 0x80);
+    }
+    out.write((int) rest);
+  }
+}
