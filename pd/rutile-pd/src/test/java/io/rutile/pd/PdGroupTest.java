@@ -98,7 +98,7 @@ class PdGroupTest {
             StatusRuntimeException.class,
             e -> {
               assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.UNAVAILABLE);
-              assertThat(e.getStatus().getDescription()).isEqualTo("not leader");
+              assertThat(e.getStatus().getDescription()).contains("is not leader");
             });
     GetRegionRequest read = GetRegionRequest.newBuilder().setHeader(group.header()).build();
     assertThatThrownBy(() -> stub.getRegion(read))

@@ -19,6 +19,7 @@ import io.rutile.proto.pdpb.StoreGlobalConfigRequest;
 import io.rutile.proto.resourcemanager.DeleteResourceGroupRequest;
 import io.rutile.proto.resourcemanager.GetResourceGroupRequest;
 import io.rutile.proto.resourcemanager.GroupMode;
+import io.rutile.proto.resourcemanager.KeyspaceIDValue;
 import io.rutile.proto.resourcemanager.ListResourceGroupsRequest;
 import io.rutile.proto.resourcemanager.PutResourceGroupRequest;
 import io.rutile.proto.resourcemanager.ResourceGroup;
@@ -77,6 +78,21 @@ class SettingsServicesTest {
         .stream()
         .map(ResourceGroup::getName)
         .toList();
+  }
+
+  @Test
+  void anEmptyKeyspaceValueIsKeyspaceZero() {
+    var empty = group("zero", 100).toBuilder().setKeyspaceId(KeyspaceIDValue.getDefaultInstance());
+    var _ = groups.addResourceGroup(PutResourceGroupRequest.newBuilder().setGroup(empty).build());
+    var list = ListResourceGroupsRequest.newBuilder();
+    list.getKeyspaceIdBuilder().setValue(0);
+    assertThat(groups.listResourceGroups(list.build()).getGroupsList())
+        .map(ResourceGroup::getName)
+        .contains("zero");
+    assertThat(names()).containsExactly("default");
+    list.getKeyspaceIdBuilder().getKeyspaceIdentityBuilder();
+    assertThatThrownBy(() -> groups.listResourceGroups(list.build()))
+        .hasMessageContaining("API V3");
   }
 
   @Test

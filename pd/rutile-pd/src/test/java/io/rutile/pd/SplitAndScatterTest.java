@@ -3,9 +3,11 @@ package io.rutile.pd;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.AllocIDRequest;
 import io.rutile.proto.pdpb.GetOperatorRequest;
 import io.rutile.proto.pdpb.OperatorStatus;
+import io.rutile.proto.pdpb.PeerStats;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import io.rutile.proto.pdpb.ScatterRegionRequest;
 import io.rutile.proto.pdpb.ScatterRegionResponse;
@@ -136,6 +138,28 @@ class SplitAndScatterTest {
                     .build());
     assertThat(answer.getFinishedPercentage()).isEqualTo(50);
     assertThat(answer.getFailedRegionsIdList()).containsExactly(77L);
+  }
+
+  @Test
+  void aSingleRegionIsRefusedWithAnErrorOnlyIfARetryWillHelp() {
+    assertThat(scatter(5).getHeader().getError().getMessage()).contains("not found");
+    Region fresh = PdHarness.region(5, "m", "t", 2, 1, 2, 3);
+    Region degraded = PdHarness.region(6, "t", "", 2, 1, 2, 3);
+    pd.report(
+        PdHarness.healthy(fresh).addPendingPeers(fresh.getPeers(2)).build(),
+        PdHarness.healthy(degraded)
+            .addPendingPeers(degraded.getPeers(2))
+            .addDownPeers(PeerStats.newBuilder().setPeer(degraded.getPeers(2)).setDownSeconds(600))
+            .build());
+    assertThat(scatter(5).getHeader().getError().getMessage()).contains("catching up");
+    assertThat(scatter(6).getHeader().hasError()).isFalse();
+    assertThat(scatter(6).getFailedRegionsIdList()).containsExactly(6L);
+  }
+
+  private ScatterRegionResponse scatter(long region) {
+    return pd.stub()
+        .scatterRegion(
+            ScatterRegionRequest.newBuilder().setHeader(pd.header()).addRegionsId(region).build());
   }
 
   @Test

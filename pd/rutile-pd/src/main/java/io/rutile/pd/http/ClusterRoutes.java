@@ -33,6 +33,7 @@ import org.jspecify.annotations.Nullable;
 /** Pages about the cluster as a whole: its state, safe points, keyspaces. */
 public final class ClusterRoutes {
   private static final String V1 = "/pd/api/v1";
+  private static final String AFFINITY_GROUPS = "/pd/api/v2/affinity-groups";
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
 
   private final Leading leading;
@@ -51,12 +52,24 @@ public final class ClusterRoutes {
         .get(V1 + "/gc/safepoint", leading.scan(ClusterRoutes::safePoints))
         .delete(V1 + "/gc/safepoint/{service}", leading.handler(ClusterRoutes::releaseSafePoint))
         .post(V1 + "/admin/reset-ts", leading.handler(ClusterRoutes::resetTs))
+        .get(AFFINITY_GROUPS, _ -> HttpResponse.json(Map.of("affinity_groups", Map.of())))
+        .post(AFFINITY_GROUPS, ClusterRoutes::refuseAffinity)
         .post(KEYSPACES, leading.handler(ClusterRoutes::createKeyspace))
         .get(KEYSPACES, leading.scan(ClusterRoutes::listKeyspaces))
         .get(KEYSPACES + "/{name}", leading.handler(ClusterRoutes::keyspace))
         .get(KEYSPACES + "/id/{id}", leading.handler(ClusterRoutes::keyspaceById))
         .route("PATCH", KEYSPACES + "/{name}/config", leading.handler(ClusterRoutes::patch))
         .put(KEYSPACES + "/{name}/state", leading.handler(ClusterRoutes::keyspaceState));
+  }
+
+  /**
+   * TiDB takes a 404 for success. Deleting succeeds, so that a table with affinity can be dropped.
+   */
+  private static HttpResponse refuseAffinity(HttpRequest request) {
+    if (request.query().containsKey("delete")) {
+      return HttpResponse.json(Map.of());
+    }
+    throw new HttpException(400, "affinity groups are not supported");
   }
 
   /** Needs no store: TiDB Operator creates none until this succeeds. */

@@ -27,7 +27,7 @@ import org.slf4j.LoggerFactory;
 /**
  * What every call passes: is this member the leader, does the caller mean this cluster. Refusals of
  * the request itself go into the response header with status OK; refusals of the call are statuses,
- * whose texts clients search for {@code "not leader"}.
+ * whose texts clients search for {@code "not leader"}, or before 8.0 for {@code "is not leader"}.
  */
 public final class Gate {
   private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
@@ -104,7 +104,7 @@ public final class Gate {
         () -> {
           if (!FollowerReads.allowed()) {
             throw Status.UNAVAILABLE
-                .withDescription("not leader and follower handling not allowed")
+                .withDescription("this PD member is not leader and follower handling not allowed")
                 .asRuntimeException();
           }
           long clusterId = cycle.clusterId();
@@ -115,7 +115,7 @@ public final class Gate {
   }
 
   static StatusRuntimeException notLeader() {
-    return Status.UNAVAILABLE.withDescription("not leader").asRuntimeException();
+    return Status.UNAVAILABLE.withDescription("this PD member is not leader").asRuntimeException();
   }
 
   /** Header of a response without error. */

@@ -2,6 +2,7 @@ package io.rutile.pd.service;
 
 import com.google.protobuf.ByteString;
 import io.rutile.pd.cluster.LeaderSession;
+import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.gc.GcBarrier;
 import io.rutile.pd.gc.GcScope;
 import io.rutile.pd.gc.GcStates;
@@ -50,8 +51,12 @@ final class GcCalls {
     return ResponseHeader.newBuilder().setClusterId(session.clusterId()).build();
   }
 
-  private static long keyspace(KeyspaceScope scope) {
-    return scope.hasKeyspaceId() ? Integer.toUnsignedLong(scope.getKeyspaceId()) : GcScope.UNIFIED;
+  /** Older clients encode keyspace 0 as an empty scope, so only an absent one is unified. */
+  private static long keyspace(boolean present, KeyspaceScope scope) {
+    if (scope.hasKeyspaceIdentity()) {
+      throw ClusterException.unknown("keyspace identities (API V3) are not supported");
+    }
+    return present ? Integer.toUnsignedLong(scope.getKeyspaceId()) : GcScope.UNIFIED;
   }
 
   static GetGCSafePointResponse get(LeaderSession session) {
@@ -140,7 +145,11 @@ final class GcCalls {
   static AdvanceTxnSafePointResponse advanceTxn(
       LeaderSession session, AdvanceTxnSafePointRequest request) {
     GcStates.TxnAdvance advance =
-        session.gc().advanceTxnSafePoint(keyspace(request.getKeyspaceScope()), request.getTarget());
+        session
+            .gc()
+            .advanceTxnSafePoint(
+                keyspace(request.hasKeyspaceScope(), request.getKeyspaceScope()),
+                request.getTarget());
     return AdvanceTxnSafePointResponse.newBuilder()
         .setHeader(header(session))
         .setOldTxnSafePoint(advance.old())
@@ -152,7 +161,11 @@ final class GcCalls {
   static AdvanceGCSafePointResponse advanceGc(
       LeaderSession session, AdvanceGCSafePointRequest request) {
     GcStates.GcAdvance advance =
-        session.gc().advanceGcSafePoint(keyspace(request.getKeyspaceScope()), request.getTarget());
+        session
+            .gc()
+            .advanceGcSafePoint(
+                keyspace(request.hasKeyspaceScope(), request.getKeyspaceScope()),
+                request.getTarget());
     return AdvanceGCSafePointResponse.newBuilder()
         .setHeader(header(session))
         .setOldGcSafePoint(advance.old())
@@ -181,7 +194,7 @@ final class GcCalls {
         session
             .gc()
             .setBarrier(
-                keyspace(request.getKeyspaceScope()),
+                keyspace(request.hasKeyspaceScope(), request.getKeyspaceScope()),
                 request.getBarrierId(),
                 request.getBarrierTs(),
                 request.getTtlSeconds());
@@ -194,7 +207,11 @@ final class GcCalls {
   static DeleteGCBarrierResponse deleteBarrier(
       LeaderSession session, DeleteGCBarrierRequest request) {
     GcBarrier held =
-        session.gc().deleteBarrier(keyspace(request.getKeyspaceScope()), request.getBarrierId());
+        session
+            .gc()
+            .deleteBarrier(
+                keyspace(request.hasKeyspaceScope(), request.getKeyspaceScope()),
+                request.getBarrierId());
     DeleteGCBarrierResponse.Builder response =
         DeleteGCBarrierResponse.newBuilder().setHeader(header(session));
     if (held != null) {
@@ -247,7 +264,7 @@ final class GcCalls {
 
   static GetGCStateResponse state(LeaderSession session, GetGCStateRequest request) {
     GcStates gc = session.gc();
-    GcScope scope = gc.userScope(keyspace(request.getKeyspaceScope()));
+    GcScope scope = gc.userScope(keyspace(request.hasKeyspaceScope(), request.getKeyspaceScope()));
     GetGCStateResponse.Builder response =
         GetGCStateResponse.newBuilder()
             .setHeader(header(session))

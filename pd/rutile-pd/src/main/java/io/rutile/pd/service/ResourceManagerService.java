@@ -1,5 +1,6 @@
 package io.rutile.pd.service;
 
+import io.grpc.Status;
 import io.grpc.stub.StreamObserver;
 import io.rutile.meta.etcd.Scans;
 import io.rutile.pd.cluster.LeaderSession;
@@ -35,10 +36,14 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     this.gate = gate;
   }
 
-  private static long keyspace(KeyspaceIDValue value) {
-    return value.getKeyspaceCase() == KeyspaceIDValue.KeyspaceCase.VALUE
-        ? Integer.toUnsignedLong(value.getValue())
-        : ResourceGroups.NO_KEYSPACE;
+  /** Older clients encode keyspace 0 as an empty value, so only an absent one means no keyspace. */
+  private static long keyspace(boolean present, KeyspaceIDValue value) {
+    if (value.hasKeyspaceIdentity()) {
+      throw Status.INVALID_ARGUMENT
+          .withDescription("keyspace identities (API V3) are not supported")
+          .asRuntimeException();
+    }
+    return present ? Integer.toUnsignedLong(value.getValue()) : ResourceGroups.NO_KEYSPACE;
   }
 
   private ResourceGroups groups() {
@@ -58,7 +63,8 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
                             ListResourceGroupsResponse.GROUPS_FIELD_NUMBER,
                             groups()
                                 .encoded(
-                                    keyspace(request.getKeyspaceId()), request.getWithRuStats())))
+                                    keyspace(request.hasKeyspaceId(), request.getKeyspaceId()),
+                                    request.getWithRuStats())))
                     .build()));
   }
 
@@ -71,7 +77,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
           ResourceGroup group =
               groups()
                   .get(
-                      keyspace(request.getKeyspaceId()),
+                      keyspace(request.hasKeyspaceId(), request.getKeyspaceId()),
                       request.getResourceGroupName(),
                       request.getWithRuStats());
           if (group == null) {
@@ -87,7 +93,10 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     Gate.reply(
         out,
         () -> {
-          groups().add(keyspace(request.getGroup().getKeyspaceId()), request.getGroup());
+          groups()
+              .add(
+                  keyspace(request.getGroup().hasKeyspaceId(), request.getGroup().getKeyspaceId()),
+                  request.getGroup());
           return PutResourceGroupResponse.newBuilder().setBody(DONE).build();
         });
   }
@@ -98,7 +107,10 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     Gate.reply(
         out,
         () -> {
-          groups().modify(keyspace(request.getGroup().getKeyspaceId()), request.getGroup());
+          groups()
+              .modify(
+                  keyspace(request.getGroup().hasKeyspaceId(), request.getGroup().getKeyspaceId()),
+                  request.getGroup());
           return PutResourceGroupResponse.newBuilder().setBody(DONE).build();
         });
   }
@@ -109,7 +121,10 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     Gate.reply(
         out,
         () -> {
-          groups().delete(keyspace(request.getKeyspaceId()), request.getResourceGroupName());
+          groups()
+              .delete(
+                  keyspace(request.hasKeyspaceId(), request.getKeyspaceId()),
+                  request.getResourceGroupName());
           return DeleteResourceGroupResponse.newBuilder().setBody(DONE).build();
         });
   }
@@ -129,7 +144,7 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
           session
               .resourceGroups()
               .acquire(
-                  keyspace(each.getKeyspaceId()),
+                  keyspace(each.hasKeyspaceId(), each.getKeyspaceId()),
                   each,
                   request.getClientUniqueId(),
                   request.getTargetRequestPeriodMs());

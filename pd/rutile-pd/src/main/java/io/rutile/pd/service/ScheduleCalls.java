@@ -7,6 +7,7 @@ import io.rutile.pd.cluster.RegionSplitter;
 import io.rutile.pd.cluster.ScatterRounds;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.schedule.operator.Operator;
+import io.rutile.pd.schedule.scatter.RegionScatterer;
 import io.rutile.proto.pdpb.ErrorType;
 import io.rutile.proto.pdpb.GetOperatorRequest;
 import io.rutile.proto.pdpb.GetOperatorResponse;
@@ -30,7 +31,6 @@ final class ScheduleCalls {
 
   static ScatterRegionResponse scatter(LeaderSession session, ScatterRegionRequest request) {
     RequestLimits.checkBatch("regions", request.getRegionsIdCount());
-    boolean many = request.getRegionsIdCount() > 0;
     List<Long> regions = regionsOf(request);
     ScatterRounds.Outcome outcome =
         session
@@ -38,8 +38,13 @@ final class ScheduleCalls {
             .scattering()
             .scatter(
                 regions, request.getGroup(), request.getRetryLimit(), request.getSkipStoreLimit());
-    if (!many && !outcome.failures().isEmpty()) {
-      throw ClusterException.unknown(outcome.failures().values().iterator().next());
+    if (regions.size() == 1 && !outcome.failures().isEmpty()) {
+      // client-go sends lists of one and retries only after an error. An error for a lasting
+      // refusal would make CREATE TABLE wait until its backoff is spent.
+      String refusal = outcome.failures().values().iterator().next();
+      if (request.getRegionsIdCount() == 0 || RegionScatterer.isTransient(refusal)) {
+        throw ClusterException.unknown(refusal);
+      }
     }
     return ScatterRegionResponse.newBuilder()
         .setHeader(header(session))

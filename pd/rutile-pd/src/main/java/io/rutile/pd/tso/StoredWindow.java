@@ -67,7 +67,7 @@ public final class StoredWindow implements TimestampWindow {
     if (!meta.commit(later) && !meta.commit(first)) {
       throw new TsoException(
           ErrorCategory.RETRY_ELSEWHERE,
-          "save timestamp failed: a later window is saved, not leader anymore");
+          "save timestamp failed: a later window is saved, this member is not leader anymore");
     }
   }
 }

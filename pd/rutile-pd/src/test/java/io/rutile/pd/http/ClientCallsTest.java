@@ -3,6 +3,9 @@ package io.rutile.pd.http;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.PdHarness;
+import io.rutile.proto.pdpb.AdvanceTxnSafePointRequest;
+import io.rutile.proto.pdpb.GetGCStateRequest;
+import io.rutile.proto.pdpb.KeyspaceScope;
 import java.net.http.HttpResponse;
 import java.nio.file.Path;
 import org.junit.jupiter.api.AfterAll;
@@ -104,11 +107,37 @@ class ClientCallsTest {
     assertThat(pd.get(page + "/list").get("recovery-duration").asInt()).isEqualTo(60);
   }
 
+  @Test
+  void anEmptyGcScopeIsKeyspaceZero() {
+    assertAnswer(
+        "PATCH",
+        KEYSPACE,
+        "{\"config\":{\"gc_management_type\":\"keyspace_level\"}}",
+        200,
+        "DEFAULT");
+    var advance = AdvanceTxnSafePointRequest.newBuilder().setHeader(pd.header()).setTarget(9);
+    advance.setKeyspaceScope(KeyspaceScope.getDefaultInstance());
+    assertThat(pd.stub().advanceTxnSafePoint(advance.build()).getNewTxnSafePoint()).isEqualTo(9);
+    var state = GetGCStateRequest.newBuilder().setHeader(pd.header());
+    assertThat(pd.stub().getGCState(state.build()).getGcState().getTxnSafePoint()).isZero();
+    state.getKeyspaceScopeBuilder().setKeyspaceId(0);
+    assertThat(pd.stub().getGCState(state.build()).getGcState().getTxnSafePoint()).isEqualTo(9);
+    advance.getKeyspaceScopeBuilder().getKeyspaceIdentityBuilder();
+    assertThat(pd.stub().advanceTxnSafePoint(advance.build()).getHeader().getError().getMessage())
+        .contains("API V3");
+  }
+
+  @Test
+  void affinityGroupsCannotBeCreated() {
+    String groups = "/pd/api/v2/affinity-groups";
+    assertAnswer("POST", groups + "?skip_exist_check=true", "{}", 400, "not supported");
+    assertThat(pd.get(groups).get("affinity_groups")).isEmpty();
+    pd.post(groups + "?delete", "{}");
+  }
+
   /** A PD without these features answers so, and clients know it. */
   @Test
   void whatIsNotThereIsNotFound() {
-    assertAnswer("GET", "/pd/api/v2/affinity-groups", "", 404, "404 page not found");
-    assertAnswer("POST", "/pd/api/v2/affinity-groups?delete", "{}", 404, "404 page not found");
     assertAnswer("GET", "/pd/api/v2/ms/members/tso", "", 404, "404 page not found");
   }
 }

@@ -33,6 +33,8 @@ public final class RegionScatterer {
   private static final long GROUP_NANOS = 180_000_000_000L;
   private static final int GROUPS_MAX = 4096;
   private static final String DESCRIPTION = "scatter-region";
+  private static final String NO_LEADER = " has no leader";
+  private static final String CATCHING_UP = " has peers that are catching up";
 
   private static final class Group {
     private final Map<Long, Integer> peers = new HashMap<>();
@@ -60,7 +62,10 @@ public final class RegionScatterer {
   public Proposal scatter(
       Planning planning, RegionInfo region, String groupName, boolean skipStoreLimit) {
     if (region.leader() == null) {
-      return Proposal.nothing("region " + region.id() + " has no leader");
+      return Proposal.nothing("region " + region.id() + NO_LEADER);
+    }
+    if (isCatchingUp(planning.image(), region)) {
+      return Proposal.nothing("region " + region.id() + CATCHING_UP);
     }
     if (!region.isHealthy() || region.inJointState()) {
       return Proposal.nothing("region " + region.id() + " is not healthy");
@@ -96,6 +101,22 @@ public final class RegionScatterer {
     }
     group.take(chosen, leader);
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);
+  }
+
+  /** Whether a refusal is one that a region gets for a short time after its split. */
+  public static boolean isTransient(String refusal) {
+    return refusal.endsWith(NO_LEADER)
+        || refusal.endsWith(CATCHING_UP)
+        || refusal.endsWith(" not found");
+  }
+
+  /** A peer on a store that is gone will stay pending. */
+  private static boolean isCatchingUp(ClusterImage image, RegionInfo region) {
+    return !region.pendingPeers().isEmpty()
+        && region.downPeers().isEmpty()
+        && region.pendingPeers().stream()
+            .map(peer -> image.store(peer.getStoreId()))
+            .allMatch(store -> store != null && !store.isDisconnected(image.nowNanos()));
   }
 
   private static Set<Long> choosePeers(
