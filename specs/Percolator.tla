@@ -29,7 +29,8 @@ What the code must keep and a reader may overlook: a client that gives an async 
 key that will never be locked (Quit). "Somebody else's lock is in the way" is not enough: the same
 prewrite may still be under way, lay the last lock, and so commit what the client is rolling back.
 
-Left out: values, garbage collection, shared locks, and how records are stored.
+Left out: values, shared locks, and how records are stored. PercolatorOutcome.tla adds garbage
+collection, and a client that asks afterwards whether its transaction committed.
 
 How to read this. A specification says which states there are (VARIABLES), how all begins (Init), and
 which steps may happen (Next). A step is a formula: x is a variable before it and x' after it; /\ is

@@ -48,6 +48,20 @@ class SpecificationMutantTest {
   }
 
   @Test
+  void commitOutcomesNeedEveryRule() throws IOException {
+    String text = Files.readString(Tlc.SPECS.resolve("PercolatorOutcome.tla"));
+    List<String> rules =
+        new ArrayList<>(List.of("rollbacks stay", "secondaries decide an async commit"));
+    RULE.matcher(text).results().forEach(rule -> rules.add(rule.group(1)));
+    assertThat(rules)
+        .hasSize(5)
+        .allSatisfy(rule ->
+            assertThat(withoutRule("PercolatorOutcome", rule))
+                .as("without \"%s\"", rule)
+                .contains("AnswersAreTrue"));
+  }
+
+  @Test
   void regionMergeNeedsMoreThanAMajorityToRollBack() {
     assertThat(withoutRule("RegionMerge", "a rollback needs proof or unanimity"))
         .contains("NoOverlap");

@@ -18,6 +18,11 @@ class SpecificationTest {
   }
 
   @Test
+  void commitOutcomes() {
+    holds("PercolatorOutcome", "PercolatorOutcome.cfg");
+  }
+
+  @Test
   void lockTable() {
     holds("LockTable", "LockTable.cfg");
   }
