@@ -4,15 +4,11 @@ import io.rutile.client.Bytes;
 import io.rutile.client.KeyReader;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
-import io.rutile.client.Transaction;
-import io.rutile.client.UnavailableException;
 import io.rutile.client.UndeterminedException;
 
 /** Accounts whose total never changes, whatever runs concurrently or crashes. */
 public final class Bank {
   private static final String ACCOUNTS = "bank/account/";
-  private static final String RECEIPTS = "bank/receipt/";
-  private static final int ATTEMPTS_MAX = 5;
 
   private final Rutile db;
 
@@ -26,40 +22,30 @@ public final class Bank {
   }
 
   /**
-   * Moves money exactly once for each {@code transferId}.
+   * Moves money exactly once. {@code run} retries conflicts, and settles a commit whose response is
+   * lost.
    *
    * @return false if the funds are insufficient
+   * @throws UndeterminedException if the cluster stays away; keep its token for {@link #wasApplied}
    */
-  public boolean transfer(String transferId, String from, String to, long amount) {
+  public boolean transfer(String from, String to, long amount) {
     if (amount <= 0) {
       throw new IllegalArgumentException("the amount must be positive: " + amount);
     }
-    for (int attempt = 1; ; attempt++) {
-      try {
-        // run() retries conflicts by itself.
-        return db.run(txn -> transfer(txn, Bytes.of(RECEIPTS + transferId), from, to, amount));
-      } catch (UndeterminedException | UnavailableException e) {
-        // An undetermined commit may have succeeded. Only the receipt makes this retry safe.
-        if (attempt == ATTEMPTS_MAX) {
-          throw e;
-        }
+    return db.run(txn -> {
+      long available = balance(txn, from);
+      if (available < amount) {
+        return false;
       }
-    }
+      txn.put(key(from), Bytes.ofLong(available - amount));
+      txn.put(key(to), Bytes.ofLong(balance(txn, to) + amount));
+      return true;
+    });
   }
 
-  private static boolean transfer(
-      Transaction txn, Bytes receipt, String from, String to, long amount) {
-    if (txn.get(receipt).isPresent()) {
-      return true;
-    }
-    long available = balance(txn, from);
-    if (available < amount) {
-      return false;
-    }
-    txn.put(key(from), Bytes.ofLong(available - amount));
-    txn.put(key(to), Bytes.ofLong(balance(txn, to) + amount));
-    txn.put(receipt, Bytes.ofLong(amount));
-    return true;
+  /** Tells whether an undetermined transfer happened. If not, it is safe to repeat. */
+  public boolean wasApplied(String token) {
+    return db.outcome(token).isPresent();
   }
 
   public long balance(String account) {

@@ -2,12 +2,18 @@ package example;
 
 import static org.junit.jupiter.api.Assertions.assertEquals;
 import static org.junit.jupiter.api.Assertions.assertFalse;
+import static org.junit.jupiter.api.Assertions.assertThrows;
 import static org.junit.jupiter.api.Assertions.assertTrue;
 
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.UndeterminedException;
 import io.rutile.testing.RutileTest;
 import io.rutile.testing.TestCluster;
 import io.rutile.testing.TestStore;
+import java.time.Duration;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
@@ -38,7 +44,7 @@ class BankTest {
     long accepted =
         IntStream.range(0, 40)
             .parallel()
-            .filter(i -> bank.transfer("rent-" + i, "ann", "bob", 1))
+            .filter(i -> bank.transfer("ann", "bob", 1))
             .count();
 
     assertEquals(30, accepted);
@@ -47,15 +53,27 @@ class BankTest {
   }
 
   @Test
-  void aRepeatedTransferIsAppliedOnce() {
+  void aTransferInDoubtIsSettledAfterTheOutage(TestCluster cluster) {
     bank.open("cat", 10);
     bank.open("dan", 0);
+    ClientOptions impatient = ClientOptions.DEFAULT.withTimeout(Duration.ofSeconds(3));
+    String token;
+    try (Rutile other = Rutile.connect(cluster.pdEndpoint(), impatient)) {
+      Transaction gift = other.begin();
+      gift.put(Bytes.of("bank/account/cat"), Bytes.ofLong(3));
+      gift.put(Bytes.of("bank/account/dan"), Bytes.ofLong(7));
+      gift.get(Bytes.of("bank/")); // Connects to the leader, so that the commit is sent.
+      cluster.stores().forEach(TestStore::pause);
+      token = assertThrows(UndeterminedException.class, gift::commit).token().orElseThrow();
+    }
+    cluster.stores().forEach(TestStore::resume);
 
-    assertTrue(bank.transfer("gift", "cat", "dan", 7));
-    assertTrue(bank.transfer("gift", "cat", "dan", 7));
-    assertFalse(bank.transfer("another gift", "cat", "dan", 7));
+    if (!bank.wasApplied(token)) {
+      assertTrue(bank.transfer("cat", "dan", 7));
+    }
 
     assertEquals(7, bank.balance("dan"));
+    assertFalse(bank.transfer("cat", "dan", 7));
   }
 
   @Test
@@ -65,11 +83,11 @@ class BankTest {
 
     for (TestStore store : cluster.stores()) {
       store.kill();
-      assertTrue(bank.transfer("crash-" + store.id(), "eve", "fay", 1));
+      assertTrue(bank.transfer("eve", "fay", 1));
       store.restart();
     }
     cluster.stores().get(0).pause(); // It is resumed after the test.
-    assertTrue(bank.transfer("pause", "eve", "fay", 1));
+    assertTrue(bank.transfer("eve", "fay", 1));
 
     assertEquals(4, bank.balance("fay"));
   }

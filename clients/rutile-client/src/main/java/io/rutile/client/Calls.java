@@ -94,10 +94,13 @@ record Calls(Executor executor) {
           case SNAPSHOT_TOO_OLD -> new SnapshotTooOldException(message);
           case MISSED_CHANGES -> new MissedChangesException(message);
           case TIMEOUT -> new UnavailableException(message);
-          case UNDETERMINED -> new UndeterminedException(message);
+          case UNDETERMINED -> new UndeterminedException(message, e.token());
           case INTERRUPTED -> new RutileClientException(message);
           case CLOSED -> new IllegalStateException(message);
         };
+    if (translated instanceof RutileClientException typed) {
+      typed.setKey(e.key());
+    }
     translated.initCause(e.getCause());
     return translated;
   }

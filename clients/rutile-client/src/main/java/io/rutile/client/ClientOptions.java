@@ -24,7 +24,8 @@ public final class ClientOptions {
           Duration.ofSeconds(20),
           // Given the pool itself, Java 17 starts a thread for each future on a small machine.
           ForkJoinPool.commonPool()::execute,
-          Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8));
+          Math.min(64L << 20, Runtime.getRuntime().maxMemory() / 8),
+          new TransactionListener() {});
 
   final @Nullable String keyspace;
   final @Nullable TlsFiles tls;
@@ -32,6 +33,7 @@ public final class ClientOptions {
   final Duration timeout;
   final Executor executor;
   final long watchMemoryBytes;
+  final TransactionListener listener;
 
   private ClientOptions(
       @Nullable String keyspace,
@@ -39,13 +41,15 @@ public final class ClientOptions {
       Duration connectTimeout,
       Duration timeout,
       Executor executor,
-      long watchMemoryBytes) {
+      long watchMemoryBytes,
+      TransactionListener listener) {
     this.keyspace = keyspace;
     this.tls = tls;
     this.connectTimeout = connectTimeout;
     this.timeout = timeout;
     this.executor = executor;
     this.watchMemoryBytes = watchMemoryBytes;
+    this.listener = listener;
   }
 
   /**
@@ -55,7 +59,13 @@ public final class ClientOptions {
    */
   public ClientOptions withKeyspace(String name) {
     return new ClientOptions(
-        requireNonNull(name, "name"), tls, connectTimeout, timeout, executor, watchMemoryBytes);
+        requireNonNull(name, "name"),
+        tls,
+        connectTimeout,
+        timeout,
+        executor,
+        watchMemoryBytes,
+        listener);
   }
 
   /**
@@ -72,7 +82,8 @@ public final class ClientOptions {
             requireNonNull(certificate, "certificate"),
             requireNonNull(key, "key"),
             AllowedNames.ANY);
-    return new ClientOptions(keyspace, files, connectTimeout, timeout, executor, watchMemoryBytes);
+    return new ClientOptions(
+        keyspace, files, connectTimeout, timeout, executor, watchMemoryBytes, listener);
   }
 
   /** Sets how long {@link Rutile#connect} keeps trying to reach PD. */
@@ -83,7 +94,8 @@ public final class ClientOptions {
         Calls.positive("connect timeout", limit),
         timeout,
         executor,
-        watchMemoryBytes);
+        watchMemoryBytes,
+        listener);
   }
 
   /**
@@ -97,7 +109,8 @@ public final class ClientOptions {
         connectTimeout,
         Calls.positive("timeout", limit),
         executor,
-        watchMemoryBytes);
+        watchMemoryBytes,
+        listener);
   }
 
   /**
@@ -113,7 +126,8 @@ public final class ClientOptions {
         connectTimeout,
         timeout,
         requireNonNull(callbacks, "executor"),
-        watchMemoryBytes);
+        watchMemoryBytes,
+        listener);
   }
 
   /**
@@ -125,6 +139,13 @@ public final class ClientOptions {
     if (bytes <= 0) {
       throw new IllegalArgumentException("watch memory must be positive: " + bytes);
     }
-    return new ClientOptions(keyspace, tls, connectTimeout, timeout, executor, bytes);
+    return new ClientOptions(keyspace, tls, connectTimeout, timeout, executor, bytes, listener);
+  }
+
+  /** Sets a listener for the retries, lock waits and latency of the client's transactions. */
+  public ClientOptions withListener(TransactionListener observer) {
+    TransactionListener guarded = new GuardedListener(requireNonNull(observer, "listener"));
+    return new ClientOptions(
+        keyspace, tls, connectTimeout, timeout, executor, watchMemoryBytes, guarded);
   }
 }

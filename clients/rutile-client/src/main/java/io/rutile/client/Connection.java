@@ -50,7 +50,8 @@ final class Connection implements AutoCloseable {
     try {
       PdClient pd =
           GrpcPdClient.connect(channels, addresses, Clock.system(), options.connectTimeout);
-      cluster = new Cluster(channels, pd, Clock.system(), new BatchTransport(channels, loops));
+      cluster =
+          new Cluster(channels, pd, Clock.system(), new BatchTransport(channels, loops), addresses);
     } catch (PdException e) {
       closeTransport();
       Kind kind =

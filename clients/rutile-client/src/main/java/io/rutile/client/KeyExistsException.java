@@ -1,6 +1,6 @@
 package io.rutile.client;
 
-/** A key given to {@link Transaction#insert} exists already. Nothing was committed. */
+/** The {@linkplain #key key} given to {@link Transaction#insert} exists. Nothing was committed. */
 public final class KeyExistsException extends RutileClientException {
   /** Creates an exception with a message for a person. */
   public KeyExistsException(String message) {

@@ -1,6 +1,6 @@
 package io.rutile.client;
 
-import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.Objects.requireNonNull;
 
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.internal.raw.RawOps;
@@ -13,6 +13,7 @@ import io.rutile.client.internal.txn.SafePoint;
 import io.rutile.client.internal.txn.Txns;
 import io.rutile.client.internal.watch.Watches;
 import java.time.Duration;
+import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
@@ -37,9 +38,16 @@ import org.jspecify.annotations.Nullable;
  * are batched on one stream to each store. It follows splits, merges and leader changes by itself.
  */
 public final class Rutile implements AutoCloseable {
+  /** Times since 1970 in seconds, milliseconds or microseconds are at least this. */
+  private static final long CLOCK_TIME_MIN = 1_000_000_000;
+
+  /** They are also this many times below a current timestamp, unlike any that PD has issued. */
+  private static final long CLOCK_TIME_FACTOR = 64;
+
   private final Connection connection;
   private final Duration timeout;
   private final Calls calls;
+  private final TransactionListener listener;
   private final Router router;
   private final SafePoint safePoint;
   private final Txns txns;
@@ -50,9 +58,12 @@ public final class Rutile implements AutoCloseable {
     this.connection = connection;
     this.timeout = options.timeout;
     this.calls = new Calls(options.executor);
+    this.listener = options.listener;
     this.router = new Router(connection.cluster(), txnKeys);
     this.safePoint = new SafePoint(router);
-    this.txns = new Txns(router, safePoint);
+    this.txns =
+        new Txns(
+            router, safePoint, (key, wait) -> options.listener.onLockWait(Bytes.of(key), wait));
     this.watches = new Watches(router, safePoint, txns.resolver(), options.watchMemoryBytes);
     RawOps rawOps = new RawOps(new Router(connection.cluster(), rawKeys), timeout, false);
     this.raw = new RawKv(rawOps, calls, RawOps.NO_TTL);
@@ -102,27 +113,18 @@ public final class Rutile implements AutoCloseable {
    * side effects. Any other exception rolls the transaction back and is rethrown. If {@code body}
    * itself commits or rolls back, that stands.
    *
+   * <p>If the response to the commit is lost, it finds out the {@linkplain #outcome outcome}. It
+   * returns if the commit happened, and runs {@code body} again if it did not, so at most one
+   * attempt takes effect. After any exception but {@link UndeterminedException}, none has.
+   *
    * @return the result of the attempt that committed
    * @throws ConflictException if conflicts last beyond {@link TransactionOptions#withRetryTimeout}
-   * @throws UndeterminedException if the last attempt may or may not have committed
+   * @throws UndeterminedException if the outcome of the last attempt is still unknown after {@link
+   *     TransactionOptions#withSettleTimeout}
    */
   public <T extends @Nullable Object> T run(
       TransactionOptions options, Function<Transaction, T> body) {
-    ConflictRetries retries = new ConflictRetries(router.backoff(options.retryTimeout));
-    while (true) {
-      try (Transaction txn = begin(options)) {
-        T result = body.apply(txn);
-        if (txn.isActive()) {
-          txn.commit();
-        }
-        return result;
-      } catch (RuntimeException e) {
-        if (!ConflictRetries.isConflict(e)) {
-          throw e;
-        }
-        Calls.await(retries.after(e));
-      }
-    }
+    return new TransactionRun(txns, calls, listener, options, timeout).run(body);
   }
 
   /** Like {@link #run(Function)}, for a body without a result. */
@@ -153,33 +155,58 @@ public final class Rutile implements AutoCloseable {
    */
   public <T> CompletableFuture<T> runAsync(
       TransactionOptions options, Function<Transaction, ? extends CompletionStage<T>> body) {
-    return runAsync(options, body, new ConflictRetries(router.backoff(options.retryTimeout)));
+    return new TransactionRun(txns, calls, listener, options, timeout).runAsync(body);
   }
 
-  private <T> CompletableFuture<T> runAsync(
-      TransactionOptions options,
-      Function<Transaction, ? extends CompletionStage<T>> body,
-      ConflictRetries retries) {
-    return calls
-        .async(
-            txns.begin(options.toSettings(timeout)),
-            txn -> attempt(new Transaction(txn, calls), body))
-        .thenCompose(Function.identity())
-        .exceptionallyCompose(failure ->
-            calls
-                .async(retries.after(failure))
-                .thenCompose(due -> runAsync(options, body, retries)));
+  /**
+   * Finds out whether the commit behind an {@link UndeterminedException} happened. If that is still
+   * open, this aborts the transaction, so the answer is final. Any client of the same cluster and
+   * keyspace can ask, any number of times, until the GC safe point passes the transaction's start.
+   *
+   * <p>The answer comes from the transaction's record on one of its keys. It is not reliable once
+   * that key's history has been destroyed by other means, such as a range deletion that bypasses
+   * transactions or a lossy recovery.
+   *
+   * @param token from {@link UndeterminedException#token}
+   * @return the commit timestamp, or nothing if the transaction did not commit and never will
+   * @throws SnapshotTooOldException if GC may have removed the evidence
+   * @throws UnavailableException if the cluster did not answer in time; ask again
+   * @throws IllegalArgumentException if the token is corrupt, or from another cluster or keyspace
+   */
+  public OptionalLong outcome(String token) {
+    return committedAt(Calls.await(txns.outcome(token, timeout)));
   }
 
-  private static <T> CompletableFuture<T> attempt(
-      Transaction txn, Function<Transaction, ? extends CompletionStage<T>> body) {
-    return completedFuture(txn)
-        .thenCompose(body)
-        .thenCompose(result ->
-            txn.isActive()
-                ? txn.commitAsync().thenApply(commitTs -> result)
-                : completedFuture(result))
-        .whenComplete((result, failure) -> txn.close());
+  /** Like {@link #outcome}, without blocking. */
+  public CompletableFuture<OptionalLong> outcomeAsync(String token) {
+    return calls.async(txns.outcome(token, timeout), Rutile::committedAt);
+  }
+
+  private static OptionalLong committedAt(long commitTs) {
+    return commitTs == 0 ? OptionalLong.empty() : OptionalLong.of(commitTs);
+  }
+
+  /**
+   * Returns a source of unique IDs that keeps its high-water mark under {@code key}.
+   *
+   * @param blockSize how many IDs one transaction reserves
+   */
+  public Sequence sequence(Bytes key, int blockSize) {
+    requireNonNull(key, "key");
+    if (blockSize <= 0) {
+      throw new IllegalArgumentException("block size must be positive: " + blockSize);
+    }
+    // Callers may block on the client's executor, so a reservation must not need it.
+    Calls direct = new Calls(Runnable::run);
+    return new Sequence(
+        () ->
+            new TransactionRun(txns, direct, listener, TransactionOptions.PESSIMISTIC, timeout)
+                .runAsync(txn -> {
+                  txn.add(key, blockSize);
+                  return txn.getAsync(key).thenApply(last -> last.orElseThrow().toLong());
+                }),
+        blockSize,
+        calls);
   }
 
   /** Begins an optimistic transaction, which the caller must commit or close. */
@@ -210,9 +237,15 @@ public final class Rutile implements AutoCloseable {
   /**
    * Returns the snapshot at an earlier timestamp, such as one from {@link Transaction#commit}.
    *
-   * @throws IllegalArgumentException if the timestamp is negative or in the future
+   * @throws IllegalArgumentException if the timestamp is not positive, is in the future, or is a
+   *     clock time such as {@link System#currentTimeMillis}
    */
   public Snapshot snapshot(long timestamp) {
+    if (timestamp == 0) {
+      throw new IllegalArgumentException(
+          "there is no snapshot at timestamp 0; commit() returns 0 for a read-only transaction,"
+              + " whose snapshot is at its startTimestamp()");
+    }
     requirePast(timestamp);
     return new Snapshot(txns.snapshot(timestamp, timeout), calls);
   }
@@ -222,6 +255,12 @@ public final class Rutile implements AutoCloseable {
     if (timestamp < 0 || timestamp > now) {
       throw new IllegalArgumentException(
           "timestamp " + timestamp + " is not between 0 and the cluster's current one, " + now);
+    }
+    if (timestamp >= CLOCK_TIME_MIN && timestamp < now / CLOCK_TIME_FACTOR) {
+      throw new IllegalArgumentException(
+          "timestamp "
+              + timestamp
+              + " looks like a clock time; a timestamp is milliseconds since the epoch << 18");
     }
   }
 

@@ -1,6 +1,10 @@
 package io.rutile.client;
 
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.txn.Txn;
+import java.time.Duration;
 import java.util.Collection;
 import java.util.Map;
 import java.util.Optional;
@@ -118,19 +122,56 @@ public final class Transaction implements KeyReader, AutoCloseable {
   }
 
   /**
+   * Adds to a counter: a value from {@link Bytes#ofLong}, or an absent key, which counts as 0. This
+   * does not block. The commit locks the key and adds to its latest value, so concurrent increments
+   * queue instead of conflicting, and hold the lock only while they commit.
+   *
+   * <p>Reads in this transaction include the increment. But a transaction that also reads the key
+   * from its snapshot conflicts with other writers of it, as it would after a {@link #put}.
+   *
+   * @throws RejectedException here, from a read or from the commit, if the value is not eight bytes
+   *     long or the sum overflows
+   */
+  public void add(Bytes key, long delta) {
+    try {
+      txn.add(key.array(), delta);
+    } catch (RequestException e) {
+      throw Calls.translate(e);
+    }
+  }
+
+  /**
    * Commits the transaction, which ends whether or not this succeeds. On success its writes are
    * durable, and visible to every transaction that begins afterwards. After any exception except
    * {@link UndeterminedException}, none of them is.
    *
-   * @return the commit timestamp, or 0 if the transaction neither wrote nor locked a key
+   * @return the commit timestamp, or 0 if the transaction neither wrote nor locked a key. Such a
+   *     transaction takes effect at its {@link #startTimestamp}.
    * @throws ConflictException if a concurrent transaction has won
    * @throws KeyExistsException if an {@linkplain #insert inserted} key exists
    * @throws RejectedException if it has exceeded its {@linkplain
    *     TransactionOptions#withReadSetLimit read set limit}
-   * @throws UndeterminedException if the transaction may or may not have committed
+   * @throws UndeterminedException if the transaction may or may not have committed; {@link
+   *     Rutile#outcome} tells which
    */
   public long commit() {
-    return Calls.awaitWrite(txn.commit());
+    return await(txn.commit());
+  }
+
+  void commitAndSettle(Duration timeout) {
+    await(txn.commitAndSettle(timeout));
+  }
+
+  CompletableFuture<Long> commitAndSettleAsync(Duration timeout) {
+    return calls.async(txn.commitAndSettle(timeout));
+  }
+
+  private long await(CompletableFuture<Long> commit) {
+    try {
+      return Futures.await(commit);
+    } catch (RequestException e) {
+      throw Calls.translate(e.kind() == Kind.INTERRUPTED ? txn.onInterrupted(e) : e);
+    }
   }
 
   /** Like {@link #commit}, without blocking. */
@@ -154,5 +195,10 @@ public final class Transaction implements KeyReader, AutoCloseable {
 
   boolean isActive() {
     return txn.isActive();
+  }
+
+  /** Whether its commit was in doubt, and is now known not to have happened. */
+  boolean wasLost() {
+    return txn.wasLost();
   }
 }

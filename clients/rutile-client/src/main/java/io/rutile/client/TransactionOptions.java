@@ -1,5 +1,7 @@
 package io.rutile.client;
 
+import static java.util.Objects.requireNonNullElse;
+
 import io.rutile.client.internal.txn.TxnSettings;
 import java.time.Duration;
 import org.jspecify.annotations.Nullable;
@@ -35,12 +37,14 @@ public final class TransactionOptions {
 
   private record Isolation(boolean serializable, long readSetBytes) {}
 
+  /** A null request timeout is the client's, and a null settle timeout is the request timeout. */
+  private record Timeouts(@Nullable Duration request, Duration retry, @Nullable Duration settle) {}
+
   private final boolean pessimistic;
   private final boolean asyncCommit;
   private final boolean onePhaseCommit;
   private final Duration lockTtl;
-  private final @Nullable Duration timeout;
-  final Duration retryTimeout;
+  private final Timeouts timeouts;
   private final Isolation isolation;
 
   private TransactionOptions(
@@ -48,15 +52,13 @@ public final class TransactionOptions {
       boolean asyncCommit,
       boolean onePhaseCommit,
       Duration lockTtl,
-      @Nullable Duration timeout,
-      Duration retryTimeout,
+      Timeouts timeouts,
       Isolation isolation) {
     this.pessimistic = pessimistic;
     this.asyncCommit = asyncCommit;
     this.onePhaseCommit = onePhaseCommit;
     this.lockTtl = lockTtl;
-    this.timeout = timeout;
-    this.retryTimeout = retryTimeout;
+    this.timeouts = timeouts;
     this.isolation = isolation;
   }
 
@@ -66,8 +68,7 @@ public final class TransactionOptions {
         true,
         true,
         Duration.ofSeconds(3),
-        null,
-        Duration.ofMinutes(1),
+        new Timeouts(null, Duration.ofMinutes(1), null),
         new Isolation(false, 16L << 20));
   }
 
@@ -77,7 +78,7 @@ public final class TransactionOptions {
    */
   public TransactionOptions withAsyncCommit(boolean enabled) {
     return new TransactionOptions(
-        pessimistic, enabled, onePhaseCommit, lockTtl, timeout, retryTimeout, isolation);
+        pessimistic, enabled, onePhaseCommit, lockTtl, timeouts, isolation);
   }
 
   /**
@@ -85,8 +86,7 @@ public final class TransactionOptions {
    * alone. It is on by default.
    */
   public TransactionOptions withOnePhaseCommit(boolean enabled) {
-    return new TransactionOptions(
-        pessimistic, asyncCommit, enabled, lockTtl, timeout, retryTimeout, isolation);
+    return new TransactionOptions(pessimistic, asyncCommit, enabled, lockTtl, timeouts, isolation);
   }
 
   /**
@@ -97,23 +97,32 @@ public final class TransactionOptions {
   public TransactionOptions withLockTtl(Duration ttl) {
     Duration checked = Calls.positive("lock TTL", ttl);
     return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, checked, timeout, retryTimeout, isolation);
+        pessimistic, asyncCommit, onePhaseCommit, checked, timeouts, isolation);
   }
 
   /** Overrides {@link ClientOptions#withTimeout} for this transaction's requests and lock waits. */
   public TransactionOptions withTimeout(Duration limit) {
     Duration checked = Calls.positive("timeout", limit);
-    return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, lockTtl, checked, retryTimeout, isolation);
+    return with(new Timeouts(checked, timeouts.retry(), timeouts.settle()));
   }
 
   /**
-   * Sets for how long {@link Rutile#run} starts new attempts after conflicts; a minute by default.
+   * Sets for how long {@link Rutile#run} starts new attempts after conflicts and lost commits; a
+   * minute by default.
    */
   public TransactionOptions withRetryTimeout(Duration limit) {
     Duration checked = Calls.positive("retry timeout", limit);
-    return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeout, checked, isolation);
+    return with(new Timeouts(timeouts.request(), checked, timeouts.settle()));
+  }
+
+  /**
+   * Sets for how long {@link Rutile#run} tries to find out the outcome of a commit that has timed
+   * out, before it throws {@link UndeterminedException}. The default is the {@linkplain
+   * #withTimeout request timeout}.
+   */
+  public TransactionOptions withSettleTimeout(Duration limit) {
+    Duration checked = Calls.positive("settle timeout", limit);
+    return with(new Timeouts(timeouts.request(), timeouts.retry(), checked));
   }
 
   /**
@@ -139,7 +148,24 @@ public final class TransactionOptions {
 
   private TransactionOptions with(Isolation changed) {
     return new TransactionOptions(
-        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeout, retryTimeout, changed);
+        pessimistic, asyncCommit, onePhaseCommit, lockTtl, timeouts, changed);
+  }
+
+  private TransactionOptions with(Timeouts changed) {
+    return new TransactionOptions(
+        pessimistic, asyncCommit, onePhaseCommit, lockTtl, changed, isolation);
+  }
+
+  Duration retryTimeout() {
+    return timeouts.retry();
+  }
+
+  Duration settleTimeout(Duration clientTimeout) {
+    return requireNonNullElse(timeouts.settle(), requestTimeout(clientTimeout));
+  }
+
+  private Duration requestTimeout(Duration clientTimeout) {
+    return requireNonNullElse(timeouts.request(), clientTimeout);
   }
 
   TxnSettings toSettings(Duration clientTimeout) {
@@ -149,7 +175,7 @@ public final class TransactionOptions {
         onePhaseCommit,
         lockTtl,
         true,
-        timeout != null ? timeout : clientTimeout,
+        requestTimeout(clientTimeout),
         isolation.serializable(),
         isolation.readSetBytes());
   }

@@ -1,17 +1,38 @@
 package io.rutile.client;
 
+import java.util.Optional;
+import org.jspecify.annotations.Nullable;
+
 /**
  * A commit or a raw write may or may not have taken effect: it was sent, and no response came
  * before the timeout or an interrupt. A transaction is still all or nothing.
  *
- * <p>Repeating the work blindly could apply it twice, so {@link Rutile#run} does not. To make a
- * transaction safe to repeat, have it {@linkplain Transaction#insert insert} a key that identifies
- * the request: the repetition then fails with {@link KeyExistsException} if the first one
- * committed.
+ * <p>Repeating the work blindly could apply it twice. For a commit, pass the {@link #token} to
+ * {@link Rutile#outcome} to find out. {@link Rutile#run} throws this only after it has tried that
+ * for its {@linkplain TransactionOptions#withSettleTimeout settle timeout}, or if it is
+ * interrupted.
  */
 public final class UndeterminedException extends RutileClientException {
+  private final @Nullable String token;
+
   /** Creates an exception with a message for a person. */
   public UndeterminedException(String message) {
+    this(message, null);
+  }
+
+  UndeterminedException(String message, @Nullable String token) {
     super(message);
+    this.token = token;
+  }
+
+  /**
+   * Returns the token that identifies the commit for {@link Rutile#outcome}. Every commit has one,
+   * and no raw write does.
+   *
+   * <p>It is URL-safe text that can be stored and used in another process. It contains one of the
+   * transaction's keys and is not signed, so do not accept one from an untrusted source.
+   */
+  public Optional<String> token() {
+    return Optional.ofNullable(token);
   }
 }

@@ -7,6 +7,7 @@ import static java.util.concurrent.CompletableFuture.failedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
@@ -14,6 +15,7 @@ import io.grpc.Status;
 import io.rutile.proto.errorpb.DataIsNotReady;
 import io.rutile.proto.errorpb.Error;
 import io.rutile.proto.errorpb.StaleCommand;
+import io.rutile.proto.kvrpcpb.Action;
 import io.rutile.proto.kvrpcpb.BatchGetResponse;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.GetResponse;
@@ -36,6 +38,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicLong;
 import java.util.stream.IntStream;
+import org.assertj.core.api.ThrowableAssert.ThrowingCallable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
@@ -318,7 +321,7 @@ class RutileTest {
   @Test
   void aDenialIsTypedAndNotRetried() {
     once(breakStream(Status.PERMISSION_DENIED));
-    assertThatThrownBy(() -> db.raw().put(KEY, KEY)).isInstanceOf(PermissionDeniedException.class);
+    assertThatThrownBy(() -> db.raw().get(KEY)).isInstanceOf(PermissionDeniedException.class);
 
     PrewriteResponse.Builder refusal =
         PrewriteResponse.newBuilder().addErrors(KeyError.newBuilder().setAbort(DENIED));
@@ -333,6 +336,124 @@ class RutileTest {
     assertThatThrownBy(db.raw().scan(Range.all())::toList)
         .isInstanceOf(PermissionDeniedException.class);
     assertThat(cluster.received).filteredOn(request -> !request.hasTxnHeartBeat()).hasSize(3);
+  }
+
+  @Test
+  void aDenialThatEndsAStreamSaysNothingAboutTheWritesOnIt() {
+    cluster.script = request -> breakStream(Status.PERMISSION_DENIED);
+
+    assertThatThrownBy(() -> db.raw().put(KEY, KEY))
+        .isInstanceOfSatisfying(UndeterminedException.class, e -> assertThat(e.token()).isEmpty())
+        .hasMessageContaining("PERMISSION_DENIED");
+    assertThatThrownBy(() -> db.update(txn -> txn.put(KEY, KEY)))
+        .isInstanceOfSatisfying(
+            UndeterminedException.class, e -> assertThat(e.token()).isPresent());
+    assertThatThrownBy(() -> db.update(txn -> txn.getForUpdate(KEY)))
+        .isInstanceOf(PermissionDeniedException.class);
+  }
+
+  private String tokenOfACommitInDoubt() {
+    cluster.script = request -> breakStream(Status.PERMISSION_DENIED);
+    return catchThrowableOfType(
+            UndeterminedException.class, () -> db.update(txn -> txn.put(KEY, KEY)))
+        .token()
+        .orElseThrow();
+  }
+
+  @Test
+  void aRollbackProvesNothingIfTheSafePointPassesMeanwhile() {
+    String token = tokenOfACommitInDoubt();
+    Response.Builder rolledBack = Response.newBuilder();
+    rolledBack.getCheckTxnStatusBuilder().setAction(Action.LockNotExistRollback);
+    cluster.script = request -> completedFuture(rolledBack);
+    assertThat(db.outcome(token)).isEmpty();
+
+    cluster.script =
+        request -> {
+          cluster.safePoint = request.getCheckTxnStatus().getLockTs() + 1;
+          return completedFuture(rolledBack);
+        };
+    assertThatThrownBy(() -> db.outcome(token)).isInstanceOf(SnapshotTooOldException.class);
+  }
+
+  @Test
+  void aConflictProvesNothingIfGcMayHaveRemovedTheCommitRecord() {
+    CompletableFuture<Response.Builder> retry = new CompletableFuture<>();
+    cluster.script =
+        request -> {
+          cluster.script = next -> next.hasPrewrite() ? retry : succeed(next);
+          return breakStream(Status.UNAVAILABLE);
+        };
+    Transaction txn = db.begin(TransactionOptions.OPTIMISTIC.withLockTtl(PATIENCE));
+    txn.put(KEY, KEY);
+    CompletableFuture<Long> commit = txn.commitAsync();
+    awaitReceived(2);
+    cluster.safePoint = txn.startTimestamp() + 1;
+    await()
+        .atMost(PATIENCE)
+        .untilAsserted(() ->
+            assertThatThrownBy(() -> txn.get(Bytes.EMPTY))
+                .isInstanceOf(SnapshotTooOldException.class));
+    Response.Builder conflict = Response.newBuilder();
+    conflict.getPrewriteBuilder().addErrorsBuilder().getConflictBuilder().setConflictTs(1);
+    retry.complete(conflict);
+
+    assertThatThrownBy(commit::join).cause().isInstanceOf(UndeterminedException.class);
+  }
+
+  @Test
+  void aTokenKeepsItsFormatAndBelongsToItsCluster() {
+    cluster.script =
+        request -> {
+          Response.Builder committed = Response.newBuilder();
+          committed.getCheckTxnStatusBuilder().setCommitVersion(42);
+          return completedFuture(committed);
+        };
+
+    assertThat(db.outcome("AQAAAAAAAAAH_____wAAAAAAAAApa41Lnj0")).hasValue(42);
+    assertThat(cluster.received)
+        .map(Request::getCheckTxnStatus)
+        .map(check -> check.getPrimaryKey().toStringUtf8() + "@" + check.getLockTs())
+        .containsExactly("k@41");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> db.outcome("AQAAAAAAAAAI_____wAAAAAAAAApa49RBcw"))
+        .withMessageContainingAll("from cluster 8", "uses cluster 7");
+  }
+
+  @Test
+  void aStoreWithTtlsNamesTheSettingThatRulesOutTransactions() {
+    Response.Builder refusal = Response.newBuilder();
+    refusal
+        .getGetBuilder()
+        .getErrorBuilder()
+        .setAbort(
+            "ApiVersionNotMatched { cmd: get, storage_api_version: V1TTL, req_api_version: V1 }");
+    once(completedFuture(refusal));
+
+    assertThatThrownBy(() -> db.snapshot().get(KEY))
+        .isInstanceOf(RejectedException.class)
+        .hasMessageContaining("storage.enable-ttl");
+  }
+
+  /** Like a gateway, the scripted cluster has PD and the stores at the address that was dialed. */
+  @Test
+  void aGatewayThatIsDownIsNotRecommendedAsTheRemedy() {
+    db.raw().get(KEY);
+    cluster.close();
+    Duration brief = Duration.ofMillis(200);
+    List<ThrowingCallable> requests =
+        List.of(
+            () -> db.raw().withTimeout(brief).get(KEY),
+            () -> db.begin(TransactionOptions.OPTIMISTIC.withTimeout(brief)));
+
+    for (ThrowingCallable request : requests) {
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() ->
+              assertThatThrownBy(request)
+                  .hasMessageContaining("check that the gateway")
+                  .hasMessageNotContaining("connect through"));
+    }
   }
 
   @Test

@@ -1,10 +1,13 @@
 package io.rutile.verify.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
+import io.grpc.CallOptions;
+import io.grpc.stub.ClientCalls;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.client.Bytes;
@@ -59,6 +62,15 @@ final class ClientCluster implements AutoCloseable {
   /** Sends a request as another client would. */
   <Q extends MessageLite, A> A send(Bytes key, Rpc<Q, A> rpc, Function<Context, Q> request) {
     return router.send(key.toByteArray(), rpc, request, router.backoff(PATIENCE)).join();
+  }
+
+  /** Delivers a request with the context that it already has, as a late message arrives. */
+  <Q extends MessageLite, A> A resend(Rpc<Q, A> rpc, Q request) {
+    A response =
+        ClientCalls.blockingUnaryCall(
+            channels.channel(node.store.address()), rpc.method(), CallOptions.DEFAULT, request);
+    assertThat(rpc.regionError(response)).isNull();
+    return response;
   }
 
   /** The locks in the region of a key whose keys start with it. */

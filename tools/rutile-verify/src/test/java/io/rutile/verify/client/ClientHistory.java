@@ -8,6 +8,8 @@ import io.rutile.base.clock.Clock;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.TransactionListener;
 import io.rutile.client.UnavailableException;
 import io.rutile.client.UndeterminedException;
 import io.rutile.client.internal.route.Futures;
@@ -54,6 +56,7 @@ final class ClientHistory implements AutoCloseable {
   private final RawWorkload raw;
   private final Random seeds;
   private final TxnWorkload txns;
+  private final TransferWorkload transfers;
   private final Watchers watchers;
   private final Queue<Long> candidates = new ArrayDeque<>();
   private volatile boolean stopping;
@@ -64,8 +67,15 @@ final class ClientHistory implements AutoCloseable {
   ClientHistory(String pdEndpoint, PdClient pd, boolean apiV2, long seed) {
     seeds = new Random(seed);
     raw = new RawWorkload(apiV2, this::probe);
-    ClientOptions options =
-        apiV2 ? ClientCluster.PATIENT.withKeyspace("DEFAULT") : ClientCluster.PATIENT;
+    ClientOptions listening =
+        ClientCluster.PATIENT.withListener(
+            new TransactionListener() {
+              @Override
+              public void onRetry(RutileClientException cause) {
+                probe("retry after " + cause.getClass().getSimpleName());
+              }
+            });
+    ClientOptions options = apiV2 ? listening.withKeyspace("DEFAULT") : listening;
     Random refusals = new Random(seeds.nextLong());
     Executor overloaded =
         task -> {
@@ -79,10 +89,12 @@ final class ClientHistory implements AutoCloseable {
     clients.add(Rutile.connect(pdEndpoint, options.withExecutor(overloaded)));
     long firstTs = clients.getFirst().timestamp();
     txns = new TxnWorkload(firstTs, this::probe);
+    transfers = new TransferWorkload(clients, firstTs, this::probe);
     watchers = new Watchers(clients, firstTs, callbacks, seeds.nextLong());
     for (Rutile db : clients) {
       repeat(random -> txns.transact(db, random));
       repeat(random -> mix(db, random));
+      repeat(transfers::transfer);
     }
     repeat(_ -> collect(pd));
   }
@@ -103,7 +115,7 @@ final class ClientHistory implements AutoCloseable {
   private void collect(PdClient pd) {
     pause(GC_STEP);
     long watchedTs = watchers.checkpoint();
-    candidates.add(txns.oldestStartTs());
+    candidates.add(Math.min(txns.oldestStartTs(), transfers.oldestStartTs()));
     if (candidates.size() <= GC_LAG_STEPS) {
       return;
     }
@@ -177,6 +189,7 @@ final class ClientHistory implements AutoCloseable {
     }
     List<Change> feed = watchers.changes(clients.getFirst().timestamp());
     assertThat(TxnHistory.check(txns.recorded, feed).stream().limit(5).toList()).isEmpty();
+    transfers.check();
     var registers = raw.check();
     assertThat(registers.verdict()).as("%s", registers.culprit()).isEqualTo(Verdict.LINEARIZABLE);
   }

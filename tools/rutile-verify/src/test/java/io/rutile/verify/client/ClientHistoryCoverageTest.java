@@ -8,6 +8,7 @@ import io.rutile.client.KeyReader;
 import io.rutile.client.RawKv;
 import io.rutile.client.Rutile;
 import io.rutile.client.Scan;
+import io.rutile.client.Sequence;
 import io.rutile.client.Snapshot;
 import io.rutile.client.Transaction;
 import io.rutile.client.Watch;
@@ -29,6 +30,7 @@ class ClientHistoryCoverageTest {
                             ClientHistory.class,
                             RawWorkload.class,
                             RecordedTxn.class,
+                            TransferWorkload.class,
                             TxnWorkload.class,
                             Watchers.class)
                         .flatMap(type -> Arrays.stream(type.getNestMembers()))
@@ -45,6 +47,7 @@ class ClientHistoryCoverageTest {
                     Transaction.class,
                     Snapshot.class,
                     Scan.class,
+                    Sequence.class,
                     Watch.class)
                 .flatMap(type -> Arrays.stream(type.getDeclaredMethods()))
                 .filter(method -> Modifier.isPublic(method.getModifiers()))

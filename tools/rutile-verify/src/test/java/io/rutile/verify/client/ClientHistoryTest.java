@@ -19,7 +19,6 @@ import java.util.ArrayList;
 import java.util.Collections;
 import java.util.HashSet;
 import java.util.List;
-import java.util.Map;
 import java.util.Random;
 import java.util.Set;
 import java.util.stream.IntStream;
@@ -56,7 +55,7 @@ class ClientHistoryTest {
     String address = "127.0.0.1:" + FreePorts.next();
     try (FlakyProxy proxy = new FlakyProxy(address, seed);
         ClientCluster cluster =
-            new ClientCluster(directory, settings(address, proxy), ClientCluster.PATIENT);
+            new ClientCluster(directory, proxy.storeSettings(), ClientCluster.PATIENT);
         ClientHistory history =
             new ClientHistory(cluster.node.pd.clientUrl(), cluster.pd, true, seed)) {
       Set<String> splits = new HashSet<>();
@@ -101,7 +100,8 @@ class ClientHistoryTest {
               "RESULT client history fault " + fault + ", leader on store " + victim);
           fault.inject(cluster, victim, history::awaitProgress);
         }
-        history.run(Duration.ZERO, Set.of("SnapshotTooOldException", "swap", "raw batch"));
+        history.run(
+            Duration.ZERO, Set.of("SnapshotTooOldException", "transfer", "swap", "raw batch"));
         history.check();
       }
     } catch (AssertionError | RuntimeException e) {
@@ -122,20 +122,6 @@ class ClientHistoryTest {
     return KeyCodec.encode(key.getBytes(UTF_8));
   }
 
-  private static Map<String, String> settings(String address, FlakyProxy proxy) {
-    return Map.of(
-        "server.addr",
-        address,
-        "server.advertise-addr",
-        proxy.address(),
-        "storage.api-version",
-        "2",
-        "storage.enable-ttl",
-        "true",
-        "gc.enable-compaction-filter",
-        "false");
-  }
-
   private static Set<String> events() {
     Set<String> events =
         new HashSet<>(
@@ -143,6 +129,9 @@ class ClientHistoryTest {
                 "ConflictException",
                 "KeyExistsException",
                 "SnapshotTooOldException",
+                "transfer in doubt, committed",
+                "transfer in doubt, aborted",
+                "retry after UnavailableException",
                 "swap",
                 "TTL",
                 "raw batch"));

@@ -8,6 +8,8 @@ import io.grpc.Context;
 import io.grpc.MethodDescriptor;
 import io.grpc.Server;
 import io.grpc.ServerCallHandler;
+import io.grpc.ServerInterceptor;
+import io.grpc.ServerInterceptors;
 import io.grpc.ServerServiceDefinition;
 import io.grpc.ServiceDescriptor;
 import io.grpc.Status;
@@ -26,6 +28,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;
 import java.net.InetAddress;
 import java.net.InetSocketAddress;
+import java.util.Map;
 import java.util.Random;
 import java.util.concurrent.Executors;
 import java.util.concurrent.ScheduledExecutorService;
@@ -48,12 +51,14 @@ final class FlakyProxy implements AutoCloseable {
 
   private final ScheduledExecutorService thread = Executors.newSingleThreadScheduledExecutor();
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
+  private final String storeAddress;
   private final Random random;
   private final Server server;
   private final Channel store;
   private volatile boolean failing;
 
-  FlakyProxy(String storeAddress, long seed) throws IOException {
+  FlakyProxy(String storeAddress, long seed, ServerInterceptor... interceptors) throws IOException {
+    this.storeAddress = storeAddress;
     random = new Random(seed);
     store = channels.channel(storeAddress);
     server =
@@ -61,14 +66,27 @@ final class FlakyProxy implements AutoCloseable {
             .executor(thread)
             .permitKeepAliveTime(0, TimeUnit.SECONDS)
             .permitKeepAliveWithoutCalls(true)
-            .addService(forwarding(TikvGrpc.getServiceDescriptor()))
+            .addService(
+                ServerInterceptors.intercept(
+                    forwarding(TikvGrpc.getServiceDescriptor()), interceptors))
             .addService(forwarding(ChangeDataGrpc.getServiceDescriptor()))
             .build()
             .start();
   }
 
-  String address() {
-    return "127.0.0.1:" + server.getPort();
+  /** For a store with API V2 behind this proxy, whose GC worker removes all garbage at once. */
+  Map<String, String> storeSettings() {
+    return Map.of(
+        "server.addr",
+        storeAddress,
+        "server.advertise-addr",
+        "127.0.0.1:" + server.getPort(),
+        "storage.api-version",
+        "2",
+        "storage.enable-ttl",
+        "true",
+        "gc.enable-compaction-filter",
+        "false");
   }
 
   void setFailing(boolean on) {

@@ -108,6 +108,10 @@ class KeyspacesTest {
       assertThatThrownBy(() -> without.raw().put(VALUE, VALUE))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("keyspace");
+      assertThatThrownBy(() -> without.update(txn -> txn.put(VALUE, VALUE)))
+          .hasMessageContaining("connect with a keyspace");
+      assertThatThrownBy(without.snapshot().scan(Range.all())::toList)
+          .hasMessageContaining("connect with a keyspace");
     }
   }
 }

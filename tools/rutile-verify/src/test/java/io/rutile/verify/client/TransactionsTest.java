@@ -3,6 +3,7 @@ package io.rutile.verify.client;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
@@ -18,8 +19,11 @@ import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.RejectedException;
 import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.Sequence;
 import io.rutile.client.SnapshotTooOldException;
 import io.rutile.client.Transaction;
+import io.rutile.client.TransactionListener;
 import io.rutile.client.TransactionOptions;
 import io.rutile.client.UnavailableException;
 import io.rutile.client.internal.rpc.Rpc;
@@ -27,22 +31,33 @@ import io.rutile.proto.kvrpcpb.CommitRequest;
 import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.verify.workload.CommitMode;
+import java.io.IOException;
+import java.io.InputStream;
+import java.net.URI;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
+import java.util.Queue;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Function;
 import java.util.stream.IntStream;
+import java.util.stream.LongStream;
+import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
@@ -51,6 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
 
 /** The application client's transactions and snapshots against a real store and PD. */
 @Timeout(180)
@@ -140,7 +156,7 @@ class TransactionsTest {
 
     assertThatThrownBy(
             () -> db.update(OPTIMISTIC.withRetryTimeout(Duration.ofMillis(50)), alwaysLoses))
-        .isInstanceOf(ConflictException.class)
+        .isInstanceOfSatisfying(ConflictException.class, e -> assertThat(e.key()).contains(left))
         .hasMessageContaining("gave up after")
         .hasMessageContaining("write conflict on key \"" + left + '"');
   }
@@ -171,7 +187,7 @@ class TransactionsTest {
         };
 
     assertThatThrownBy(() -> db.update(mode.options(), again))
-        .isInstanceOf(KeyExistsException.class);
+        .isInstanceOfSatisfying(KeyExistsException.class, e -> assertThat(e.key()).contains(right));
     awaitNoLocks();
     assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(right, Bytes.EMPTY));
   }
@@ -270,7 +286,7 @@ class TransactionsTest {
 
       assertThatThrownBy(CompletableFuture.allOf(firstWait, secondWait)::join)
           .cause()
-          .isInstanceOf(ConflictException.class)
+          .isInstanceOfSatisfying(ConflictException.class, e -> assertThat(e.key()).isPresent())
           .hasMessageContaining("deadlock");
     }
   }
@@ -296,7 +312,7 @@ class TransactionsTest {
       writer.put(right, ONE);
 
       assertThatThrownBy(writer::commit)
-          .isInstanceOf(ConflictException.class)
+          .isInstanceOfSatisfying(ConflictException.class, e -> assertThat(e.key()).contains(right))
           .hasMessageContaining("locked by transaction " + holder.startTimestamp());
       assertThat(holder.get(left)).isEmpty();
     }
@@ -430,6 +446,260 @@ class TransactionsTest {
         .hasMessageContaining("too large");
     assertThatThrownBy(() -> db.update(txn -> txn.put(right.concat(megabyte), ONE)))
         .isInstanceOf(RejectedException.class);
+  }
+
+  @Test
+  void theKeySizeLimitIsAsTheErrorStatesIt() {
+    Bytes longest = right.concat(Bytes.of(new byte[7279 - right.size()]));
+    db.update(txn -> txn.put(longest, ONE));
+
+    assertThatThrownBy(() -> db.update(txn -> txn.put(longest.concat(Bytes.of("x")), ONE)))
+        .isInstanceOf(RejectedException.class)
+        .hasMessageContainingAll("storage.max-key-size", "7279 bytes");
+  }
+
+  @Test
+  void aClockTimeOrTheZeroOfAReadOnlyCommitIsNoTimestamp() {
+    long millis = db.timestamp() >> 18;
+    for (long time : List.of(millis / 1000, millis, millis * 1000, millis * 1_000_000)) {
+      assertThatIllegalArgumentException().isThrownBy(() -> db.snapshot(time));
+      assertThatIllegalArgumentException().isThrownBy(() -> db.watch(left, time));
+    }
+    long readOnly = db.begin().commit();
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> db.snapshot(readOnly))
+        .withMessageContaining("startTimestamp()");
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void manyCallersQueueOnOneKey(boolean adds) throws IOException {
+    Recorder recorder = new Recorder();
+    try (Rutile client = cluster.connect(ClientCluster.PATIENT.withListener(recorder));
+        ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      Runnable call =
+          adds
+              ? () -> client.update(OPTIMISTIC.withLockTtl(PATIENCE), txn -> txn.add(left, 1))
+              : () -> client.update(LASTING, txn -> increment(txn, left));
+      long before = lockRequests();
+      IntStream.range(0, 256)
+          .mapToObj(_ -> CompletableFuture.runAsync(call, callers))
+          .toList()
+          .forEach(CompletableFuture::join);
+
+      assertThat(lockRequests() - before).isBetween(256L, 3L * 256);
+    }
+
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(256));
+    assertThat(recorder.events.stream().distinct())
+        .containsExactlyInAnyOrder("waited for " + left, "succeeded after 1");
+  }
+
+  private static long lockRequests() throws IOException {
+    URI metrics = URI.create("http://" + cluster.node.store.statusAddress() + "/metrics");
+    try (InputStream in = metrics.toURL().openStream()) {
+      return new String(in.readAllBytes(), UTF_8)
+          .lines()
+          .filter(
+              line -> line.matches("tikv_grpc_msg_duration_seconds_count.*kv_pessimistic_lock.*"))
+          .mapToLong(line -> (long) Double.parseDouble(line.substring(line.lastIndexOf(' '))))
+          .sum();
+    }
+  }
+
+  @Test
+  void aWaiterForSeveralKeysQueuesForTheContendedOne() {
+    Bytes middle = left.concat(ONE);
+    List<Bytes> keys = List.of(left, middle, left.concat(TWO));
+    try (ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
+      IntStream.range(0, 48)
+          .mapToObj(i -> i % 2 == 0 ? keys : List.of(middle))
+          .map(mine ->
+              CompletableFuture.runAsync(
+                  () -> db.update(LASTING, txn -> mine.forEach(key -> txn.add(key, 1))), callers))
+          .toList()
+          .forEach(CompletableFuture::join);
+    }
+
+    assertThat(db.snapshot().getAll(keys).values())
+        .map(Bytes::toLong)
+        .containsExactly(24L, 48L, 24L);
+  }
+
+  @Test
+  void waitersThatTimeOutNameTheKeyAndLeaveTheQueue() {
+    try (Transaction holder = db.begin(LASTING)) {
+      holder.get(left);
+      List<Transaction> waiters = Stream.generate(() -> db.begin(LASTING)).limit(4).toList();
+      List<CompletableFuture<?>> granted = new ArrayList<>();
+      waiters.forEach(txn -> granted.add(txn.getAsync(left).whenComplete((_, _) -> txn.close())));
+      Transaction hasty = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)));
+
+      assertThatThrownBy(() -> hasty.get(left))
+          .isInstanceOfSatisfying(
+              UnavailableException.class, e -> assertThat(e.key()).contains(left));
+      holder.rollback();
+      granted.forEach(CompletableFuture::join);
+    }
+    db.update(txn -> txn.add(left, 1));
+  }
+
+  /** The lock is lost, another transaction commits, and a late request takes the lock again. */
+  @Test
+  void aLockThatALateRequestHasRetakenProtectsNothing() {
+    try (Transaction txn = db.begin(LASTING)) {
+      increment(txn, left);
+      long forUpdateTs = cluster.locks(left).getFirst().getLockForUpdateTs();
+      PessimisticRollbackRequest.Builder loss =
+          PessimisticRollbackRequest.newBuilder()
+              .addKeys(wire(left))
+              .setStartVersion(txn.startTimestamp())
+              .setForUpdateTs(forUpdateTs);
+      cluster.send(left, Rpc.PESSIMISTIC_ROLLBACK, c -> loss.setContext(c).build());
+      db.update(other -> other.put(left, TWO));
+      PessimisticLockRequest.Builder late =
+          PessimisticLockRequest.newBuilder()
+              .addMutations(Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(wire(left)))
+              .setPrimaryLock(wire(left))
+              .setStartVersion(txn.startTimestamp())
+              .setForUpdateTs(forUpdateTs)
+              .setLockTtl(PATIENCE.toMillis())
+              .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock);
+      cluster.send(left, Rpc.PESSIMISTIC_LOCK, c -> late.setContext(c).build());
+      assertThat(cluster.locks(left)).hasSize(1);
+
+      assertThatThrownBy(txn::commit)
+          .isInstanceOfSatisfying(ConflictException.class, e -> assertThat(e.key()).contains(left));
+    }
+    assertThat(db.snapshot().get(left)).contains(TWO);
+  }
+
+  /** Steps on a counter of 10. Another transaction adds 100 at x, and 0 stands for a conflict. */
+  @ParameterizedTest(name = "pessimistic {0}: {1}")
+  @CsvSource({
+    "false, add x add, 112",
+    "true, add x add, 112",
+    "false, x add lock=111, 111",
+    "true, add x get=111 all=111, 111",
+    "false, add get=11 all=11 scan=11 add scan=12, 12",
+    "false, add get=11 x, 0",
+    "false, all=10 add x, 0",
+    "true, add scan=11 x, 0",
+    "false, add put add get=3, 3",
+    "false, add delete add scan=1, 1",
+    "false, add put, 2"
+  })
+  void anIncrementConflictsOnlyAfterASnapshotRead(boolean pessimistic, String steps, long result) {
+    db.update(txn -> txn.add(left, 10));
+    try (Transaction txn = db.begin(pessimistic ? LASTING : OPTIMISTIC.withLockTtl(PATIENCE))) {
+      for (String step : steps.split(" ", -1)) {
+        String[] parts = step.split("=", -1);
+        Bytes seen = parts.length == 1 ? null : Bytes.ofLong(Long.parseLong(parts[1]));
+        switch (parts[0]) {
+          case "add" -> txn.add(left, 1);
+          case "put" -> txn.put(left, TWO);
+          case "delete" -> txn.delete(left);
+          case "get" -> assertThat(txn.get(left)).contains(seen);
+          case "lock" -> assertThat(txn.getForUpdate(left)).contains(seen);
+          case "all" -> assertThat(txn.getAll(List.of(left, right))).isEqualTo(Map.of(left, seen));
+          case "scan" ->
+              assertThat(txn.scan(Range.prefix(left))).containsExactly(new KeyValue(left, seen));
+          case "x" -> db.update(other -> other.add(left, 100));
+          default -> throw new IllegalArgumentException(step);
+        }
+      }
+      if (result == 0) {
+        assertThatThrownBy(txn::commit).isInstanceOf(ConflictException.class);
+      } else {
+        txn.commit();
+      }
+    }
+
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(result == 0 ? 110 : result));
+    awaitNoLocks();
+  }
+
+  @Test
+  void aNewCounterExistsForItsOwnTransaction() {
+    try (Transaction txn = db.begin()) {
+      txn.add(left, 2);
+      assertThat(txn.getAll(List.of(left))).isEqualTo(Map.of(left, TWO));
+      assertThat(txn.scan(Range.prefix(left)).reverse()).containsExactly(new KeyValue(left, TWO));
+      txn.insert(left, ONE);
+
+      assertThatThrownBy(txn::commit).isInstanceOf(KeyExistsException.class);
+    }
+  }
+
+  @Test
+  void anIncrementThatCannotBeAppliedWritesNothing() {
+    for (Bytes stored : List.of(Bytes.of("7"), Bytes.ofLong(Long.MAX_VALUE))) {
+      db.update(txn -> txn.put(left, stored));
+      Consumer<Transaction> body = txn -> List.of(left, right).forEach(key -> txn.add(key, 1));
+
+      assertThatThrownBy(() -> db.update(LASTING, body))
+          .isInstanceOfSatisfying(RejectedException.class, e -> assertThat(e.key()).contains(left));
+      assertThatThrownBy(db.sequence(left, 1)::next).isInstanceOf(RejectedException.class);
+      assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(left, stored));
+      awaitNoLocks();
+    }
+  }
+
+  @Test
+  void sequencesHandOutEachIdOnceAndInBlocks() {
+    List<Sequence> sequences = List.of(db.sequence(left, 10), db.sequence(left, 25));
+    List<List<CompletableFuture<Long>>> claimed =
+        sequences.stream().map(ids -> Stream.generate(ids::nextAsync).limit(50).toList()).toList();
+
+    assertThat(claimed)
+        .allSatisfy(ids -> assertThat(ids.stream().map(CompletableFuture::join)).isSorted());
+    assertThat(claimed.stream().flatMap(List::stream).map(CompletableFuture::join))
+        .containsExactlyInAnyOrderElementsOf(LongStream.rangeClosed(1, 100).boxed().toList());
+    assertThat(sequences.getFirst().next()).isEqualTo(101);
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(110));
+    assertThatIllegalArgumentException().isThrownBy(() -> db.sequence(left, 0));
+  }
+
+  @Test
+  void theListenerHearsOfRetriesAndCannotFailATransaction() {
+    Recorder recorder = new Recorder();
+    AtomicInteger attempts = new AtomicInteger();
+    try (Rutile client = cluster.connect(ClientCluster.PATIENT.withListener(recorder))) {
+      client.update(txn -> {
+        txn.put(left, ONE);
+        if (attempts.incrementAndGet() == 1) {
+          db.update(other -> other.put(left, TWO));
+        }
+      });
+      assertThat(client.runAsync(_ -> CompletableFuture.failedFuture(new ArithmeticException())))
+          .failsWithin(PATIENCE);
+    }
+
+    assertThat(recorder.events)
+        .containsExactly("retry for " + left, "succeeded after 2", "failed after 1");
+  }
+
+  private static final class Recorder implements TransactionListener {
+    final Queue<String> events = new ConcurrentLinkedQueue<>();
+
+    @Override
+    public void onRetry(RutileClientException cause) {
+      events.add("retry for " + cause.key().orElse(null));
+      throw new IllegalStateException("a bug in the listener");
+    }
+
+    @Override
+    public void onLockWait(Bytes key, Duration wait) {
+      events.add("waited for " + key);
+    }
+
+    @Override
+    public void onFinish(Duration latency, int attempts, boolean succeeded) {
+      events.add(
+          latency.isPositive()
+              ? (succeeded ? "succeeded" : "failed") + " after " + attempts
+              : "no latency");
+    }
   }
 
   @Test

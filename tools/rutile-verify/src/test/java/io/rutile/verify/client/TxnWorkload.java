@@ -14,6 +14,7 @@ import io.rutile.verify.client.RecordedTxn.Outcome;
 import io.rutile.verify.workload.CommitMode;
 import java.time.Duration;
 import java.util.Map;
+import java.util.OptionalLong;
 import java.util.Queue;
 import java.util.Random;
 import java.util.concurrent.ConcurrentHashMap;
@@ -93,13 +94,24 @@ final class TxnWorkload {
     } catch (RuntimeException e) {
       Throwable failure = Futures.unwrap(e);
       switch (failure) {
-        case UndeterminedException _ -> attempts.end(Outcome.UNDETERMINED);
+        case UndeterminedException doubt -> settle(db, doubt, attempts, random);
         case ConflictException _, KeyExistsException _, UnavailableException _ -> {}
         default -> throw e;
       }
       probes.accept(failure.getClass().getSimpleName());
     } finally {
       open.remove(Thread.currentThread());
+    }
+  }
+
+  /** Some transactions stay in doubt, for other clients to resolve. */
+  private static void settle(
+      Rutile db, UndeterminedException doubt, Attempts attempts, Random random) {
+    attempts.end(Outcome.UNDETERMINED);
+    if (random.nextBoolean()) {
+      OptionalLong commitTs = TransferWorkload.outcome(db, doubt, random);
+      attempts.last().commitTs = commitTs.orElse(0);
+      attempts.end(commitTs.isPresent() ? Outcome.COMMITTED : Outcome.NOT_COMMITTED);
     }
   }
 

@@ -79,9 +79,7 @@ final class Attempt<Q extends MessageLite, A> {
     Call<A> call = cluster.transport().send(store, rpc, request);
     cluster.watchdog().watch(nowNanos -> poll(call, nowNanos));
     return call.handle((response, failure) ->
-            failure == null
-                ? onResponse(store, response)
-                : onFailure(address, call.sent(), failure))
+            failure == null ? onResponse(store, response) : onFailure(address, call, failure))
         .thenCompose(Function.identity());
   }
 
@@ -133,11 +131,13 @@ final class Attempt<Q extends MessageLite, A> {
   }
 
   private CompletableFuture<Optional<A>> onFailure(
-      String address, boolean sent, Throwable failure) {
+      String address, Call<A> call, Throwable failure) {
+    boolean sent = call.sent();
     Status status = Status.fromThrowable(failure);
     String reason = "store " + storeId() + " at " + address + ": " + CallFailures.describe(failure);
     Kind refusal = refusalOf(status);
     if (refusal != null) {
+      noteDoubt(call.wasCutOff());
       return failedFuture(backoff.failure(refusal, reason, failure));
     }
     if (!isTransient(status)) {
@@ -149,7 +149,8 @@ final class Attempt<Q extends MessageLite, A> {
     } else {
       router.regions().unreachable(route);
     }
-    String remedy = CallFailures.isUnreachable(failure) ? STORE_REMEDY : "";
+    String remedy =
+        CallFailures.isUnreachable(failure) ? router.cluster().remedy(address, STORE_REMEDY) : "";
     return sent && !WrongServerException.caused(failure)
         ? onUnanswered(reason, failure)
         : Futures.retryAfter(backoff.pauseForLeader(reason + remedy, failure));
@@ -168,7 +169,7 @@ final class Attempt<Q extends MessageLite, A> {
     }
   }
 
-  /** Not null for a status that a store sends instead of doing anything. */
+  /** Not null for a status that another attempt would get too. */
   private static @Nullable Kind refusalOf(Status status) {
     return switch (status.getCode()) {
       case PERMISSION_DENIED, UNAUTHENTICATED -> Kind.PERMISSION_DENIED;

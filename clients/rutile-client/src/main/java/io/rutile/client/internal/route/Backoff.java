@@ -7,6 +7,7 @@ import io.rutile.client.internal.route.RequestException.Kind;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.TimeUnit;
+import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -39,6 +40,9 @@ public final class Backoff {
   private volatile String lastReason = "";
 
   private volatile @Nullable Throwable lastCause;
+
+  /** The user's key whose lock the request last waited for. */
+  private volatile byte @Nullable [] lockedKey;
 
   public Backoff(Cluster cluster, Duration timeout) {
     this(cluster, timeout, null);
@@ -74,6 +78,10 @@ public final class Backoff {
     return pauses + redirects > 0;
   }
 
+  public Duration elapsed() {
+    return Duration.ofNanos(cluster.clock().monotonicNanos() - startNanos);
+  }
+
   long startNanos() {
     return startNanos;
   }
@@ -88,7 +96,9 @@ public final class Backoff {
 
   /** The request's failure, given that its last attempt failed with {@code kind}. */
   public RequestException failure(Kind kind, String message, @Nullable Throwable cause) {
-    return new RequestException(undetermined ? Kind.UNDETERMINED : kind, message, cause);
+    return undetermined
+        ? RequestException.undetermined(kind, message, cause)
+        : new RequestException(kind, message, cause);
   }
 
   RequestException closed() {
@@ -102,11 +112,23 @@ public final class Backoff {
     }
     String reason = lastReason.isEmpty() ? "" : ": " + lastReason;
     return failure(
-        Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause);
+            Kind.TIMEOUT, "timed out after " + timeout.toMillis() + " ms" + reason, lastCause)
+        .withKey(lockedKey);
   }
 
   /** The result of a request to PD, or a timeout at the deadline. */
   <T> CompletableFuture<T> awaitPd(CompletableFuture<T> future) {
+    return await(future, () -> cluster.pdFailure("no response from PD"));
+  }
+
+  /** The same for a place in the queue for the lock of a user's key. */
+  public <T> CompletableFuture<T> awaitLock(
+      CompletableFuture<T> future, String reason, byte[] key) {
+    lockedKey = key;
+    return await(future, () -> reason);
+  }
+
+  private <T> CompletableFuture<T> await(CompletableFuture<T> future, Supplier<String> reason) {
     if (future.isDone()) {
       return future;
     }
@@ -115,7 +137,7 @@ public final class Backoff {
         .watchdog()
         .watch(now -> {
           if (!bounded.isDone() && isOver(now)) {
-            lastReason = cluster.pdFailure("no response from PD");
+            lastReason = reason.get();
             bounded.completeExceptionally(timedOut());
           }
           return bounded.isDone();
@@ -130,6 +152,12 @@ public final class Backoff {
 
   public CompletableFuture<Void> pause(String reason, Throwable cause) {
     return pause(reason, cause, LARGEST_MILLIS);
+  }
+
+  /** A pause for the lock of a user's key, which a timeout then names. */
+  public CompletableFuture<Void> pauseForLock(String reason, byte[] key) {
+    lockedKey = key;
+    return pause(reason);
   }
 
   /** A shorter pause, because the next attempt may find a new leader. */

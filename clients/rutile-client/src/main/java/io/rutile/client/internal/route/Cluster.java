@@ -12,6 +12,7 @@ import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
 import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
+import java.util.List;
 import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
@@ -25,10 +26,15 @@ import java.util.function.Function;
  * use by any thread.
  */
 public final class Cluster {
+  private static final String PD_REMEDY =
+      "; if it is up, connect through `rutile gateway`, or give it --advertise-client-urls that"
+          + " clients can reach";
+
   private final ChannelPool channels;
   private final PdClient pd;
   private final Clock clock;
   private final Transport transport;
+  private final List<String> endpoints;
   private final Watchdog watchdog;
   private final Set<CompletableFuture<?>> background = ConcurrentHashMap.newKeySet();
   private final AtomicLong latestTimestamp = new AtomicLong();
@@ -36,10 +42,15 @@ public final class Cluster {
 
   /** A cluster that is reached by unary calls, and so needs no closing. */
   public Cluster(ChannelPool channels, PdClient pd, Clock clock) {
-    this(channels, pd, clock, new UnaryTransport(channels));
+    this(channels, pd, clock, new UnaryTransport(channels), List.of());
   }
 
-  public Cluster(ChannelPool channels, PdClient pd, Clock clock, Transport transport) {
+  /**
+   * @param endpoints the addresses that the application has given for PD
+   */
+  public Cluster(
+      ChannelPool channels, PdClient pd, Clock clock, Transport transport, List<String> endpoints) {
+    this.endpoints = List.copyOf(endpoints);
     this.channels = channels;
     this.pd = pd;
     this.clock = clock;
@@ -123,11 +134,18 @@ public final class Cluster {
   String pdFailure(String otherwise) {
     return pd.leaderFailure()
         .map(failure ->
-            "cannot reach PD's leader at "
-                + failure
-                + "; if it is up, connect through `rutile gateway`, or give it"
-                + " --advertise-client-urls that clients can reach")
+            "cannot reach PD's leader at " + failure + remedy(failure.split(": ", 2)[0], PD_REMEDY))
         .orElse(otherwise);
+  }
+
+  /**
+   * What to do about an unreachable address. If the application has dialed it itself, it is not
+   * wrongly advertised, and may well be a gateway's already.
+   */
+  String remedy(String address, String ifAdvertised) {
+    return endpoints.contains(ChannelPool.withoutScheme(address))
+        ? "; check that the gateway or PD member at that address is running"
+        : ifAdvertised;
   }
 
   /** Lets {@link #close} wait for work whose caller does not, such as committing secondary keys. */

@@ -67,10 +67,14 @@ public record Keyspace(APIVersion apiVersion, byte[] prefix, boolean encodedBoun
     return key.substring(prefix.length).toByteArray();
   }
 
-  /** A request key as the user would recognize it in an error message. */
+  /** A key from a store's error as the user would recognize it, even if it lacks the prefix. */
+  public byte[] userKey(ByteString key) {
+    return key.startsWith(unsafeWrap(prefix)) ? fromResponse(key) : key.toByteArray();
+  }
+
+  /** The same, quoted for an error message. */
   public String describe(ByteString key) {
-    boolean own = key.startsWith(unsafeWrap(prefix));
-    return '"' + Escaped.of(own ? fromResponse(key) : key.toByteArray()) + '"';
+    return '"' + Escaped.of(userKey(key)) + '"';
   }
 
   /** A request key in the form of region bounds, which is what PD looks up. */

@@ -44,6 +44,11 @@ public final class RequestException extends RutileException {
 
   private final Kind kind;
 
+  // Set before the exception is thrown.
+  private byte @Nullable [] key;
+  private @Nullable String token;
+  private boolean denied;
+
   public RequestException(Kind kind, String message) {
     this(kind, message, null);
   }
@@ -62,10 +67,61 @@ public final class RequestException extends RutileException {
     if (error.startsWith(PD_DOWN)) {
       return new RequestException(Kind.TIMEOUT, "the store cannot reach PD: " + error);
     }
-    boolean wrongApi =
-        error.contains("ApiVersionNotMatched") || error.startsWith("Api version in request");
-    String hint = "; a client needs a keyspace exactly if the stores have storage.api-version = 2";
-    return new RequestException(Kind.REJECTED, wrongApi ? error + hint : error);
+    return new RequestException(Kind.REJECTED, error + hint(error));
+  }
+
+  private static String hint(String error) {
+    if (error.contains("ApiVersionNotMatched") && error.contains("storage_api_version: V1TTL")) {
+      return "; with storage.enable-ttl, an API V1 cluster serves only raw keys. Transactions need"
+          + " a cluster that was created without it, or with storage.api-version = 2";
+    }
+    if (error.contains("ApiVersionNotMatched") || error.startsWith("Api version in request")) {
+      return "; a client needs a keyspace exactly if the stores have storage.api-version = 2";
+    }
+    if (error.contains("InvalidKeyMode") || error.contains("InvalidKeyRangeMode")) {
+      return "; the stores have storage.api-version = 2, so connect with a keyspace, such as"
+          + " DEFAULT";
+    }
+    if (error.startsWith("ttl is not enabled")) {
+      return "; only API V2 allows both TTLs and transactions";
+    }
+    return "";
+  }
+
+  /** The failure of a write that has gone unanswered, and whose last attempt failed this way. */
+  static RequestException undetermined(Kind last, String message, @Nullable Throwable cause) {
+    RequestException failure = new RequestException(Kind.UNDETERMINED, message, cause);
+    failure.denied = last == Kind.PERMISSION_DENIED;
+    return failure;
+  }
+
+  /** This failure, for a request whose effect does not matter because it cannot commit anything. */
+  public RequestException withoutDoubt() {
+    if (kind != Kind.UNDETERMINED) {
+      return this;
+    }
+    Kind definite = denied ? Kind.PERMISSION_DENIED : Kind.TIMEOUT;
+    return new RequestException(definite, String.valueOf(getMessage()), getCause()).withKey(key);
+  }
+
+  /** Names the user's key that caused the failure. */
+  public RequestException withKey(byte @Nullable [] userKey) {
+    key = userKey;
+    return this;
+  }
+
+  /** Adds the token of the commit that is in doubt. */
+  public RequestException withToken(String commitToken) {
+    token = commitToken;
+    return this;
+  }
+
+  public byte @Nullable [] key() {
+    return key;
+  }
+
+  public @Nullable String token() {
+    return token;
   }
 
   static boolean isDenial(String error) {

@@ -162,6 +162,9 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
       failure = failureOfCommands(status);
       closedWith = failure;
       unanswered = new ArrayList<>(inFlight.values());
+      if (failure.getCode() != Status.Code.UNIMPLEMENTED) {
+        unanswered.forEach(Command::markCutOff);
+      }
       unanswered.addAll(queued.values());
       inFlight.clear();
       queued.clear();
@@ -170,8 +173,8 @@ final class BatchStream extends ClientCall.Listener<BatchCommandsResponse> {
   }
 
   /**
-   * A status applies to the stream's commands only if the store refused the stream as a whole. Any
-   * other end says nothing about them, and they may be sent again.
+   * The commands fail for good only if the store refused the stream before it answered any, since a
+   * new stream would fare no better. After any other end they may be sent again.
    */
   private Status failureOfCommands(Status status) {
     Status.Code code = status.getCode();

@@ -9,6 +9,7 @@ import java.util.concurrent.CompletableFuture;
  */
 public abstract class Call<A> extends CompletableFuture<A> {
   private volatile boolean sent;
+  private volatile boolean cutOff;
 
   /** Whether the request was handed to a connection. If a failed call was not, it had no effect. */
   public final boolean sent() {
@@ -17,6 +18,18 @@ public abstract class Call<A> extends CompletableFuture<A> {
 
   final void markSent() {
     sent = true;
+  }
+
+  /**
+   * Whether the request was in flight on a stream that ended. It may then have taken effect even if
+   * its status is a denial, which can end a stream at any time.
+   */
+  public final boolean wasCutOff() {
+    return cutOff;
+  }
+
+  final void markCutOff() {
+    cutOff = true;
   }
 
   final void fail(Status status) {

@@ -1,6 +1,7 @@
 package io.rutile.client.internal.txn;
 
 import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
 import io.rutile.client.internal.route.Backoff;
@@ -15,11 +16,13 @@ import io.rutile.proto.kvrpcpb.CommitRole;
 import io.rutile.proto.kvrpcpb.Context;
 import java.time.Duration;
 import java.util.List;
+import java.util.Objects;
 import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
+import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -29,8 +32,8 @@ import org.slf4j.LoggerFactory;
  * rolled back in the background. Used once; its steps follow one another.
  *
  * <p>A failure is reported by what is known about the outcome. If a request that can decide it went
- * unanswered, the result is UNDETERMINED and the locks stay for readers to resolve. Otherwise the
- * transaction is rolled back.
+ * unanswered, the result is UNDETERMINED, with a token for {@link Outcomes}, and the locks stay
+ * until that or a reader resolves them. Otherwise the transaction is rolled back.
  *
  * <p>A commit ts that a store has chosen is returned only when the TSO has reached it, or the next
  * snapshot could miss the commit. If PD cannot confirm that, the result is UNDETERMINED too. No
@@ -49,6 +52,7 @@ final class Committer {
 
   private final TxnContext txn;
   private final Prewriter prewriter;
+  private final SnapshotReader snapshot;
   private final LongFunction<CompletableFuture<?>> validation;
   private final Consumer<CompletableFuture<?>> background;
 
@@ -58,16 +62,20 @@ final class Committer {
   /** The least commit ts that the locks are known to accept. */
   private long minCommitTs;
 
+  private volatile boolean lost;
+
   /**
    * @param validation fails if the transaction must not commit at a timestamp; 2PC only
    */
   Committer(
       TxnContext txn,
       Prewriter prewriter,
+      SnapshotReader snapshot,
       LongFunction<CompletableFuture<?>> validation,
       Consumer<CompletableFuture<?>> background) {
     this.txn = txn;
     this.prewriter = prewriter;
+    this.snapshot = snapshot;
     this.validation = validation;
     this.background = background;
   }
@@ -76,16 +84,65 @@ final class Committer {
     return prewriter
         .run()
         .thenCompose(done -> decide())
-        .handle((commitTs, failure) -> {
-          if (failure != null) {
-            throw abort(failure);
-          }
+        .exceptionallyCompose(this::abort)
+        .thenApply(commitTs -> {
           if (prewriter.onePcCommitTs() == 0) {
             background.accept(commitSecondaries(commitTs));
           }
           return commitTs;
         })
         .thenCompose(this::awaitVisible);
+  }
+
+  /** A commit that turns out not to have happened fails with TIMEOUT, and {@link #wasLost}. */
+  CompletableFuture<Long> commitAndSettle(Duration timeout) {
+    return commit()
+        .exceptionallyCompose(failure ->
+            RequestException.is(failure, Kind.UNDETERMINED)
+                ? settle(Futures.unwrap(failure), timeout)
+                : failedFuture(failure));
+  }
+
+  boolean wasLost() {
+    return lost;
+  }
+
+  private CompletableFuture<Long> settle(Throwable doubt, Duration timeout) {
+    return txn.txns()
+        .outcomes()
+        .settle(token(), txn.router().backoff(timeout))
+        .handle((commitTs, failure) -> {
+          if (failure != null) {
+            String reason = "; settling it failed: " + Futures.unwrap(failure).getMessage();
+            throw undetermined(doubt.getMessage() + reason, doubt.getCause());
+          }
+          if (commitTs != 0) {
+            background.accept(commitSecondaries(commitTs));
+            return commitTs;
+          }
+          lost = true;
+          background.accept(rollBack());
+          Throwable cause = Objects.requireNonNullElse(doubt.getCause(), doubt);
+          throw new RequestException(
+              Kind.TIMEOUT,
+              "transaction " + txn.startTs() + " did not commit: " + cause.getMessage(),
+              cause);
+        });
+  }
+
+  private CommitToken token() {
+    return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
+  }
+
+  /** Safe for use by any thread. */
+  RequestException undetermined(Throwable cause) {
+    return undetermined(
+        "transaction " + txn.startTs() + " may or may not have committed: " + cause.getMessage(),
+        cause);
+  }
+
+  private RequestException undetermined(String message, @Nullable Throwable cause) {
+    return new RequestException(Kind.UNDETERMINED, message, cause).withToken(token().encode());
   }
 
   private CompletableFuture<Long> awaitVisible(long commitTs) {
@@ -97,8 +154,7 @@ final class Committer {
         .handle((reached, failure) -> {
           if (failure != null) {
             Throwable cause = Futures.unwrap(failure);
-            throw new RequestException(
-                Kind.UNDETERMINED,
+            throw undetermined(
                 "transaction "
                     + txn.startTs()
                     + " committed at "
@@ -201,17 +257,23 @@ final class Committer {
     });
   }
 
-  /** Rolls back if the transaction cannot have committed, and returns what to report. */
-  private RuntimeException abort(Throwable failure) {
-    // With these it is certain that some key is not committed and never will be.
-    boolean refused = RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS);
-    if ((primaryInDoubt || prewriter.inDoubt()) && !refused) {
-      Throwable cause = Futures.unwrap(failure);
-      return new RequestException(
-          Kind.UNDETERMINED,
-          "transaction " + txn.startTs() + " may or may not have committed: " + cause.getMessage(),
-          cause);
+  /** Rolls back if the transaction cannot have committed, and fails with what to report. */
+  private CompletableFuture<Long> abort(Throwable failure) {
+    if (!primaryInDoubt && !prewriter.inDoubt()) {
+      return failedFuture(giveUp(failure));
     }
+    if (!RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {
+      return failedFuture(undetermined(Futures.unwrap(failure)));
+    }
+    // Some key is not committed and never will be, unless GC has removed its commit record.
+    return snapshot
+        .checkSafePoint()
+        .handle((recent, unproven) -> {
+          throw unproven == null ? giveUp(failure) : undetermined(Futures.unwrap(unproven));
+        });
+  }
+
+  private RuntimeException giveUp(Throwable failure) {
     if (prewriter.mayHoldLocks()) {
       background.accept(rollBack());
     }
@@ -221,9 +283,8 @@ final class Committer {
   /** A request that cannot commit the transaction leaves no doubt, even if it went unanswered. */
   static RuntimeException notCommitted(Throwable failure) {
     Throwable cause = Futures.unwrap(failure);
-    if (RequestException.is(cause, Kind.UNDETERMINED)) {
-      return new RequestException(
-          Kind.TIMEOUT, String.valueOf(cause.getMessage()), cause.getCause());
+    if (cause instanceof RequestException request) {
+      return request.withoutDoubt();
     }
     return cause instanceof RuntimeException known ? known : new CompletionException(cause);
   }

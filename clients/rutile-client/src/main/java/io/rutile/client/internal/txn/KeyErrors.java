@@ -11,9 +11,19 @@ import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.kvrpcpb.WriteConflict;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+import org.jspecify.annotations.Nullable;
 
 /** What a store's key error means to the caller. */
 final class KeyErrors {
+  private static final Pattern KEY_TOO_LARGE =
+      Pattern.compile("KeyTooLarge \\{ size: \\d+, limit: (\\d{1,9}) }");
+
+  /** How Rutile's stores name the key of a lock that is lost. */
+  private static final Pattern HEX_KEY = Pattern.compile("key: ((?:\\p{XDigit}{2})*+),");
+
   private KeyErrors() {}
 
   static boolean isSet(KeyError error) {
@@ -62,9 +72,21 @@ final class KeyErrors {
         + lock.getLockVersion();
   }
 
+  /** The key that another transaction holds or has just written, if that is the error. */
+  static Optional<ByteString> contendedKey(KeyError error) {
+    if (error.hasLocked()) {
+      return Optional.of(error.getLocked().getKey());
+    }
+    if (error.hasDeadlock()) {
+      return Optional.of(error.getDeadlock().getLockKey());
+    }
+    return error.hasConflict() ? Optional.of(error.getConflict().getKey()) : Optional.empty();
+  }
+
   static RequestException alreadyExists(ByteString key, Keyspace keyspace) {
     return new RequestException(
-        Kind.ALREADY_EXISTS, "key already exists: " + keyspace.describe(key));
+            Kind.ALREADY_EXISTS, "key already exists: " + keyspace.describe(key))
+        .withKey(keyspace.userKey(key));
   }
 
   /** Whether other transactions have taken this one for dead and removed its locks. */
@@ -81,20 +103,22 @@ final class KeyErrors {
     if (error.hasConflict()) {
       WriteConflict conflict = error.getConflict();
       return conflict(
-          "write conflict on key "
-              + keyspace.describe(conflict.getKey())
-              + " with transaction "
-              + Long.toUnsignedString(conflict.getConflictTs()));
+              "write conflict on key "
+                  + keyspace.describe(conflict.getKey())
+                  + " with transaction "
+                  + Long.toUnsignedString(conflict.getConflictTs()))
+          .withKey(keyspace.userKey(conflict.getKey()));
     }
     if (error.hasDeadlock()) {
       Deadlock deadlock = error.getDeadlock();
       return new RequestException(
-          Kind.DEADLOCK,
-          "deadlock: key "
-              + keyspace.describe(deadlock.getLockKey())
-              + " is locked by transaction "
-              + deadlock.getLockTs()
-              + ", which waits for this one");
+              Kind.DEADLOCK,
+              "deadlock: key "
+                  + keyspace.describe(deadlock.getLockKey())
+                  + " is locked by transaction "
+                  + deadlock.getLockTs()
+                  + ", which waits for this one")
+          .withKey(keyspace.userKey(deadlock.getLockKey()));
     }
     if (error.hasAlreadyExist()) {
       return alreadyExists(error.getAlreadyExist().getKey(), keyspace);
@@ -102,14 +126,41 @@ final class KeyErrors {
     if (error.getAbort().contains("is below the GC safe point")) {
       return new RequestException(Kind.SNAPSHOT_TOO_OLD, error.getAbort());
     }
-    if (error.getAbort().contains("PessimisticLockNotFound")) {
-      return conflict("a pessimistic lock expired or was lost in a failover");
+    if (isLockLost(error)) {
+      return conflict("a pessimistic lock expired or was lost in a failover")
+          .withKey(keyInText(error.getAbort(), keyspace));
+    }
+    Matcher tooLarge = KEY_TOO_LARGE.matcher(error.getAbort());
+    if (tooLarge.find()) {
+      return keyTooLarge(Integer.parseInt(tooLarge.group(1)), keyspace);
     }
     if (!error.getRetryable().isEmpty()) {
       return conflict(error.getRetryable());
     }
     return RequestException.refusal(
         error.getAbort().isEmpty() ? error.toString() : error.getAbort());
+  }
+
+  private static byte @Nullable [] keyInText(String abort, Keyspace keyspace) {
+    Matcher key = HEX_KEY.matcher(abort);
+    return key.find() ? keyspace.userKey(ByteString.fromHex(key.group(1))) : null;
+  }
+
+  /** The store measures a key after encoding, which turns each 8 bytes into 9, and adds a group. */
+  private static RequestException keyTooLarge(int limit, Keyspace keyspace) {
+    int longest = limit / 9 * 8 - 1 - keyspace.prefix().length;
+    return new RequestException(
+        Kind.REJECTED,
+        "key is too large: storage.max-key-size = "
+            + limit
+            + " allows transactional keys of up to "
+            + Math.max(0, longest)
+            + " bytes");
+  }
+
+  /** Whether a prewrite did not find the pessimistic lock that the transaction had taken. */
+  static boolean isLockLost(KeyError error) {
+    return error.getAbort().contains("PessimisticLockNotFound");
   }
 
   /** Whether a prewrite found another pessimistic lock in place of the transaction's own. */

@@ -80,7 +80,9 @@ public final class LockResolver {
   CompletableFuture<Void> waitFor(List<LockInfo> alive, Backoff backoff) {
     return alive.isEmpty()
         ? completedFuture(null)
-        : backoff.pause(KeyErrors.describe(alive.get(0), router.keyspace()));
+        : backoff.pauseForLock(
+            KeyErrors.describe(alive.get(0), router.keyspace()),
+            router.keyspace().userKey(alive.get(0).getKey()));
   }
 
   /** Lets this client's next transactions pass the locks of one that it is still committing. */

@@ -8,6 +8,7 @@ import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.ScanSpec;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Map;
 import java.util.NavigableMap;
 import java.util.Optional;
 import java.util.TreeMap;
@@ -24,34 +25,48 @@ final class OverlayCursor implements Cursor {
   /** The writes that the scan has not passed yet, in its direction. An empty value is a delete. */
   private final NavigableMap<byte[], Optional<byte[]>> own;
 
+  /** By key. In {@code own}, each has the value that results if nothing is stored. */
+  private final Map<byte[], Long> increments;
+
   private long remaining;
 
-  private OverlayCursor(Cursor stored, NavigableMap<byte[], Optional<byte[]>> own, ScanSpec spec) {
+  private OverlayCursor(
+      Cursor stored,
+      NavigableMap<byte[], Optional<byte[]>> own,
+      Map<byte[], Long> increments,
+      ScanSpec spec) {
     this.stored = stored;
     this.own = own;
+    this.increments = increments;
     this.keysOnly = spec.keysOnly();
     this.remaining = spec.limit();
   }
 
-  static Cursor of(
-      SnapshotReader snapshot, NavigableMap<byte[], Optional<byte[]>> writes, ScanSpec spec) {
+  static Cursor of(SnapshotReader snapshot, WriteBuffer buffer, ScanSpec spec) {
     if (spec.isEmpty()) {
       return snapshot.scan(spec);
     }
-    NavigableMap<byte[], Optional<byte[]>> inRange =
-        spec.end().length == 0
-            ? writes.tailMap(spec.start(), true)
-            : writes.subMap(spec.start(), true, spec.end(), false);
+    NavigableMap<byte[], Long> increments = copyOfRange(buffer.increments(), spec);
+    NavigableMap<byte[], Optional<byte[]>> inRange = copyOfRange(buffer.writes(), spec);
+    increments.forEach(
+        (key, delta) -> inRange.put(key, Optional.of(Counters.plus(key, Optional.empty(), delta))));
     if (inRange.isEmpty()) {
       return snapshot.scan(spec);
     }
     // Each delete can hide one stored entry.
     long deletes = inRange.values().stream().filter(Optional::isEmpty).count();
     long limit = Math.min(spec.limit(), Long.MAX_VALUE - deletes) + deletes;
-    return new OverlayCursor(
-        snapshot.scan(spec.withLimit(limit)),
-        new TreeMap<>(spec.reverse() ? inRange.descendingMap() : inRange),
-        spec);
+    return new OverlayCursor(snapshot.scan(spec.withLimit(limit)), inRange, increments, spec);
+  }
+
+  /** In the direction of the scan. */
+  private static <V> NavigableMap<byte[], V> copyOfRange(
+      NavigableMap<byte[], V> all, ScanSpec spec) {
+    NavigableMap<byte[], V> inRange =
+        spec.end().length == 0
+            ? all.tailMap(spec.start(), true)
+            : all.subMap(spec.start(), true, spec.end(), false);
+    return new TreeMap<>(spec.reverse() ? inRange.descendingMap() : inRange);
   }
 
   @Override
@@ -73,7 +88,15 @@ final class OverlayCursor implements Cursor {
         page.isEmpty() ? own : own.headMap(page.get(page.size() - 1).key(), true);
     NavigableMap<byte[], Optional<byte[]>> all = new TreeMap<>(covered);
     covered.clear();
-    page.forEach(entry -> all.putIfAbsent(entry.key(), Optional.of(entry.value())));
+    for (Entry entry : page) {
+      Optional<byte[]> value = Optional.of(entry.value());
+      Long delta = keysOnly ? null : increments.get(entry.key());
+      if (delta == null) {
+        all.putIfAbsent(entry.key(), value);
+      } else {
+        all.put(entry.key(), Optional.of(Counters.plus(entry.key(), value, delta)));
+      }
+    }
     List<Entry> merged = new ArrayList<>();
     all.forEach((key, value) -> {
       if (value.isPresent() && merged.size() < remaining) {

@@ -1,9 +1,12 @@
 package io.rutile.client.internal.txn;
 
+import static io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeForceLock;
+import static io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode.WakeUpModeNormal;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Fanout;
 import io.rutile.client.internal.route.Route;
@@ -12,6 +15,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockKeyResult;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
 import java.util.Collection;
@@ -31,6 +35,11 @@ import org.jspecify.annotations.Nullable;
  * first key that is locked becomes the primary. A key is locked only once: if a failover has lost
  * its lock, locking it again could hide another transaction's write.
  *
+ * <p>Locking is fair. A request for one key waits at the store, which hands the lock to the oldest
+ * waiter together with the latest value (ForceLock). A request for several keys cannot do that, so
+ * it is split around any key that it finds contended. A late duplicate of a ForceLock request can
+ * retake a lost lock over a newer version, so the prewrite states each lock's for_update_ts.
+ *
  * <p>Operations run one after another in the order of their calls, so only one touches the state at
  * a time.
  */
@@ -45,12 +54,16 @@ final class PessimisticLocks {
   private final Heartbeat heartbeat;
   private final Map<ByteString, Optional<ByteString>> held = new HashMap<>();
 
+  /** The for_update_ts of each held lock. */
+  private final Map<ByteString, Long> lockedAt = new HashMap<>();
+
   /** Keys whose request went unanswered, and which may be locked all the same. */
   private final Set<ByteString> maybeHeld = new HashSet<>();
 
   private @Nullable ByteString primary;
   private long forUpdateTs;
   private long requestNanos;
+  private boolean mayLockLate;
 
   /** Completes, always normally, after the latest operation. Guarded by {@code this}. */
   private CompletableFuture<?> tail = completedFuture(null);
@@ -72,6 +85,16 @@ final class PessimisticLocks {
     return held;
   }
 
+  /** The for_update_ts of a key's lock; null if it is not held. */
+  @Nullable Long lockedAt(ByteString key) {
+    return lockedAt.get(key);
+  }
+
+  /** Whether a lock request went unanswered, and so may still arrive. */
+  boolean mayLockLate() {
+    return mayLockLate;
+  }
+
   @Nullable ByteString primary() {
     return primary;
   }
@@ -86,15 +109,30 @@ final class PessimisticLocks {
     List<ByteString> missing =
         keys.stream().filter(key -> !held.containsKey(key)).distinct().sorted(ORDER).toList();
     Backoff backoff = txn.backoff();
-    return Fanout.ofKeys(txn.router())
-        .sequential()
-        .run(missing, backoff, this::lock)
+    return lockInOrder(missing, backoff)
+        .whenComplete((done, failure) -> mayLockLate |= backoff.undetermined())
         .exceptionallyCompose(failure -> {
           if (backoff.undetermined()) {
             maybeHeld.addAll(missing);
           }
           return failedFuture(Committer.notCommitted(failure));
         });
+  }
+
+  private CompletableFuture<Void> lockInOrder(List<ByteString> keys, Backoff backoff) {
+    return Fanout.ofKeys(txn.router()).sequential().run(keys, backoff, this::lockBatch);
+  }
+
+  private CompletableFuture<Boolean> lockBatch(
+      Route route, List<ByteString> keys, Backoff backoff) {
+    if (keys.size() > 1 || !held.isEmpty()) {
+      return lock(route, keys, backoff);
+    }
+    return txn.txns()
+        .lockQueues()
+        .admit(
+            keys.get(0), backoff, () -> Fanout.ofKeys(txn.router()).run(keys, backoff, this::lock))
+        .thenApply(done -> true);
   }
 
   private CompletableFuture<Boolean> lock(Route route, List<ByteString> keys, Backoff backoff) {
@@ -123,6 +161,7 @@ final class PessimisticLocks {
             .setIsFirstLock(held.isEmpty() && keys.size() == 1)
             // Half of what is left, so that a timeout can name the lock's owner.
             .setWaitTimeout(Math.max(1, Math.min(WAIT_MILLIS, backoff.remainingMillis() / 2)))
+            .setWakeUpMode(keys.size() == 1 ? WakeUpModeForceLock : WakeUpModeNormal)
             .setReturnValues(true)
             // The prewrite inherits this, and a validator's locks must not be pushed.
             .setMinCommitTs(txn.settings().serializable() ? 0 : forUpdateTs + 1);
@@ -134,27 +173,63 @@ final class PessimisticLocks {
   private CompletableFuture<Boolean> onResponse(
       List<ByteString> keys, PessimisticLockResponse response, Backoff backoff) {
     if (response.getErrorsCount() == 0) {
-      for (int i = 0; i < keys.size(); i++) {
-        held.put(
-            keys.get(i),
-            response.getNotFounds(i) ? Optional.empty() : Optional.of(response.getValues(i)));
-      }
-      if (primary == null) {
-        primary = keys.get(0);
-        heartbeat.start(primary, requestNanos);
-      }
+      onLocked(keys, response);
       return completedFuture(true);
     }
     KeyError error = response.getErrors(0);
+    int contended = KeyErrors.contendedKey(error).map(keys::indexOf).orElse(-1);
+    if (contended >= 0) {
+      txn.txns().lockQueues().reportWait(keys.get(contended), requestNanos);
+    }
+    return clearWay(response.getErrorsList(), backoff)
+        .thenCompose(due ->
+            keys.size() > 1 && contended >= 0
+                ? lockAround(keys, contended, backoff).thenApply(done -> true)
+                : completedFuture(false));
+  }
+
+  private void onLocked(List<ByteString> keys, PessimisticLockResponse response) {
+    if (response.getResultsCount() > 0) {
+      PessimisticLockKeyResult result = response.getResults(0);
+      forUpdateTs = Math.max(forUpdateTs, result.getLockedWithConflictTs());
+      hold(keys.get(0), result.getExistence(), result.getValue());
+    } else {
+      for (int i = 0; i < keys.size(); i++) {
+        hold(keys.get(i), !response.getNotFounds(i), response.getValues(i));
+      }
+    }
+    if (primary == null) {
+      primary = keys.get(0);
+      heartbeat.start(primary, requestNanos);
+    }
+    if (response.getExecDetailsV2().getWriteDetail().getPessimisticLockWaitNanos() > 0) {
+      txn.txns().lockQueues().reportWait(keys.get(0), requestNanos);
+    }
+  }
+
+  private void hold(ByteString key, boolean exists, ByteString value) {
+    held.put(key, exists ? Optional.of(value) : Optional.empty());
+    lockedAt.put(key, forUpdateTs);
+  }
+
+  /** Completes when a refused request is worth repeating, and fails if it never will be. */
+  private CompletableFuture<Void> clearWay(List<KeyError> errors, Backoff backoff) {
+    KeyError error = errors.get(0);
     if (error.hasConflict() && !KeyErrors.isRolledBack(error)) {
       // Another transaction has committed meanwhile: lock its version instead.
       forUpdateTs = Math.max(forUpdateTs, error.getConflict().getConflictCommitTs());
-      return completedFuture(false);
+      return completedFuture(null);
     }
     return txn.resolver()
-        .resolveForWrite(response.getErrorsList(), backoff)
-        .thenCompose(alive -> txn.resolver().waitFor(alive, backoff))
-        .thenApply(again -> false);
+        .resolveForWrite(errors, backoff)
+        .thenCompose(alive -> txn.resolver().waitFor(alive, backoff));
+  }
+
+  private CompletableFuture<Void> lockAround(
+      List<ByteString> keys, int contended, Backoff backoff) {
+    return lockInOrder(keys.subList(0, contended), backoff)
+        .thenCompose(done -> lockInOrder(keys.subList(contended, contended + 1), backoff))
+        .thenCompose(done -> lockInOrder(keys.subList(contended + 1, keys.size()), backoff));
   }
 
   /**
@@ -171,9 +246,10 @@ final class PessimisticLocks {
     return release(maybeHeld, backoff);
   }
 
+  /** A lock that was granted without a response can have any for_update_ts. */
   private CompletableFuture<Void> release(Set<ByteString> keys, Backoff backoff) {
     return txn.resolver()
         .releasePessimistic(
-            keys.stream().sorted(ORDER).toList(), txn.startTs(), forUpdateTs, backoff);
+            keys.stream().sorted(ORDER).toList(), txn.startTs(), TimeStamp.MAX, backoff);
   }
 }

@@ -209,6 +209,13 @@ final class Prewriter {
       if (async && mutation.getKey().equals(primary)) {
         keys().stream().filter(key -> !key.equals(primary)).forEach(request::addSecondaries);
       }
+      Long lockedAt = locks.lockedAt(mutation.getKey());
+      if (lockedAt != null) {
+        request
+            .addForUpdateTsConstraintsBuilder()
+            .setIndex(request.getPessimisticActionsCount())
+            .setExpectedForUpdateTs(lockedAt);
+      }
       if (locks.forUpdateTs() != 0) {
         request.addPessimisticActions(
             protectedByLocks.contains(mutation.getKey())
@@ -250,8 +257,7 @@ final class Prewriter {
    */
   private CompletableFuture<Boolean> onKeyErrors(
       List<KeyError> errors, List<Mutation> batch, Backoff backoff) {
-    if (backoff.undetermined() && inDoubt() && errors.stream().anyMatch(KeyErrors::isLockTaken)) {
-      // The other lock may go too. The earlier attempt would then amend ours, and commit.
+    if (backoff.undetermined() && inDoubt() && errors.stream().anyMatch(this::mayRegainLock)) {
       throw new RequestException(
           Kind.UNDETERMINED, "a pessimistic lock was lost while a prewrite was in flight");
     }
@@ -264,11 +270,20 @@ final class Prewriter {
                 lock.getLockVersion() < txn.startTs() && !LockResolver.isPessimistic(lock);
             if (holdsLocks && !mayWait && !backoff.undetermined()) {
               throw new RequestException(
-                  Kind.CONFLICT, KeyErrors.describe(lock, txn.router().keyspace()));
+                      Kind.CONFLICT, KeyErrors.describe(lock, txn.router().keyspace()))
+                  .withKey(txn.router().keyspace().userKey(lock.getKey()));
             }
           }
           return txn.resolver().waitFor(alive, backoff);
         })
         .thenApply(again -> false);
+  }
+
+  /**
+   * Whether an earlier prewrite that is still in flight could succeed after this refusal. It amends
+   * the lost lock if the one in its place goes too, and trusts one that a late request takes again.
+   */
+  private boolean mayRegainLock(KeyError error) {
+    return KeyErrors.isLockTaken(error) || (KeyErrors.isLockLost(error) && locks.mayLockLate());
   }
 }

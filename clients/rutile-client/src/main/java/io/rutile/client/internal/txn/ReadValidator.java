@@ -178,6 +178,7 @@ final class ReadValidator {
     WriteConflict conflict = error.getConflict();
     if (conflict.getConflictCommitTs() != 0) {
       throw conflict(
+          conflict.getKey(),
           "key "
               + router.keyspace().describe(conflict.getKey())
               + " was written or locked at "
@@ -214,14 +215,15 @@ final class ReadValidator {
   private CompletableFuture<Void> waitOrGiveWay(List<LockInfo> alive, Backoff backoff) {
     for (LockInfo lock : alive) {
       if (lock.getLockVersion() > txn.startTs() || txn.nowNanos() - waitUntilNanos > 0) {
-        throw conflict(KeyErrors.describe(lock, router.keyspace()));
+        throw conflict(lock.getKey(), KeyErrors.describe(lock, router.keyspace()));
       }
     }
     return txn.resolver().waitFor(alive, backoff);
   }
 
-  private RequestException conflict(String cause) {
+  private RequestException conflict(ByteString key, String cause) {
     return new RequestException(
-        Kind.CONFLICT, "read conflict in transaction " + txn.startTs() + ": " + cause);
+            Kind.CONFLICT, "read conflict in transaction " + txn.startTs() + ": " + cause)
+        .withKey(router.keyspace().userKey(key));
   }
 }

@@ -4,12 +4,16 @@ import static java.util.Objects.requireNonNull;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.internal.route.Cursor;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.route.ScanSpec;
 import io.rutile.proto.kvrpcpb.Mutation;
+import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Collection;
 import java.util.HashSet;
@@ -20,6 +24,7 @@ import java.util.Optional;
 import java.util.Set;
 import java.util.TreeMap;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -33,11 +38,14 @@ import org.jspecify.annotations.Nullable;
  * never hides a conflict. A pessimistic transaction that has not scanned has seen nothing of its
  * snapshot: it locks its blind writes just before it commits, and needs no check.
  *
+ * <p>An increment is buffered as a delta, and its key is locked just before the commit. A read of
+ * that key adds the delta to what it finds, and is otherwise a read like any other.
+ *
  * <p>A serializable transaction also validates the snapshot reads of keys that it does not write,
  * so that all its reads hold at its commit ts.
  *
  * <p>Safe for use by any thread. The state, the buffer and the reads are guarded by {@code this};
- * the last two do not change once the transaction has left {@code ACTIVE}.
+ * once the transaction has left {@code ACTIVE}, only its commit changes the last two.
  */
 public final class Txn {
   private enum State {
@@ -69,6 +77,11 @@ public final class Txn {
   private WriteBuffer buffer;
   private State state = State.ACTIVE;
   private @Nullable Throwable commitFailure;
+
+  /** Null until the commit may send its first prewrite. */
+  private @Nullable Committer committer;
+
+  private boolean interrupted;
   private volatile CompletableFuture<?> cleanup = completedFuture(null);
 
   Txn(TxnContext txn, SnapshotReader snapshot) {
@@ -105,7 +118,15 @@ public final class Txn {
     if (isActive()) {
       onRead(key);
     }
-    return snapshot.get(key);
+    return withIncrement(key, snapshot.get(key));
+  }
+
+  private CompletableFuture<Optional<byte[]>> withIncrement(
+      byte[] key, CompletableFuture<Optional<byte[]>> stored) {
+    Long delta = buffer.increments().get(key);
+    return delta == null
+        ? stored
+        : stored.thenApply(value -> Optional.of(Counters.plus(key, value, delta)));
   }
 
   private void onRead(byte[] key) {
@@ -125,10 +146,15 @@ public final class Txn {
   public synchronized CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
     List<Entry> found = new ArrayList<>();
     List<byte[]> unwritten = new ArrayList<>();
+    Map<byte[], Long> increments = new TreeMap<>(Bytes.ORDER);
     for (byte[] key : keys) {
       Optional<byte[]> own = buffer.writes().get(key);
       if (own == null) {
         unwritten.add(key);
+        Long delta = buffer.increments().get(key);
+        if (delta != null) {
+          increments.put(key, delta);
+        }
       } else {
         own.ifPresent(value -> found.add(new Entry(key, value)));
       }
@@ -138,7 +164,7 @@ public final class Txn {
     }
     return (txn.settings().pessimistic() ? lock(unwritten, false) : snapshot.getAll(unwritten))
         .thenApply(stored -> {
-          found.addAll(stored);
+          found.addAll(increments.isEmpty() ? stored : Counters.plus(stored, increments));
           return found;
         });
   }
@@ -146,8 +172,11 @@ public final class Txn {
   /** Locks a key, and yields this transaction's own write or else the latest committed value. */
   public synchronized CompletableFuture<Optional<byte[]>> getForUpdate(byte[] key) {
     Optional<byte[]> own = buffer.writes().get(key);
-    return lock(List.of(key), own != null)
-        .thenApply(latest -> own != null ? own : latest.stream().findFirst().map(Entry::value));
+    return withIncrement(
+        key,
+        lock(List.of(key), own != null)
+            .thenApply(
+                latest -> own != null ? own : latest.stream().findFirst().map(Entry::value)));
   }
 
   private CompletableFuture<List<Entry>> lock(List<byte[]> keys, boolean written) {
@@ -176,7 +205,7 @@ public final class Txn {
     if (isActive()) {
       reads.add(spec);
     }
-    Cursor cursor = OverlayCursor.of(snapshot, buffer.writes(), spec);
+    Cursor cursor = OverlayCursor.of(snapshot, buffer, spec);
     return readSet == null ? cursor : new TrackedCursor(cursor, spec, this::onScanned);
   }
 
@@ -196,6 +225,12 @@ public final class Txn {
     buffer.insert(key, value);
   }
 
+  /** Adds to a counter, which is read and locked at the commit. */
+  public synchronized void add(byte[] key, long delta) {
+    checkActive();
+    buffer.add(key, delta);
+  }
+
   /** A copy of the buffered writes; an empty value is a delete. */
   public synchronized Map<byte[], Optional<byte[]>> writes() {
     return new TreeMap<>(buffer.writes());
@@ -207,7 +242,19 @@ public final class Txn {
    *
    * @return the commit ts; 0 if there was nothing to write
    */
-  public synchronized CompletableFuture<Long> commit() {
+  public CompletableFuture<Long> commit() {
+    return commit(Committer::commit);
+  }
+
+  /**
+   * Like {@link #commit()}, but spends up to {@code timeout} on settling an undetermined result.
+   */
+  public CompletableFuture<Long> commitAndSettle(Duration timeout) {
+    return commit(prepared -> prepared.commitAndSettle(timeout));
+  }
+
+  private synchronized CompletableFuture<Long> commit(
+      Function<Committer, CompletableFuture<Long>> protocol) {
     checkActive();
     state = State.COMMITTING;
     WriteBuffer writes = buffer;
@@ -215,27 +262,50 @@ public final class Txn {
     return locks
         .enqueue(() ->
             prepare(writes, lockBlindWrites)
-                .thenCompose(unprotected -> commit(writes, lockBlindWrites, unprotected)))
+                .thenCompose(prepared -> prepared.map(protocol).orElse(completedFuture(0L))))
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
-  /** Yields the reads that the commit has to validate. */
-  private CompletableFuture<ReadSet.Unprotected> prepare(
+  /** Whether settling has found that the commit did not happen. */
+  public synchronized boolean wasLost() {
+    return committer != null && committer.wasLost();
+  }
+
+  /**
+   * What to report to a caller that has stopped waiting for the commit. Without a primary key there
+   * is no token yet, so a commit that has not got that far is stopped instead.
+   */
+  public synchronized RequestException onInterrupted(RequestException interrupt) {
+    interrupted = true;
+    return committer == null ? interrupt : committer.undetermined(interrupt);
+  }
+
+  /** Does all that precedes the prewrite. Yields nothing if there is nothing to commit. */
+  private CompletableFuture<Optional<Committer>> prepare(
       WriteBuffer writes, boolean lockBlindWrites) {
+    List<byte[]> toLock = new ArrayList<>(writes.increments().keySet());
+    if (lockBlindWrites) {
+      toLock.addAll(writes.writes().keySet());
+    }
     CompletableFuture<Void> locked =
-        lockBlindWrites
-            ? locks.acquire(writes.writes().keySet().stream().map(writes::requestKey).toList())
-            : completedFuture(null);
+        toLock.isEmpty()
+            ? completedFuture(null)
+            : locks.acquire(toLock.stream().map(writes::requestKey).toList());
     return locked
+        .thenRun(() -> applyIncrements(writes))
         .thenCompose(done -> checkInserts(writes))
         .thenCompose(done -> checkSafePoint(writes))
         .thenCompose(done -> locks.releaseUnconfirmed())
-        .thenApply(done -> unprotectedReads(writes))
-        .whenComplete((unprotected, failure) -> {
+        .thenApply(done -> newCommitter(writes, lockBlindWrites))
+        .whenComplete((prepared, failure) -> {
           if (failure != null) {
             cleanUp(locks.releaseAll(Committer.cleanupBackoff(txn)));
           }
         });
+  }
+
+  private synchronized void applyIncrements(WriteBuffer writes) {
+    writes.applyIncrements(locks.held());
   }
 
   /** A transaction that neither writes nor locks is serialized at its start ts. */
@@ -277,14 +347,13 @@ public final class Txn {
     return keys;
   }
 
-  private CompletableFuture<Long> commit(
-      WriteBuffer writes, boolean lockBlindWrites, ReadSet.Unprotected unprotected) {
+  private Optional<Committer> newCommitter(WriteBuffer writes, boolean lockBlindWrites) {
+    ReadSet.Unprotected unprotected = unprotectedReads(writes);
     List<Mutation> mutations = writes.mutations(locks.held().keySet());
     if (mutations.isEmpty()) {
-      return completedFuture(0L);
+      return Optional.empty();
     }
     ByteString primary = Objects.requireNonNullElse(locks.primary(), mutations.get(0).getKey());
-    heartbeat.start(primary, txn.nowNanos());
     Prewriter prewriter =
         new Prewriter(
             txn,
@@ -293,8 +362,17 @@ public final class Txn {
             locks,
             protectedByLocks(writes, lockBlindWrites),
             !unprotected.isEmpty());
-    return new Committer(txn, prewriter, commitTs -> validate(unprotected, commitTs), this::cleanUp)
-        .commit();
+    Committer prepared =
+        new Committer(
+            txn, prewriter, snapshot, commitTs -> validate(unprotected, commitTs), this::cleanUp);
+    synchronized (this) {
+      if (interrupted) {
+        throw new RequestException(Kind.INTERRUPTED, "interrupted before the prewrite");
+      }
+      committer = prepared;
+    }
+    heartbeat.start(primary, txn.nowNanos());
+    return Optional.of(prepared);
   }
 
   /** The safe point comes last, because GC can remove the versions that validation looks for. */

@@ -10,15 +10,22 @@ import java.util.concurrent.TimeUnit;
  *
  * @param startNanos monotonic time from just before the start ts was requested
  */
-record TxnContext(
-    Router router, LockResolver resolver, TxnSettings settings, long startTs, long startNanos) {
+record TxnContext(Txns txns, TxnSettings settings, long startTs, long startNanos) {
+
+  Router router() {
+    return txns.router();
+  }
+
+  LockResolver resolver() {
+    return txns.resolver();
+  }
 
   Cluster cluster() {
-    return router.cluster();
+    return router().cluster();
   }
 
   Backoff backoff() {
-    return router.backoff(settings.timeout());
+    return router().backoff(settings.timeout());
   }
 
   long nowNanos() {

@@ -1,8 +1,10 @@
 package io.rutile.client.internal.txn;
 
+import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Router;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
+import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /** Starts the transactions and snapshots of one keyspace. Safe for use by any thread. */
@@ -10,14 +12,42 @@ public final class Txns {
   private final Router router;
   private final LockResolver resolver;
   private final @Nullable SafePoint safePoint;
+  private final LockQueues lockQueues;
+  private final Outcomes outcomes;
 
   /**
    * @param safePoint null to read without checking for garbage collection
    */
   public Txns(Router router, @Nullable SafePoint safePoint) {
+    this(router, safePoint, (key, wait) -> {});
+  }
+
+  /**
+   * @param onLockWait gets the user's key and the duration of each wait for a pessimistic lock
+   */
+  public Txns(
+      Router router, @Nullable SafePoint safePoint, BiConsumer<byte[], Duration> onLockWait) {
     this.router = router;
     this.resolver = new LockResolver(router);
     this.safePoint = safePoint;
+    this.lockQueues = new LockQueues(router, onLockWait);
+    this.outcomes = new Outcomes(router, safePoint);
+  }
+
+  Router router() {
+    return router;
+  }
+
+  LockQueues lockQueues() {
+    return lockQueues;
+  }
+
+  Outcomes outcomes() {
+    return outcomes;
+  }
+
+  public Backoff backoff(Duration timeout) {
+    return router.backoff(timeout);
   }
 
   public LockResolver resolver() {
@@ -33,8 +63,19 @@ public final class Txns {
     return timestamp(settings.timeout())
         .thenApply(startTs ->
             new Txn(
-                new TxnContext(router, resolver, settings, startTs, startNanos),
+                new TxnContext(this, settings, startTs, startNanos),
                 reader(startTs, settings.timeout(), startNanos + GcGuard.YOUNG_NANOS)));
+  }
+
+  /**
+   * Yields the commit ts of a token's transaction, or 0 if it will never commit.
+   *
+   * @throws IllegalArgumentException if the token is malformed, or not from this keyspace
+   */
+  public CompletableFuture<Long> outcome(String token, Duration timeout) {
+    CommitToken parsed = CommitToken.parse(token);
+    parsed.requireIssuedFor(router);
+    return outcomes.settle(parsed, backoff(timeout));
   }
 
   /** Reads at a new timestamp. */

@@ -1,6 +1,7 @@
 package io.rutile.client.internal.txn;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+import static java.util.Objects.requireNonNull;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
@@ -27,6 +28,9 @@ final class WriteBuffer {
   /** An empty value is a delete. */
   private final NavigableMap<byte[], Optional<byte[]>> writes = new TreeMap<>(Bytes.ORDER);
 
+  /** What to add to the stored values of counters. These keys are not in {@code writes}. */
+  private final NavigableMap<byte[], Long> increments = new TreeMap<>(Bytes.ORDER);
+
   /** Keys that must not exist outside this transaction. */
   private final Set<byte[]> inserted = new TreeSet<>(Bytes.ORDER);
 
@@ -40,19 +44,51 @@ final class WriteBuffer {
   }
 
   void put(byte[] key, byte[] value) {
+    increments.remove(key);
     writes.put(key, Optional.of(value));
   }
 
   void delete(byte[] key) {
+    increments.remove(key);
     writes.put(key, Optional.empty());
   }
 
   void insert(byte[] key, byte[] value) {
     Optional<byte[]> previous = writes.put(key, Optional.of(value));
-    if (previous == null) {
-      inserted.add(key);
-    } else if (previous.isPresent() && duplicate == null) {
+    boolean exists = increments.remove(key) != null || (previous != null && previous.isPresent());
+    if (exists && duplicate == null) {
       duplicate = key;
+    } else if (previous == null) {
+      inserted.add(key);
+    }
+  }
+
+  /**
+   * @throws RequestException REJECTED if the sum overflows, or a buffered value is no counter
+   */
+  void add(byte[] key, long delta) {
+    Optional<byte[]> own = writes.get(key);
+    if (own != null) {
+      writes.put(key, Optional.of(Counters.plus(key, own, delta)));
+    } else {
+      increments.merge(key, delta, (pending, more) -> Counters.sum(key, pending, more));
+    }
+  }
+
+  NavigableMap<byte[], Long> increments() {
+    return increments;
+  }
+
+  /**
+   * Turns the increments into writes.
+   *
+   * @param locked the values of the locked request keys, which include all counters
+   */
+  void applyIncrements(Map<ByteString, Optional<ByteString>> locked) {
+    for (byte[] key : List.copyOf(increments.keySet())) {
+      Optional<ByteString> latest = requireNonNull(locked.get(requestKey(key)));
+      long delta = requireNonNull(increments.get(key));
+      put(key, Counters.plus(key, latest.map(ByteString::toByteArray), delta));
     }
   }
 

@@ -1,0 +1,77 @@
+package io.rutile.client;
+
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.rutile.client.internal.route.Futures;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Supplier;
+
+/**
+ * Hands out IDs that are unique among all sequences on one key, in any process. They start at 1, or
+ * above the {@linkplain Transaction#add counter} that the key already holds.
+ *
+ * <p>It reserves a block of IDs in a transaction of its own, and serves them from memory. So the
+ * IDs of one instance increase, those of different instances interleave, and any that go unused are
+ * skipped for good. Keep one instance for each key. It is safe for use by any thread, also inside a
+ * transaction, unless that transaction locks the sequence's key.
+ */
+public final class Sequence {
+  private final Supplier<CompletableFuture<Long>> reserveBlock;
+  private final int blockSize;
+  private final Calls calls;
+
+  /** The last ID of the newest block, which may still be pending. Guarded by {@code this}. */
+  private CompletableFuture<Long> block = completedFuture(0L);
+
+  /** The IDs of that block that no caller has claimed. Guarded by {@code this}. */
+  private int unclaimed;
+
+  /**
+   * @param reserveBlock yields the last ID of a new block
+   */
+  Sequence(Supplier<CompletableFuture<Long>> reserveBlock, int blockSize, Calls calls) {
+    this.reserveBlock = reserveBlock;
+    this.blockSize = blockSize;
+    this.calls = calls;
+  }
+
+  /**
+   * Returns the next ID. It blocks only when a new block is needed.
+   *
+   * @throws UnavailableException if no block could be reserved in time
+   * @throws RejectedException if the key holds something other than a counter, or the IDs run out
+   */
+  public long next() {
+    return Calls.await(claim());
+  }
+
+  /** Like {@link #next}, without blocking. */
+  public CompletableFuture<Long> nextAsync() {
+    return calls.async(claim());
+  }
+
+  private synchronized CompletableFuture<Long> claim() {
+    if (block.isCompletedExceptionally()) {
+      block = completedFuture(0L);
+      unclaimed = 0;
+    }
+    if (unclaimed == 0) {
+      block = block.thenCompose(previous -> reserve());
+      unclaimed = blockSize;
+    }
+    int fromEnd = --unclaimed;
+    return block.thenApply(last -> last - fromEnd);
+  }
+
+  /** A doubtful reservation is only a gap. Its token would be mistaken for the caller's own. */
+  private CompletableFuture<Long> reserve() {
+    return reserveBlock
+        .get()
+        .exceptionallyCompose(failure ->
+            failedFuture(
+                Futures.unwrap(failure) instanceof UndeterminedException doubt
+                    ? new UnavailableException("cannot reserve IDs: " + doubt.getMessage())
+                    : failure));
+  }
+}

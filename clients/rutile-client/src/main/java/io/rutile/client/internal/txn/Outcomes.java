@@ -1,0 +1,86 @@
+package io.rutile.client.internal.txn;
+
+import static java.util.Objects.requireNonNull;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.Router;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Settles a commit in doubt from the transaction's own records, as {@code
+ * specs/PercolatorOutcome.tla} specifies. Every commit mode leaves a commit record on the primary
+ * key, even if that key is only locked.
+ *
+ * <p>It treats the transaction as a resolver treats an expired one. Unless the transaction has
+ * committed, that leaves a protected rollback record, on which any late request fails.
+ *
+ * <p>Once GC has removed the commit record, the same rollback succeeds on a committed transaction.
+ * So "not committed" counts only if PD's safe point, read afterwards, has not passed the start ts.
+ * Stateless.
+ *
+ * @param safePoint null for the clients that never settle
+ */
+record Outcomes(Router router, @Nullable SafePoint safePoint) {
+  /**
+   * Yields the commit ts once new snapshots have the commit, or 0 if the transaction will never
+   * commit. Fails with SNAPSHOT_TOO_OLD if the evidence may be gone.
+   */
+  CompletableFuture<Long> settle(CommitToken token, Backoff backoff) {
+    SafePoint gc = requireNonNull(safePoint);
+    // The first check only avoids writing a rollback record where replicas are collecting.
+    return gc.check(token.startTs(), backoff)
+        .thenCompose(recent -> decide(token, backoff))
+        .thenCompose(commitTs ->
+            commitTs != 0
+                ? completedFuture(commitTs)
+                : gc.check(token.startTs(), backoff).thenApply(recent -> 0L))
+        .exceptionallyCompose(failure ->
+            RequestException.is(failure, Kind.SNAPSHOT_TOO_OLD)
+                ? findCommitRecord(token, Futures.unwrap(failure), backoff)
+                : failedFuture(failure))
+        .thenCompose(commitTs ->
+            router.cluster().latestTimestamp() >= commitTs - 1
+                ? completedFuture(commitTs)
+                : router.cluster().timestampFrom(commitTs - 1, backoff).thenApply(now -> commitTs));
+  }
+
+  /** A caller without write access may not abort a transaction, and waits for it to expire. */
+  private CompletableFuture<Long> decide(CommitToken token, Backoff backoff) {
+    LockInfo lock =
+        LockInfo.newBuilder()
+            .setKey(token.primary())
+            .setPrimaryLock(token.primary())
+            .setLockVersion(token.startTs())
+            .build();
+    return Futures.retry(() ->
+        new StatusCheck(router, true)
+            .of(lock, 0, backoff)
+            .thenCompose(status ->
+                status instanceof TxnStatus.Ended ended
+                    ? Futures.finish(ended.commitTs())
+                    : Futures.retryAfter(
+                        backoff.pause("transaction " + token.startTs() + " has not ended"))));
+  }
+
+  /** Below the safe point, a commit record is still proof, but its absence is not. */
+  private CompletableFuture<Long> findCommitRecord(
+      CommitToken token, Throwable tooOld, Backoff backoff) {
+    return new StatusCheck(router)
+        .commitTs(token.primary(), token.startTs(), backoff)
+        .thenApply(commitTs -> {
+          if (commitTs == 0) {
+            throw new RequestException(
+                Kind.SNAPSHOT_TOO_OLD,
+                "the transaction is too old to tell whether it committed: " + tooOld.getMessage());
+          }
+          return commitTs;
+        });
+  }
+}

@@ -1,0 +1,358 @@
+package io.rutile.verify.client;
+
+import static io.rutile.client.TransactionOptions.OPTIMISTIC;
+import static io.rutile.client.TransactionOptions.PESSIMISTIC;
+import static io.rutile.client.TransactionOptions.SERIALIZABLE;
+import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.assertj.core.api.Assertions.catchThrowableOfType;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.testing.FreePorts;
+import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.RutileClientException;
+import io.rutile.client.Sequence;
+import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.Transaction;
+import io.rutile.client.TransactionOptions;
+import io.rutile.client.UnavailableException;
+import io.rutile.client.UndeterminedException;
+import io.rutile.client.internal.rpc.Rpc;
+import io.rutile.proto.kvrpcpb.CommitRole;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.rpc.channel.HostPort;
+import io.rutile.server.gateway.Gateway;
+import io.rutile.verify.workload.CommitMode;
+import java.io.IOException;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicInteger;
+import java.util.function.Consumer;
+import java.util.function.Predicate;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.AfterEach;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.Arguments;
+import org.junit.jupiter.params.provider.MethodSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/** Commits whose deciding request or its response is lost, in a keyspace of a real store. */
+@Timeout(180)
+class OutcomeTest {
+  private static final String KEYSPACE = "x\0\0\0";
+  private static final ClientOptions OPTIONS = ClientCluster.PATIENT.withKeyspace("DEFAULT");
+  private static final CommitFaults FAULTS = new CommitFaults();
+
+  @TempDir static Path directory;
+  private static FlakyProxy proxy;
+  private static ClientCluster cluster;
+  private static Gateway gateway;
+  private static Rutile db;
+  private static Rutile remote;
+  private static int tests;
+
+  /** The primary key, and a secondary one in another region. No other test uses them. */
+  private final Bytes left = Bytes.of("a" + ++tests + "/");
+
+  private final Bytes right = Bytes.of("x" + tests + "/");
+
+  @BeforeAll
+  static void start() throws IOException {
+    String address = "127.0.0.1:" + FreePorts.next();
+    proxy = new FlakyProxy(address, 0, FAULTS);
+    cluster = new ClientCluster(directory, proxy.storeSettings(), OPTIONS);
+    cluster.split(KEYSPACE + "m", false);
+    db = cluster.db;
+    List<String> pd = List.of(cluster.node.pd.clientUrl());
+    gateway = Gateway.start(new Gateway.Config(new HostPort("127.0.0.1", 0), null, pd, null));
+    remote = Rutile.connect("127.0.0.1:" + gateway.port(), OPTIONS);
+  }
+
+  @AfterEach
+  void heal() {
+    FAULTS.strike(_ -> false, false);
+    FAULTS.denySettling(false);
+  }
+
+  @AfterAll
+  static void stop() {
+    remote.close();
+    gateway.close();
+    cluster.close();
+    proxy.close();
+  }
+
+  /** Which keys a transaction writes, and which of its requests is struck. */
+  enum Shape {
+    ONE_REGION,
+    PRIMARY_OF_TWO,
+    SECONDARY_OF_TWO,
+    PRIMARY_ONLY_LOCKED
+  }
+
+  /** Locks outlive the test, so only settling can have removed them. */
+  static Stream<Arguments> cases() {
+    List<Named<TransactionOptions>> modes = new ArrayList<>();
+    CommitMode.ALL.forEach(mode -> modes.add(Named.of(mode.toString(), mode.options())));
+    modes.add(Named.of("serializable", SERIALIZABLE));
+    modes.add(Named.of("pessimistic serializable", PESSIMISTIC.withSerializable(true)));
+    List<Arguments> cases = new ArrayList<>();
+    for (Named<TransactionOptions> mode : modes) {
+      var options = Named.of(mode.getName(), mode.getPayload().withLockTtl(Duration.ofHours(1)));
+      for (Shape shape : Shape.values()) {
+        cases.add(Arguments.of(options, shape, true));
+        cases.add(Arguments.of(options, shape, false));
+      }
+    }
+    return cases.stream();
+  }
+
+  private Bytes written(Shape shape) {
+    return shape == Shape.ONE_REGION ? left : right;
+  }
+
+  /** The scan makes a serializable transaction validate its reads. */
+  private Consumer<Transaction> increment(Shape shape) {
+    return txn -> {
+      txn.scan(Range.prefix(Bytes.of("empty/"))).toList();
+      if (shape == Shape.PRIMARY_ONLY_LOCKED) {
+        txn.getForUpdate(left);
+      } else if (shape != Shape.ONE_REGION) {
+        txn.put(left, Bytes.ofLong(txn.get(left).map(Bytes::toLong).orElse(0L) + 1));
+      }
+      Bytes key = written(shape);
+      txn.put(key, Bytes.ofLong(txn.get(key).map(Bytes::toLong).orElse(0L) + 1));
+    };
+  }
+
+  /** The request that takes the transaction past its commit point, for one of its keys. */
+  private Predicate<Request> deciding(Shape shape) {
+    ByteString key = wire(shape == Shape.SECONDARY_OF_TWO ? right : left);
+    return request -> {
+      PrewriteRequest prewrite = request.getPrewrite();
+      return request.getCommit().getCommitRole() == CommitRole.Primary
+          || ((prewrite.getTryOnePc() || prewrite.getUseAsyncCommit())
+              && prewrite.getMutations(0).getKey().equals(key));
+    };
+  }
+
+  @ParameterizedTest(name = "{0}, {1}, delivered {2}")
+  @MethodSource("cases")
+  void runAppliesItsBodyExactlyOnce(TransactionOptions options, Shape shape, boolean delivered) {
+    AtomicInteger attempts = new AtomicInteger();
+    Consumer<Transaction> body = increment(shape).andThen(_ -> attempts.incrementAndGet());
+
+    FAULTS.strike(deciding(shape), delivered);
+    remote.update(options, body);
+    deliverLate();
+    assertThat(attempts.getAndSet(0)).isEqualTo(delivered ? 1 : 2);
+    assertThat(db.snapshot().get(written(shape))).contains(Bytes.ofLong(1));
+
+    FAULTS.strike(deciding(shape), delivered);
+    db.runAsync(
+            options,
+            txn -> {
+              body.accept(txn);
+              return completedFuture(true);
+            })
+        .join();
+    deliverLate();
+    assertThat(attempts).hasValue(delivered ? 1 : 2);
+    assertThat(db.snapshot().get(written(shape))).contains(Bytes.ofLong(2));
+  }
+
+  @ParameterizedTest(name = "{0}, {1}, delivered {2}")
+  @MethodSource("cases")
+  void anotherClientGetsAFinalAnswer(TransactionOptions options, Shape shape, boolean delivered) {
+    String token = leaveInDoubt(options, shape, delivered);
+
+    OptionalLong outcome = remote.outcome(token);
+    deliverLate();
+
+    assertThat(outcome.isPresent()).isEqualTo(delivered);
+    assertThat(db.outcomeAsync(token).join()).isEqualTo(outcome);
+    assertThat(db.snapshot().get(written(shape)).isPresent()).isEqualTo(delivered);
+    outcome.ifPresent(commitTs -> {
+      assertThat(db.snapshot(commitTs).get(written(shape))).isPresent();
+      assertThat(db.snapshot(commitTs - 1).get(written(shape))).isEmpty();
+    });
+  }
+
+  private String leaveInDoubt(TransactionOptions options, Shape shape, boolean delivered) {
+    FAULTS.strike(deciding(shape), delivered);
+    FAULTS.denySettling(true);
+    UndeterminedException doubt =
+        catchThrowableOfType(
+            UndeterminedException.class, () -> db.update(options, increment(shape)));
+    FAULTS.denySettling(false);
+    return doubt.token().orElseThrow();
+  }
+
+  private void deliverLate() {
+    Request late = FAULTS.struck();
+    assertThat(late).isNotNull();
+    if (late.hasPrewrite()) {
+      cluster.resend(Rpc.PREWRITE, late.getPrewrite());
+    } else {
+      cluster.resend(Rpc.COMMIT, late.getCommit());
+    }
+  }
+
+  /** A lock request can outlive its transaction too, and then sits on top of the commit record. */
+  @Test
+  void aLateLockDoesNotHideACommit() {
+    String token = leaveInDoubt(PESSIMISTIC, Shape.ONE_REGION, true);
+    PrewriteRequest prewrite = FAULTS.struck().getPrewrite();
+    assertThat(cluster.resend(Rpc.PESSIMISTIC_LOCK, lockOf(prewrite)).getErrorsList()).isEmpty();
+    deliverLate();
+
+    OptionalLong outcome = db.outcome(token);
+    assertThat(db.snapshot(outcome.orElseThrow() - 1).get(left)).isEmpty();
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(1));
+  }
+
+  private static PessimisticLockRequest lockOf(PrewriteRequest prewrite) {
+    return PessimisticLockRequest.newBuilder()
+        .setContext(prewrite.getContext())
+        .addMutations(
+            Mutation.newBuilder().setOp(Op.PessimisticLock).setKey(prewrite.getPrimaryLock()))
+        .setPrimaryLock(prewrite.getPrimaryLock())
+        .setStartVersion(prewrite.getStartVersion())
+        .setForUpdateTs(prewrite.getForUpdateTs())
+        .setLockTtl(PATIENCE.toMillis())
+        .setWakeUpMode(PessimisticLockWakeUpMode.WakeUpModeForceLock)
+        .build();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {true, false})
+  void belowTheSafePointOnlyACommitRecordCounts(boolean delivered) {
+    String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, delivered);
+    cluster.pd.updateGcSafePoint(CommitFaults.startTs(FAULTS.struck()) + 1).join();
+
+    if (delivered) {
+      assertThat(db.outcome(token)).isPresent();
+    } else {
+      assertThatThrownBy(() -> db.outcome(token)).isInstanceOf(SnapshotTooOldException.class);
+    }
+  }
+
+  @Test
+  void aTokenIsRefusedElsewhereOrAltered() {
+    String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
+    try (PdHttp pd = new PdHttp(cluster.node.pd.clientUrl(), null)) {
+      pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
+    }
+    for (ClientOptions other : List.of(ClientCluster.PATIENT, OPTIONS.withKeyspace("shop"))) {
+      try (Rutile elsewhere = cluster.connect(other)) {
+        assertThatIllegalArgumentException()
+            .isThrownBy(() -> elsewhere.outcome(token))
+            .withMessageContaining("keyspace ID 0");
+      }
+    }
+    for (int i = 0; i < token.length() - 1; i++) {
+      char other = token.charAt(i) == 'A' ? 'B' : 'A';
+      String head = token.substring(0, i);
+      for (String altered : List.of(head, head + '!', head + other + token.substring(i + 1))) {
+        assertThatIllegalArgumentException().isThrownBy(() -> db.outcome(altered));
+      }
+    }
+  }
+
+  @Test
+  void aLostCommitIsUnavailableOnceTheRetryTimeoutIsOver() {
+    FAULTS.strike(deciding(Shape.ONE_REGION), false);
+    TransactionOptions once = OPTIMISTIC.withRetryTimeout(Duration.ofNanos(1));
+
+    assertThatThrownBy(() -> db.update(once, increment(Shape.ONE_REGION)))
+        .isInstanceOf(UnavailableException.class)
+        .hasMessageContaining("did not commit");
+    deliverLate();
+    assertThat(db.snapshot().get(left)).isEmpty();
+  }
+
+  @Test
+  void runLeavesTheDoubtOfAnotherTransactionToItsCaller() {
+    FAULTS.strike(deciding(Shape.ONE_REGION), true);
+    Consumer<Transaction> nested =
+        outer -> {
+          outer.put(right, right);
+          Transaction inner = db.begin();
+          inner.add(left, 1);
+          inner.commit();
+        };
+
+    UndeterminedException doubt =
+        catchThrowableOfType(UndeterminedException.class, () -> db.update(nested));
+    assertThat(db.outcome(doubt.token().orElseThrow())).isPresent();
+    assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(left, Bytes.ofLong(1)));
+  }
+
+  /** Each commit waits for the holder's lock, so it cannot finish before the interrupt is seen. */
+  @Test
+  void anInterruptedCommitHasATokenOrIsStopped() {
+    Transaction locking = db.begin();
+    try (Transaction holder = db.begin(PESSIMISTIC.withLockTtl(PATIENCE))) {
+      holder.getAll(List.of(left, right));
+      locking.add(right, 1);
+      assertThat(interruptedCommit(locking)).isExactlyInstanceOf(RutileClientException.class);
+
+      // One that is over a second old first asks PD for the safe point, and is stopped too.
+      RutileClientException failure;
+      do {
+        Transaction prewriting = db.begin();
+        prewriting.put(left, left);
+        failure = interruptedCommit(prewriting);
+      } while (!(failure instanceof UndeterminedException));
+      assertThat(db.outcome(((UndeterminedException) failure).token().orElseThrow())).isEmpty();
+    }
+
+    db.update(txn -> txn.add(right, 10)); // queues behind the older transaction
+    assertThat(db.snapshot().getAll(List.of(left, right)))
+        .isEqualTo(Map.of(right, Bytes.ofLong(10)));
+  }
+
+  private static RutileClientException interruptedCommit(Transaction txn) {
+    Thread.currentThread().interrupt();
+    RutileClientException failure = catchThrowableOfType(RutileClientException.class, txn::commit);
+    assertThat(Thread.interrupted()).isTrue();
+    return failure;
+  }
+
+  @Test
+  void aBlockInDoubtIsSkipped() {
+    Sequence ids = db.sequence(left, 10);
+    FAULTS.strike(deciding(Shape.ONE_REGION), true);
+    FAULTS.denySettling(true);
+
+    assertThatThrownBy(ids::next).isInstanceOf(UnavailableException.class);
+    FAULTS.denySettling(false);
+    assertThat(List.of(ids.next(), ids.next())).containsExactly(11L, 12L);
+  }
+
+  private static ByteString wire(Bytes key) {
+    return ByteString.copyFrom(Bytes.of(KEYSPACE).concat(key).toByteArray());
+  }
+}
