@@ -39,6 +39,7 @@ import io.rutile.pd.http.ConfigRoutes;
 import io.rutile.pd.http.DashboardRoutes;
 import io.rutile.pd.http.HotHistoryRoutes;
 import io.rutile.pd.http.HotRoutes;
+import io.rutile.pd.http.KeyspaceIdRoutes;
 import io.rutile.pd.http.LeaderRedirect;
 import io.rutile.pd.http.LeadershipRoutes;
 import io.rutile.pd.http.Leading;
@@ -400,6 +401,7 @@ public final class PdServer implements AutoCloseable {
     new StoreRoutes(leading).addTo(router);
     new RegionRoutes(leading).addTo(router);
     new ClusterRoutes(leading).addTo(router);
+    new KeyspaceIdRoutes(leading).addTo(router);
     new ConfigRoutes(leading).addTo(router);
     new RuleRoutes(leading).addTo(router);
     new RegionLabelRoutes(leading).addTo(router);

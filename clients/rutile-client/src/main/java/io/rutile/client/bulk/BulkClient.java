@@ -66,8 +66,12 @@ public final class BulkClient {
       return request.apply(channels.channel(new ServerTarget(pd.clusterId(), storeId, address)));
     } catch (StatusRuntimeException e) {
       addresses.remove(storeId);
+      String hint =
+          e.getStatus().getCode() == Status.Code.UNIMPLEMENTED
+              ? "; if that is a gateway, use PD's own address: backups and restores need direct access to the stores"
+              : "";
       throw new BulkException(
-          "store " + storeId + " at " + address + ": " + CallFailures.describe(e), e);
+          "store " + storeId + " at " + address + ": " + CallFailures.describe(e) + hint, e);
     }
   }
 

@@ -20,6 +20,7 @@ import io.rutile.pd.schedule.placement.RegionLabelRule;
 import io.rutile.pd.schedule.placement.RegionLabels;
 import io.rutile.pd.tso.TimestampOracle;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.keyspacepb.KeyspaceState;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
 import io.rutile.proto.pdpb.ErrorType;
@@ -165,10 +166,19 @@ public final class LeaderSession implements AutoCloseable {
     return created;
   }
 
+  /** The same with a given ID and state, for restored data. */
+  public KeyspaceMeta createKeyspace(
+      int id, String name, KeyspaceState state, Map<String, String> items) {
+    Cluster running = cluster();
+    KeyspaceMeta created = keyspaces.create(id, name, state, items);
+    running.labeler().putOwn(List.of(KeyspaceBoundaries.rule(id)));
+    return created;
+  }
+
   /**
-   * The keyspace of that name, once regions end at its bounds: a client that began to write before
-   * would write into a region that has other keyspaces' keys. A fresh keyspace is waited for a
-   * moment; the caller is a virtual thread.
+   * * The keyspace of that name, once regions end at its bounds: a client that began to write
+   * before would write into a region that has other keyspaces' keys. A fresh keyspace is waited for
+   * a moment; the caller is a virtual thread.
    *
    * @throws ClusterException when there is none, or its bounds do not exist yet
    */

@@ -104,11 +104,7 @@ public final class Keyspaces {
    * @throws ClusterException when the name is taken or not allowed
    */
   public KeyspaceMeta create(String name, Map<String, String> config) {
-    if (!NAME.matcher(name).matches() || name.equals(DEFAULT_NAME)) {
-      throw new ClusterException(
-          ErrorType.INVALID_VALUE,
-          "illegal keyspace name " + name + ": 1 to 20 letters, digits, - and _ are allowed");
-    }
+    checkName(name);
     lock.lock();
     try {
       if (byName(name) != null) {
@@ -126,6 +122,39 @@ public final class Keyspaces {
       return created;
     } finally {
       lock.unlock();
+    }
+  }
+
+  /**
+   * Creates a keyspace with a given ID, which may have data already.
+   *
+   * @throws ClusterException when the name or the ID is taken or not allowed
+   */
+  public KeyspaceMeta create(int id, String name, KeyspaceState state, Map<String, String> config) {
+    checkName(name);
+    KeyspaceMeta created = newMeta(id, name, config).toBuilder().setState(state).build();
+    checkSize(created, 0);
+    lock.lock();
+    try {
+      KeyspaceMeta taken = byId(id) instanceof KeyspaceMeta sameId ? sameId : byName(name);
+      if (taken != null) {
+        throw new ClusterException(
+            ErrorType.DUPLICATED_ENTRY,
+            "keyspace already exists: " + taken.getName() + ", with ID " + taken.getId());
+      }
+      skipTo(id);
+      save(meta, created, true);
+      return created;
+    } finally {
+      lock.unlock();
+    }
+  }
+
+  private static void checkName(String name) {
+    if (!NAME.matcher(name).matches() || name.equals(DEFAULT_NAME)) {
+      throw new ClusterException(
+          ErrorType.INVALID_VALUE,
+          "illegal keyspace name " + name + ": 1 to 20 letters, digits, - and _ are allowed");
     }
   }
 

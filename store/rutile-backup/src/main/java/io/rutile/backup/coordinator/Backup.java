@@ -10,17 +10,20 @@ import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
 
 /**
  * A complete full, incremental or raw backup.
  *
  * @param meta lists all data files
+ * @param keyspaces all that the cluster had, if the backup records them
  */
-record Backup(StorageBackend backend, BackupMeta meta) {
+record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces) {
   static Backup read(StorageOpener storages, StorageBackend backend, CipherInfo cipher) {
     try (ObjectStorage storage = storages.open(backend)) {
-      return new Backup(backend, new BackupStorage(storage, backend, cipher).readMeta());
+      BackupStorage files = new BackupStorage(storage, backend, cipher);
+      return new Backup(backend, files.readMeta(), files.readKeyspaces());
     }
   }
 

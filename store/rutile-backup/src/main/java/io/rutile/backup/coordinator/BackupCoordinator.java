@@ -54,7 +54,10 @@ public final class BackupCoordinator {
       }
       BackupMeta meta = guardedExport(spec, base, header, storage, done);
       if (!spec.storage().hasNoop()) {
-        requireFiles(new Backup(spec.storage(), meta));
+        requireFiles(new Backup(spec.storage(), meta, List.of()));
+      }
+      if (meta.getApiVersion() == APIVersion.V2) {
+        storage.saveKeyspaces(cluster.keyspaces());
       }
       storage.saveMeta(meta);
       return new Result(

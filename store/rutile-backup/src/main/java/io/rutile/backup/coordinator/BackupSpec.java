@@ -1,6 +1,7 @@
 package io.rutile.backup.coordinator;
 
 import io.rutile.backup.storage.StorageUrl;
+import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
@@ -53,6 +54,14 @@ public record BackupSpec(
     if (backupTs.isPresent() && backupTs.getAsLong() <= 0) {
       throw new BackupException("--at must be a positive timestamp");
     }
+  }
+
+  /** The same backup, with its span taken to be relative to a prefix. */
+  public BackupSpec within(byte[] prefix) {
+    byte[] end =
+        span.end().length == 0 ? Bytes.prefixEnd(prefix) : Bytes.concat(prefix, span.end());
+    return new BackupSpec(
+        storage, new KeyRange(Bytes.concat(prefix, span.start()), end), raw, backupTs, base, files);
   }
 
   /** Without credentials. */

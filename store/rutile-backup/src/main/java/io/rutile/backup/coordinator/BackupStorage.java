@@ -2,6 +2,7 @@ package io.rutile.backup.coordinator;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.backup.coordinator.BackupException.Kind;
+import io.rutile.backup.log.KeyspaceFile;
 import io.rutile.backup.storage.FileCipher;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.Sha256;
@@ -15,8 +16,10 @@ import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.backup.MetaFile;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
+import java.util.List;
 import java.util.Optional;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -24,13 +27,15 @@ import org.slf4j.LoggerFactory;
 /**
  * The metadata objects of a backup, in BR's format: {@code backup.lock} from the start, {@code
  * backupmeta} at the end. In between, a checkpoint lists the completed ranges. It is written before
- * the lock, so an interrupted backup can always resume.
+ * the lock, so an interrupted backup can always resume. A backup of API V2 also has a {@link
+ * KeyspaceFile}, which BR ignores.
  */
 final class BackupStorage {
   private static final Logger LOG = LoggerFactory.getLogger(BackupStorage.class);
   private static final String LOCK = "backup.lock";
   private static final String META = "backupmeta";
   private static final String CHECKPOINT = "checkpoints/backup";
+  private static final String KEYSPACES = "rutile/keyspaces";
 
   private final ObjectStorage storage;
   private final String location;
@@ -76,6 +81,20 @@ final class BackupStorage {
     } catch (StorageException e) {
       LOG.debug("failed to update the backup checkpoint at {}: {}", location, e.what());
     }
+  }
+
+  /** A run that failed after this may have left the file, and some buckets cannot replace it. */
+  void saveKeyspaces(List<KeyspaceMeta> keyspaces) {
+    if (!storage.exists(KEYSPACES)) {
+      storage.write(KEYSPACES, encrypt(KeyspaceFile.encode(keyspaces)));
+    }
+  }
+
+  /** None for API V1, and in backups of BR and of releases up to 0.5.0. */
+  List<KeyspaceMeta> readKeyspaces() {
+    return storage.exists(KEYSPACES)
+        ? KeyspaceFile.decode(readPlain(KEYSPACES)).orElseThrow(() -> unreadable(KEYSPACES))
+        : List.of();
   }
 
   void saveMeta(BackupMeta meta) {
@@ -131,16 +150,19 @@ final class BackupStorage {
     return FileCipher.of(cipher, iv).map(aes -> aes.update(stored)).orElse(stored);
   }
 
-  private BackupMeta parse(String name) {
+  private byte[] readPlain(String name) {
     byte[] stored = storage.read(name);
     int ivBytes = isEncrypted() ? FileCipher.IV_BYTES : 0;
     if (stored.length <= ivBytes) {
       throw unreadable(name);
     }
+    return decrypt(
+        Arrays.copyOfRange(stored, ivBytes, stored.length), Arrays.copyOf(stored, ivBytes));
+  }
+
+  private BackupMeta parse(String name) {
     try {
-      return BackupMeta.parseFrom(
-          decrypt(
-              Arrays.copyOfRange(stored, ivBytes, stored.length), Arrays.copyOf(stored, ivBytes)));
+      return BackupMeta.parseFrom(readPlain(name));
     } catch (InvalidProtocolBufferException e) {
       throw unreadable(name);
     }

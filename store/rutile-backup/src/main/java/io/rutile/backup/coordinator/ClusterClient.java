@@ -11,6 +11,7 @@ import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.DownloadResponse;
 import io.rutile.proto.importsstpb.MultiIngestRequest;
 import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
@@ -44,6 +45,15 @@ public interface ClusterClient {
 
   /** The changes that no stream delivers, and that ended after the timestamp. */
   List<LogGap> gapsSince(long timestamp);
+
+  /** All keyspaces, in the order of their IDs. */
+  List<KeyspaceMeta> keyspaces();
+
+  /** Creates a keyspace with its ID, name, state and config. */
+  void createKeyspace(KeyspaceMeta keyspace);
+
+  /** From now on, PD chooses only higher IDs for new keyspaces. */
+  void reserveKeyspaceIds(int lastId);
 
   /** The highest GC safe point that applies to any key of the span. */
   long gcSafePoint(KeyRange span);

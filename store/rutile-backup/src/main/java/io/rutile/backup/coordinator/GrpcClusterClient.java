@@ -23,6 +23,7 @@ import io.rutile.proto.importsstpb.DownloadRequest;
 import io.rutile.proto.importsstpb.DownloadResponse;
 import io.rutile.proto.importsstpb.MultiIngestRequest;
 import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
@@ -40,9 +41,10 @@ import org.jspecify.annotations.Nullable;
 /** {@link ClusterClient} for a real cluster. It closes nothing that it is given. */
 public final class GrpcClusterClient implements ClusterClient {
   private static final String LABEL_RULE = "/pd/api/v1/config/region-label/rule";
+  private static final String KEYSPACES = "/pd/api/v2/keyspaces";
   private static final Duration RESOLVE_TIMEOUT = Duration.ofSeconds(20);
 
-  /** PD's HTTP API, the only way to set region labels. */
+  /** PD's HTTP API, the only way to set region labels and create keyspaces. */
   @FunctionalInterface
   public interface PdHttpApi {
     /**
@@ -111,6 +113,32 @@ public final class GrpcClusterClient implements ClusterClient {
   @Override
   public List<LogGap> gapsSince(long timestamp) {
     return new GapBoard(new PdTaskBoard(pd)).since(timestamp);
+  }
+
+  @Override
+  public List<KeyspaceMeta> keyspaces() {
+    return new PdTaskBoard(pd).keyspaces();
+  }
+
+  @Override
+  public void createKeyspace(KeyspaceMeta keyspace) {
+    http.send(
+        "POST",
+        KEYSPACES + "/id",
+        Map.of(
+            "id",
+            keyspace.getId(),
+            "name",
+            keyspace.getName(),
+            "state",
+            keyspace.getState().name(),
+            "config",
+            keyspace.getConfigMap()));
+  }
+
+  @Override
+  public void reserveKeyspaceIds(int lastId) {
+    http.send("POST", KEYSPACES + "/reserve", Map.of("id", lastId));
   }
 
   @Override

@@ -12,14 +12,22 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.base.gap.LogGap;
 import io.rutile.base.text.Texts;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import java.util.List;
 
 /**
  * The part of a log backup that takes a restored backup to the restore point.
  *
  * @param span the backup's keys; the log's changes to other keys are left out
+ * @param keyspaces those of the backup and the log, as of the restore point
  */
 record LogPlan(
-    RestoreSpec.Log source, KeyRange span, long backupTs, long restoreTs, LogArchive.Window files) {
+    RestoreSpec.Log source,
+    KeyRange span,
+    long backupTs,
+    long restoreTs,
+    LogArchive.Window files,
+    List<KeyspaceMeta> keyspaces) {
 
   /** Checks that the log continues the backup, without a gap, up to the restore point. */
   static LogPlan of(RestoreSpec.Log source, Backup base, StorageOpener storages) {
@@ -30,7 +38,12 @@ record LogPlan(
       long restoreTs = restoreTs(source, log, base);
       requireNoGap(log, base, restoreTs);
       return new LogPlan(
-          source, base.span(), base.backupTs(), restoreTs, log.window(base.backupTs(), restoreTs));
+          source,
+          base.span(),
+          base.backupTs(),
+          restoreTs,
+          log.window(base.backupTs(), restoreTs),
+          log.keyspaces(base.keyspaces(), base.backupTs(), restoreTs));
     } catch (CorruptionException e) {
       throw new BackupException(Kind.CORRUPT, source + ": " + e.getMessage());
     } catch (LogBackupException e) {

@@ -4,10 +4,13 @@ import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.error.RutileException;
 import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.Optional;
 import java.util.OptionalLong;
+import java.util.SortedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -17,8 +20,9 @@ import org.slf4j.LoggerFactory;
  * <ol>
  *   <li>Check: the inputs against each other, the target, and every file. A refusal leaves the
  *       cluster's data untouched.
- *   <li>Write: ingest the backups' files, then apply the log. Meanwhile the stores are in import
- *       mode and PD does not schedule the range; both expire if the coordinator dies.
+ *   <li>Write: create the keyspaces, ingest the backups' files, then apply the log. Meanwhile the
+ *       stores are in import mode and PD does not schedule the range; both expire if the
+ *       coordinator dies.
  *   <li>Verify: compare the checksum of each backup, and of the log, with the cluster's.
  * </ol>
  *
@@ -38,8 +42,15 @@ public final class RestoreCoordinator {
    * @param keys the live keys in the restored range, as counted by the cluster
    * @param logKeys the keys that the log has changed or deleted
    * @param expiredKeys raw keys of the backup that are gone from a cluster with TTL
+   * @param unrecordedKeyspaces the restored IDs whose names the backup lacks, each with the name
+   *     that it has in the cluster, if any
    */
-  public record Result(long restoreTs, long keys, long logKeys, long expiredKeys) {}
+  public record Result(
+      long restoreTs,
+      long keys,
+      long logKeys,
+      long expiredKeys,
+      SortedMap<Integer, Optional<String>> unrecordedKeyspaces) {}
 
   /** A backup and those of its file groups that the cluster lacks. */
   private record Step(Backup backup, List<FileGroup> groups) {}
@@ -75,14 +86,17 @@ public final class RestoreCoordinator {
   }
 
   private Result run(RestoreSpec spec, RestorePlan plan, Runnable checkGc) {
+    KeyspaceRestore keyspaces = new KeyspaceRestore(cluster, inspector, plan);
+    List<KeyspaceMeta> missing = keyspaces.missing();
     List<Step> steps = checkTarget(plan);
     BackupVerifier verifier = new BackupVerifier(context);
     plan.backups().forEach(backup -> verifier.verify(backup, spec.readFiles()));
     Checksum logChecksum = plan.log().map(log -> log.checksum(context)).orElse(Checksum.EMPTY);
     List<RestoreMarker> markers = plan.fullBackups().stream().map(this::marker).toList();
     markers.forEach(marker -> marker.set(plan.restoreTs()));
+    keyspaces.create(missing);
     write(spec, plan, steps);
-    Result result = verify(plan, logChecksum);
+    Result result = verify(plan, logChecksum, keyspaces.reserveUnrecorded());
     checkGc.run();
     markers.forEach(RestoreMarker::clear);
     return result;
@@ -159,7 +173,10 @@ public final class RestoreCoordinator {
         () -> cluster.resumeScheduling(leaseId));
   }
 
-  private Result verify(RestorePlan plan, Checksum logChecksum) {
+  private Result verify(
+      RestorePlan plan,
+      Checksum logChecksum,
+      SortedMap<Integer, Optional<String>> unrecordedKeyspaces) {
     long expired = plan.backups().stream().mapToLong(this::verify).sum();
     Backup last = plan.backups().getLast();
     if (plan.log().orElse(null) instanceof LogPlan log) {
@@ -175,7 +192,11 @@ public final class RestoreCoordinator {
                 .mapToLong(backup -> Checksum.of(backup.meta().getFilesList()).keys())
                 .sum();
     return new Result(
-        last.isRaw() ? 0 : plan.restoreTs(), keys - expired, logChecksum.keys(), expired);
+        last.isRaw() ? 0 : plan.restoreTs(),
+        keys - expired,
+        logChecksum.keys(),
+        expired,
+        unrecordedKeyspaces);
   }
 
   /** Returns the number of keys that a compaction has dropped because their TTL is over. */

@@ -60,7 +60,7 @@ final class RestoreTarget {
    * {@code afterTs}. Deletes count: they would hide the older versions of the backup.
    */
   void requireNothingAfter(Backup backup, long afterTs) {
-    Optional<File> found = inspector.firstEntry(backup, afterTs);
+    Optional<File> found = inspector.firstEntry(backup, backup.span(), afterTs);
     if (found.isPresent()) {
       String what =
           backup.isRaw()

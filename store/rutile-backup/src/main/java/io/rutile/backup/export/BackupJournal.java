@@ -55,10 +55,14 @@ public final class BackupJournal {
     this.clock = clock;
   }
 
-  /** Newest first. */
+  /**
+   * Newest first. Every store is asked, so one that had nothing to export lists nothing: otherwise
+   * a backup would look empty once the stores that did export it have restarted.
+   */
   public synchronized List<Entry> recent() {
     return backups.reversed().entrySet().stream()
         .map(backup -> entry(backup.getKey(), backup.getValue()))
+        .filter(entry -> entry.running() || entry.files() > 0 || !entry.error().isEmpty())
         .toList();
   }
 

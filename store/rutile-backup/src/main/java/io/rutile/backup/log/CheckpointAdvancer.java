@@ -3,6 +3,8 @@ package io.rutile.backup.log;
 import io.rutile.backup.log.TaskHealth.Job;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.List;
 
 /**
@@ -10,7 +12,7 @@ import java.util.List;
  * first key does it. Several advancers, TiDB's among them, may run at once, because each publishes
  * only what is true and none lowers a checkpoint.
  *
- * <p>The order of publication is what a restore relies on: the gaps recorded so far, then the
+ * <p>The order of publication is what a restore relies on: the gaps and keyspaces so far, then the
  * checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
  */
 final class CheckpointAdvancer {
@@ -23,6 +25,7 @@ final class CheckpointAdvancer {
   private long collected;
   private long published;
   private String bottleneck = "";
+  private List<KeyspaceMeta> loggedKeyspaces = List.of();
 
   CheckpointAdvancer(TaskContext context) {
     this.context = context;
@@ -69,10 +72,23 @@ final class CheckpointAdvancer {
         gaps.copyHistory(storage, task.info().getStartTs(), context.cluster::timestamp);
       }
       gaps.moveTo(storage, context.cluster::timestamp);
+      logKeyspaces(storage);
       LogLayout.raiseCheckpoint(storage, storeId, checkpoint);
     }
     if (context.tasks.advance(task, storeId, checkpoint)) {
       published = checkpoint;
+    }
+  }
+
+  private void logKeyspaces(ObjectStorage storage) {
+    if (context.parts.api() != APIVersion.V2) {
+      return;
+    }
+    List<KeyspaceMeta> keyspaces = context.cluster.keyspaces();
+    if (!keyspaces.equals(loggedKeyspaces)) {
+      storage.write(
+          LogLayout.keyspaceFile(context.cluster.timestamp()), KeyspaceFile.encode(keyspaces));
+      loggedKeyspaces = keyspaces;
     }
   }
 

@@ -11,14 +11,18 @@ import io.rutile.proto.backup.DataFileInfo;
 import io.rutile.proto.backup.FileType;
 import io.rutile.proto.importsstpb.ApplyRequest;
 import io.rutile.proto.importsstpb.KVMeta;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
+import java.util.NavigableSet;
 import java.util.SortedMap;
 import java.util.TreeMap;
+import java.util.TreeSet;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * A log in external storage, as a restore reads it. Its bounds are those at the time it was opened;
@@ -127,6 +131,33 @@ public final class LogArchive {
         .filter(gap -> gap.endTs() > fromTs && gap.beginTs() <= toTs)
         .sorted(Comparator.comparingLong(LogGap::beginTs))
         .toList();
+  }
+
+  /**
+   * Brings the keyspaces of a backup at {@code fromTs} up to {@code toTs}. A keyspace reaches the
+   * log some time after its creation, so the result may include slightly newer ones.
+   */
+  public List<KeyspaceMeta> keyspaces(List<KeyspaceMeta> ofBackup, long fromTs, long toTs) {
+    NavigableSet<String> files = new TreeSet<>(storage.list(LogLayout.KEYSPACES));
+    String before = files.floor(LogLayout.keyspaceFile(toTs));
+    boolean isNewer = before != null && before.compareTo(LogLayout.keyspaceFile(fromTs)) > 0;
+    Map<Integer, KeyspaceMeta> byId = new TreeMap<>();
+    // The first to know a keyspace decides its state and config.
+    Stream.of(
+            isNewer ? readKeyspaces(before) : ofBackup,
+            isNewer ? ofBackup : readKeyspaces(before),
+            readKeyspaces(files.higher(LogLayout.keyspaceFile(toTs))))
+        .flatMap(List::stream)
+        .forEach(keyspace -> byId.putIfAbsent(keyspace.getId(), keyspace));
+    return List.copyOf(byId.values());
+  }
+
+  private List<KeyspaceMeta> readKeyspaces(@Nullable String file) {
+    return file == null
+        ? List.of()
+        : KeyspaceFile.decode(storage.read(file))
+            .orElseThrow(() ->
+                new LogBackupException(LogBackupException.Kind.CORRUPT, file + " is corrupt"));
   }
 
   /** The files for the commits in (fromTs, toTs]. Fails if one is missing or cut short. */

@@ -2,6 +2,7 @@ package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
@@ -24,6 +25,9 @@ public interface LogCluster {
 
   /** The highest GC safe point that applies to any key of the ranges. */
   long gcSafePoint(List<KeyRange> ranges);
+
+  /** All keyspaces, in the order of their IDs. */
+  List<KeyspaceMeta> keyspaces();
 
   /** PD's regions in [start, end), in key order. The list may be stale and may have holes. */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);

@@ -27,6 +27,7 @@ import java.util.regex.Pattern;
  * v1_stream_trancate_safepoint.txt     the truncation point, in BR's spelling
  * rutile/flushes/*                     see {@link FlushReceipt}
  * rutile/gaps/*.json                   see {@link GapRecord}
+ * rutile/keyspaces/*                   the {@link KeyspaceFile} at each time that it changed
  * </pre>
  */
 final class LogLayout {
@@ -36,6 +37,7 @@ final class LogLayout {
   static final String METADATA = "v1/backupmeta/";
   static final String RECEIPTS = "rutile/flushes/";
   static final String GAPS = "rutile/gaps/";
+  static final String KEYSPACES = "rutile/keyspaces/";
 
   private static final String TRUNCATION = "v1_stream_trancate_safepoint.txt";
   private static final String CENTRAL = "v1/global_checkpoint/central_global";
@@ -69,6 +71,11 @@ final class LogLayout {
     return name.matches()
         ? OptionalLong.of(Long.parseUnsignedLong(name.group(1), 16))
         : OptionalLong.empty();
+  }
+
+  /** These names sort by time. */
+  static String keyspaceFile(long timestamp) {
+    return KEYSPACES + Texts.format("%016X", timestamp);
   }
 
   static String gapFile(long timestamp) {

@@ -10,6 +10,7 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Optional;
 import java.util.Set;
+import java.util.TreeSet;
 
 /**
  * Deletes the part of a log that only backups older than a timestamp need.
@@ -59,6 +60,7 @@ public final class LogTruncation {
     truncation.deleteFlushes(keepFromTs);
     truncation.deleteOrphans(keepFromTs);
     truncation.deleteGaps(untilTs);
+    truncation.deleteKeyspaces(untilTs);
     LogLayout.deleteCheckpointsBefore(storage, untilTs);
     return new Result(Math.max(untilTs, log.truncatedTs()), truncation.deletedObjects);
   }
@@ -137,6 +139,14 @@ public final class LogTruncation {
         storage.delete(file);
       }
     }
+  }
+
+  /** The last table before the truncation point is still in force there. */
+  private void deleteKeyspaces(long untilTs) {
+    new TreeSet<>(storage.list(LogLayout.KEYSPACES))
+        .headSet(LogLayout.keyspaceFile(untilTs)).reversed().stream()
+            .skip(1)
+            .forEach(storage::delete);
   }
 
   private void deleteData(String object) {

@@ -3,6 +3,7 @@ package io.rutile.backup.log;
 import static java.nio.charset.StandardCharsets.ISO_8859_1;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.PdException;
@@ -11,7 +12,9 @@ import io.rutile.proto.etcdserverpb.DeleteRangeRequest;
 import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.metastoragepb.KeyValue;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SortedMap;
 import java.util.TreeMap;
@@ -33,6 +36,20 @@ public record PdTaskBoard(PdClient pd) implements TaskBoard {
       }
     }
     return found;
+  }
+
+  /** All keyspaces in the order of their IDs, as of one revision. TiKV's PD has them here too. */
+  public List<KeyspaceMeta> keyspaces() {
+    List<KeyspaceMeta> keyspaces = new ArrayList<>();
+    get("/pd/" + Long.toUnsignedString(pd.clusterId()) + "/keyspaces/meta/")
+        .forEach((key, value) -> {
+          try {
+            keyspaces.add(KeyspaceMeta.parseFrom(value));
+          } catch (InvalidProtocolBufferException e) {
+            throw LogBackupException.corrupt(key, e);
+          }
+        });
+    return keyspaces;
   }
 
   @Override

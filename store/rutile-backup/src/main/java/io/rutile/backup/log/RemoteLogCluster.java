@@ -12,6 +12,7 @@ import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.txn.LockResolver;
 import io.rutile.client.pd.PdClient;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
@@ -65,6 +66,11 @@ public final class RemoteLogCluster implements LogCluster {
       }
     }
     return highest;
+  }
+
+  @Override
+  public List<KeyspaceMeta> keyspaces() {
+    return new PdTaskBoard(pd).keyspaces();
   }
 
   @Override

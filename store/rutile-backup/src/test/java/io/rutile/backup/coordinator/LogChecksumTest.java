@@ -81,7 +81,13 @@ class LogChecksumTest {
             CipherInfo.getDefaultInstance(),
             OptionalLong.empty());
     LogPlan plan =
-        new LogPlan(source, SPAN, BACKUP_TS, RESTORE_TS, new LogArchive.Window(0, values, commits));
+        new LogPlan(
+            source,
+            SPAN,
+            BACKUP_TS,
+            RESTORE_TS,
+            new LogArchive.Window(0, values, commits),
+            List.of());
     LogChecksum.Reader reader =
         (file, visitor) -> contents.getOrDefault(file.object(), List.of()).forEach(visitor);
     return new LogChecksum(plan, reader, memoryBytes).compute();

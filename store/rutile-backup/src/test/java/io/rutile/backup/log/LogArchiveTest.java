@@ -6,6 +6,9 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.backup.storage.StorageException;
 import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.keyspacepb.KeyspaceState;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -162,5 +165,35 @@ class LogArchiveTest {
     LogTruncation.run(store.storage, checkpoint);
     LogTruncation.run(store.storage, store.startTs);
     assertThat(store.archive().truncatedTs()).isEqualTo(checkpoint);
+  }
+
+  @Test
+  void keyspacesAreRestoredAsTheyWereAtTheRestorePoint() {
+    KeyspaceMeta shop = KeyspaceMeta.newBuilder().setId(1).setName("shop").build();
+    KeyspaceMeta billing = KeyspaceMeta.newBuilder().setId(2).setName("billing").build();
+    KeyspaceMeta disabled = shop.toBuilder().setState(KeyspaceState.DISABLED).build();
+    LogFixture v2 = new LogFixture(APIVersion.V2);
+    v2.keyspaces = List.of(shop);
+    v2.round();
+    long backupTs = v2.round();
+    v2.keyspaces = List.of(shop, billing);
+    long created = v2.round();
+    v2.keyspaces = List.of(disabled, billing);
+    v2.round();
+    long end = v2.round();
+
+    assertThat(v2.storage.list(LogLayout.KEYSPACES)).hasSize(3);
+    assertThat(v2.archive().keyspaces(List.of(shop), backupTs, created))
+        .containsExactly(shop, billing);
+    assertThat(v2.archive().keyspaces(List.of(shop), backupTs, end))
+        .containsExactly(disabled, billing);
+
+    LogTruncation.run(v2.storage, end);
+    assertThat(v2.archive().keyspaces(List.of(), end, end)).containsExactly(disabled, billing);
+    List<String> files = v2.storage.list(LogLayout.KEYSPACES);
+    assertThat(files).hasSize(1);
+    v2.storage.read(files.getFirst())[36] ^= 1;
+    assertThatThrownBy(() -> v2.archive().keyspaces(List.of(), end, end))
+        .hasMessageContaining("is corrupt");
   }
 }

@@ -17,6 +17,7 @@ import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.S3;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.LockInfo;
@@ -76,6 +77,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
       new LogBackup(
           new LogSettings(true, Duration.ofSeconds(1), LIMIT_BYTES, Duration.ofSeconds(1)));
   FakeStorage storage = new FakeStorage();
+  List<KeyspaceMeta> keyspaces = List.of();
   long startTs;
   long gcSafePoint;
   Runnable whileScanWaits = this::flush;
@@ -360,6 +362,11 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
       serviceSafePoints.put(serviceId, safePoint);
     }
     return safePoint >= gcSafePoint;
+  }
+
+  @Override
+  public List<KeyspaceMeta> keyspaces() {
+    return keyspaces;
   }
 
   @Override

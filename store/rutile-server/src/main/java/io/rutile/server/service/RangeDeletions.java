@@ -49,7 +49,12 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
         request.getStartKey(),
         request.getEndKey(),
         () -> txn.unsafeDestroyRange(request),
-        refusal -> UnsafeDestroyRangeResponse.newBuilder().setRegionError(refusal.error()).build());
+        refusal ->
+            // TiDB's GC retries only if the error text is set.
+            UnsafeDestroyRangeResponse.newBuilder()
+                .setRegionError(refusal.error())
+                .setError(refusal.error().getMessage())
+                .build());
   }
 
   private static boolean isOfTable(ByteString key) {

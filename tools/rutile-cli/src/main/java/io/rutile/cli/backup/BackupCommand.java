@@ -3,11 +3,15 @@ package io.rutile.cli.backup;
 import io.rutile.backup.coordinator.BackupCoordinator;
 import io.rutile.backup.coordinator.BackupException;
 import io.rutile.backup.coordinator.BackupSpec;
+import io.rutile.backup.coordinator.ClusterClient;
 import io.rutile.backup.coordinator.Timestamps;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.KeyspacePrefix;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.CompressionType;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.io.PrintWriter;
 import java.util.HexFormat;
 import java.util.Locale;
 import java.util.Optional;
@@ -65,6 +69,13 @@ public final class BackupCommand implements Runnable {
   String since = "";
 
   @Option(
+      names = "--keyspace",
+      defaultValue = "",
+      paramLabel = "NAME",
+      description = "Back up only this keyspace of API V2; --start and --end are then keys in it")
+  String keyspace = "";
+
+  @Option(
       names = "--start",
       defaultValue = "",
       paramLabel = "HEX",
@@ -98,17 +109,35 @@ public final class BackupCommand implements Runnable {
     BackupSpec backup = backupSpec();
     BackupCoordinator.Result result;
     try (Cluster cluster = new Cluster(flags)) {
-      result = new BackupCoordinator(cluster.client(), ProgressBars.newContext()).run(backup);
+      ClusterClient client = cluster.client();
+      result =
+          new BackupCoordinator(client, ProgressBars.newContext())
+              .run(keyspace.isEmpty() ? backup : backup.within(prefix(client)));
     }
-    spec.commandLine()
-        .getOut()
-        .println(
-            Texts.format(
-                "%d keys in %d files, %s, as of %s",
-                result.keys(),
-                result.files(),
-                Texts.bytes(result.bytes()),
-                raw ? "now" : Timestamps.format(result.backupTs())));
+    PrintWriter out = spec.commandLine().getOut();
+    out.println(
+        Texts.format(
+            "%d keys in %d files, %s, as of %s",
+            result.keys(),
+            result.files(),
+            Texts.bytes(result.bytes()),
+            raw ? "now" : Timestamps.format(result.backupTs())));
+    if (!raw) {
+      out.println("RawKV data is not included; back it up separately, with --raw");
+    }
+  }
+
+  private byte[] prefix(ClusterClient cluster) {
+    if (cluster.apiVersion() != APIVersion.V2) {
+      throw new BackupException("--keyspace needs a cluster with storage.api-version = 2");
+    }
+    int id =
+        cluster.keyspaces().stream()
+            .filter(one -> one.getName().equals(keyspace))
+            .findFirst()
+            .orElseThrow(() -> new BackupException("keyspace " + keyspace + " does not exist"))
+            .getId();
+    return raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id);
   }
 
   private BackupSpec backupSpec() {

@@ -162,11 +162,9 @@ final class ClusterVerbs {
             (pd, a) -> pd.get(KEYSPACES + "/id/" + a.number(0)))
         .add(
             "keyspace create",
-            "<name> [--config=key=value,...]",
-            "create a keyspace",
-            (pd, a) ->
-                pd.post(
-                    KEYSPACES, Map.of("name", a.text(0), "config", pairs(a.option("config", "")))))
+            "<name> [--config=key=value,...] [--id=ID]",
+            "create a keyspace; --id names restored data",
+            ClusterVerbs::createKeyspace)
         .add(
             "keyspace update-config",
             "<name> --update=key=value,...",
@@ -187,6 +185,17 @@ final class ClusterVerbs {
                         "PUT",
                         KEYSPACES + "/" + PdHttp.encode(a.text(0)) + "/state",
                         Map.of("state", a.text(1)))));
+  }
+
+  private static String createKeyspace(PdHttp pd, Arguments arguments) {
+    Map<String, Object> body = new LinkedHashMap<>();
+    body.put("name", arguments.text(0));
+    body.put("config", pairs(arguments.option("config", "")));
+    if (!arguments.flag("id")) {
+      return pd.post(KEYSPACES, body);
+    }
+    body.put("id", Arguments.parse(arguments.option("id", "")));
+    return pd.post(KEYSPACES + "/id", body);
   }
 
   private static Map<String, String> pairs(String text) {

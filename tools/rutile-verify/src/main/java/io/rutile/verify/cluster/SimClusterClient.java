@@ -20,6 +20,7 @@ import io.rutile.proto.importsstpb.DownloadResponse;
 import io.rutile.proto.importsstpb.MultiIngestRequest;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SwitchMode;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.KeyError;
@@ -109,6 +110,21 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   @Override
   public List<LogGap> gapsSince(long timestamp) {
     return new GapBoard(cluster.pd).since(timestamp);
+  }
+
+  @Override
+  public List<KeyspaceMeta> keyspaces() {
+    return cluster.pd.keyspaces();
+  }
+
+  @Override
+  public void createKeyspace(KeyspaceMeta keyspace) {
+    cluster.pd.createKeyspace(keyspace);
+  }
+
+  @Override
+  public void reserveKeyspaceIds(int lastId) {
+    cluster.pd.reserveKeyspaceIds(lastId);
   }
 
   @Override

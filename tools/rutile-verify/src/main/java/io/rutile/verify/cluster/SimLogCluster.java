@@ -3,6 +3,7 @@ package io.rutile.verify.cluster;
 import io.rutile.backup.log.LogCluster;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.RegionCheckpoint;
 import io.rutile.proto.logbackuppb.RegionIdentity;
@@ -24,6 +25,11 @@ record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster
   @Override
   public boolean setServiceSafePoint(String serviceId, long ttlSeconds, long safePoint) {
     return cluster.pd.setServiceSafePoint(serviceId, ttlSeconds, safePoint) <= safePoint;
+  }
+
+  @Override
+  public List<KeyspaceMeta> keyspaces() {
+    return cluster.pd.keyspaces();
   }
 
   @Override

@@ -10,6 +10,7 @@ import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.gc.GcScope;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
 import java.util.Objects;
 import java.util.SortedMap;
@@ -65,6 +66,23 @@ final class SimPdClient implements TaskBoard {
 
   long timestamp() {
     return call(session -> driver.get().timestamp());
+  }
+
+  List<KeyspaceMeta> keyspaces() {
+    return call(session -> List.copyOf(session.keyspaces().list(0, 0)));
+  }
+
+  void createKeyspace(KeyspaceMeta keyspace) {
+    call(session ->
+        session.createKeyspace(
+            keyspace.getId(), keyspace.getName(), keyspace.getState(), keyspace.getConfigMap()));
+  }
+
+  void reserveKeyspaceIds(int lastId) {
+    call(session -> {
+      session.keyspaces().skipTo(lastId);
+      return lastId;
+    });
   }
 
   long gcSafePoint() {

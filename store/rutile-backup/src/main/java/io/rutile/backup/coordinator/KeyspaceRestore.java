@@ -1,0 +1,159 @@
+package io.rutile.backup.coordinator;
+
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.KeyspacePrefix;
+import io.rutile.base.text.Texts;
+import io.rutile.proto.backup.File;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.SortedMap;
+import java.util.SortedSet;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Gives restored keys their keyspaces back. Keys carry only the ID, so a name with another ID would
+ * lead to another application's data. Used once, by one thread.
+ */
+final class KeyspaceRestore {
+  private static final int PREFIX_BYTES = 4;
+  private static final int ID_MAX = 0xFFFFFF;
+
+  private final ClusterClient cluster;
+  private final RangeInspector inspector;
+  private final RestorePlan plan;
+  private final boolean raw;
+
+  /** The recorded keyspaces that overlap the restored keys. */
+  private final SortedMap<Integer, KeyspaceMeta> recorded = new TreeMap<>();
+
+  KeyspaceRestore(ClusterClient cluster, RangeInspector inspector, RestorePlan plan) {
+    this.cluster = cluster;
+    this.inspector = inspector;
+    this.plan = plan;
+    this.raw = plan.first().isRaw();
+    plan.backups().forEach(backup -> add(backup.keyspaces(), backup.span()));
+    plan.log().ifPresent(log -> add(log.keyspaces(), log.span()));
+  }
+
+  private void add(List<KeyspaceMeta> keyspaces, KeyRange span) {
+    for (KeyspaceMeta keyspace : keyspaces) {
+      if (keysOf(keyspace.getId()).overlaps(span)) {
+        requireNoClash(keyspace, recorded.put(keyspace.getId(), keyspace), "another backup");
+      }
+    }
+  }
+
+  private KeyRange keysOf(int id) {
+    return KeyRange.withPrefix(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
+  }
+
+  /** The keyspaces that the cluster lacks. Refuses if it has a name or an ID for another one. */
+  List<KeyspaceMeta> missing() {
+    if (recorded.isEmpty()) {
+      return List.of();
+    }
+    Map<Integer, KeyspaceMeta> byId = new HashMap<>();
+    Map<String, KeyspaceMeta> byName = new HashMap<>();
+    for (KeyspaceMeta present : cluster.keyspaces()) {
+      byId.put(present.getId(), present);
+      byName.put(present.getName(), present);
+    }
+    for (KeyspaceMeta keyspace : recorded.values()) {
+      requireNoClash(keyspace, byId.get(keyspace.getId()), "the cluster");
+      requireNoClash(keyspace, byName.get(keyspace.getName()), "the cluster");
+    }
+    return recorded.values().stream().filter(one -> !byId.containsKey(one.getId())).toList();
+  }
+
+  private static void requireNoClash(
+      KeyspaceMeta wanted, @Nullable KeyspaceMeta other, String owner) {
+    if (other != null
+        && (other.getId() != wanted.getId() || !other.getName().equals(wanted.getName()))) {
+      throw Backup.incompatible(
+          Texts.format(
+              "the backup has keyspace %s with ID %d, but %s has keyspace %s with ID %d;"
+                  + " restore into a cluster without keyspaces, which the restore creates itself",
+              wanted.getName(), wanted.getId(), owner, other.getName(), other.getId()));
+    }
+  }
+
+  /** The highest ID goes first, so that PD gives none of the others away in the meantime. */
+  void create(List<KeyspaceMeta> missing) {
+    missing.reversed().forEach(cluster::createKeyspace);
+  }
+
+  /**
+   * Finds the restored keyspaces whose names were not recorded, and keeps PD from giving their IDs
+   * to new ones.
+   *
+   * @return the name that the cluster has for each of these IDs, if any
+   */
+  SortedMap<Integer, Optional<String>> reserveUnrecorded() {
+    SortedMap<Integer, Optional<String>> found = new TreeMap<>();
+    if (plan.first().meta().getApiVersion() != APIVersion.V2) {
+      return found;
+    }
+    unrecordedIds().forEach(id -> found.put(id, Optional.empty()));
+    if (!found.isEmpty()) {
+      cluster
+          .keyspaces()
+          .forEach(present -> found.replace(present.getId(), Optional.of(present.getName())));
+      if (found.lastEntry().getValue().isEmpty()) {
+        cluster.reserveKeyspaceIds(found.lastKey());
+      }
+    }
+    return found;
+  }
+
+  /** A file may span keyspaces, so this skips from each to the next key that the cluster has. */
+  private SortedSet<Integer> unrecordedIds() {
+    SortedSet<Integer> seen = new TreeSet<>(recorded.keySet());
+    seen.add(0); // DEFAULT in every cluster
+    KeyRange allKeyspaces = new KeyRange(keysOf(0).start(), keysOf(ID_MAX).end());
+    for (KeyRange file : fileSpans()) {
+      KeyRange rest = file.intersection(allKeyspaces);
+      while (!rest.isEmpty()) {
+        int id = idOf(rest.start());
+        if (!seen.contains(id)) {
+          Optional<File> entry = inspector.firstEntry(plan.first(), rest, 0);
+          if (entry.isEmpty()) {
+            break;
+          }
+          id = idOf(entry.get().getStartKey().toByteArray());
+          seen.add(id);
+        }
+        rest = new KeyRange(keysOf(id).end(), rest.end());
+      }
+    }
+    seen.removeAll(recorded.keySet());
+    return seen.tailSet(1);
+  }
+
+  private static int idOf(byte[] key) {
+    return ByteBuffer.wrap(Arrays.copyOf(key, PREFIX_BYTES)).getInt() & ID_MAX;
+  }
+
+  private List<KeyRange> fileSpans() {
+    List<KeyRange> spans = new ArrayList<>();
+    for (Backup backup : plan.backups()) {
+      backup.groups().stream()
+          .filter(group -> !group.files().isEmpty())
+          .forEach(group -> spans.add(group.span()));
+    }
+    plan.log()
+        .ifPresent(log ->
+            log.files()
+                .commits()
+                .forEach(file -> spans.add(LogPlan.span(file).intersection(log.span()))));
+    return spans;
+  }
+}

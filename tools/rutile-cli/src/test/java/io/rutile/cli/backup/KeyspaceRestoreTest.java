@@ -1,0 +1,143 @@
+package io.rutile.cli.backup;
+
+import static io.rutile.cli.backup.SmallCluster.patiently;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.storage.ObjectStorage;
+import io.rutile.backup.storage.StorageUrl;
+import io.rutile.backup.storage.Storages;
+import io.rutile.cli.CommandRun;
+import io.rutile.client.Bytes;
+import io.rutile.client.ClientOptions;
+import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
+import io.rutile.client.pd.PdClient;
+import java.io.IOException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.List;
+import java.util.Map;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.Tag;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.io.TempDir;
+
+/** Restored keys are found under their keyspace's name, and under no other. */
+@Tag("night")
+class KeyspaceRestoreTest {
+  private static final Map<String, String> V2 =
+      Map.of(
+          "storage.api-version", "2",
+          "storage.enable-ttl", "true",
+          "log-backup.max-flush-interval", "1s",
+          "log-backup.min-ts-interval", "200ms");
+
+  @TempDir Path directory;
+
+  private static CommandRun run(SmallCluster cluster, Object... words) {
+    return CommandRun.of(
+        Stream.concat(Stream.of(words), Stream.of("--pd", cluster.endpoint()))
+            .map(Object::toString)
+            .toArray(String[]::new));
+  }
+
+  private static String succeeds(SmallCluster cluster, Object... words) {
+    CommandRun run = run(cluster, words);
+    assertThat(run.exitCode()).as(run.err()).isZero();
+    return run.out();
+  }
+
+  private static CommandRun create(SmallCluster cluster, String... words) {
+    return CommandRun.of(
+        Stream.concat(
+                Stream.of("pd-ctl", "-u", cluster.endpoint(), "keyspace", "create"),
+                Stream.of(words))
+            .toArray(String[]::new));
+  }
+
+  private static Rutile connect(SmallCluster cluster, String keyspace) {
+    ClientOptions options =
+        ClientOptions.DEFAULT.withKeyspace(keyspace).withConnectTimeout(Duration.ofMinutes(2));
+    return Rutile.connect(cluster.endpoint(), options);
+  }
+
+  private static void writeOwner(SmallCluster cluster, String keyspace) {
+    try (Rutile db = connect(cluster, keyspace)) {
+      long unused =
+          patiently(() -> {
+            Transaction transaction = db.begin();
+            transaction.put(Bytes.of("owner"), Bytes.of(keyspace));
+            return transaction.commit();
+          });
+    }
+  }
+
+  private static void populate(SmallCluster cluster, String... keyspaces) {
+    for (String keyspace : keyspaces) {
+      assertThat(create(cluster, keyspace).exitCode()).isZero();
+    }
+    for (String keyspace : keyspaces) {
+      writeOwner(cluster, keyspace);
+    }
+  }
+
+  private static List<String> keyspaces(SmallCluster cluster) {
+    return patiently(() -> new PdTaskBoard(cluster.pd()).keyspaces()).stream()
+        .map(keyspace -> keyspace.getId() + " " + keyspace.getName())
+        .toList();
+  }
+
+  @Test
+  void namesComeBackWithTheirIds() throws IOException {
+    Path log = directory.resolve("log");
+    Path shop = directory.resolve("shop");
+    Path billing = directory.resolve("billing");
+    Path clashing = directory.resolve("clashing");
+    Path rest = directory.resolve("rest");
+    try (SmallCluster source = new SmallCluster(directory.resolve("source"), V2)) {
+      populate(source, "shop", "billing", "mail");
+      succeeds(source, "log-backup", "start", log);
+      assertThat(succeeds(source, "backup", shop, "--keyspace", "shop"))
+          .contains("1 keys", "--raw");
+      succeeds(source, "backup", billing, "--keyspace", "billing");
+      succeeds(source, "backup", clashing, "--keyspace", "mail");
+      succeeds(source, "backup", rest, "--start", "78000004");
+      assertThat(run(source, "backup", directory.resolve("no"), "--keyspace", "no").err())
+          .contains("does not exist");
+      assertThat(create(source, "late", "--id=9").exitCode()).isZero();
+      writeOwner(source, "late");
+      long last = patiently(() -> PdClient.await(source.pd().tso()));
+      try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
+        await()
+            .atMost(Duration.ofMinutes(5))
+            .until(() -> LogArchive.open(storage).checkpoint() >= last);
+      }
+    }
+    Files.delete(billing.resolve("rutile/keyspaces")); // as releases up to 0.5.0 wrote it
+
+    try (SmallCluster target = new SmallCluster(directory.resolve("target"), V2)) {
+      assertThat(succeeds(target, "restore", billing)).contains("keyspace create NAME --id=2");
+      assertThat(create(target, "new").exitCode()).isZero();
+      assertThat(create(target, "billing", "--id=3").exitCode()).isOne();
+      assertThat(create(target, "billing", "--id=2").exitCode()).isZero();
+      assertThat(run(target, "restore", clashing).err())
+          .contains("keyspace mail with ID 3", "keyspace new with ID 3");
+      assertThat(succeeds(target, "restore", shop)).doesNotContain("warning");
+      assertThat(succeeds(target, "restore", rest, "--log", log)).doesNotContain("warning");
+      assertThat(create(target, "next").exitCode()).isZero();
+
+      assertThat(keyspaces(target))
+          .containsExactly("0 DEFAULT", "1 shop", "2 billing", "3 new", "9 late", "10 next");
+      for (String keyspace : List.of("shop", "billing", "late")) {
+        try (Rutile db = connect(target, keyspace)) {
+          assertThat(patiently(() -> db.snapshot().get(Bytes.of("owner"))))
+              .contains(Bytes.of(keyspace));
+        }
+      }
+    }
+  }
+}
