@@ -84,6 +84,10 @@ groups:
         expr: delta(rutile_replica_mismatches{}[1h]) > 0
         labels: {severity: page}
         annotations: {summary: "{{ $labels.instance }} has seen the replicas of a region differ twice. One that a majority outvotes is replaced; the log names the region."}
+      - alert: LateCommit
+        expr: increase(rutile_late_commits_total{}[1h]) > 0
+        labels: {severity: page}
+        annotations: {summary: "{{ $labels.instance }} applied a commit below its resolved ts, which changefeeds, log backup and stale reads may have missed. Take a full backup."}
       - alert: ScrubOverdue
         expr: time() - rutile_scrub_finished_timestamp_seconds{} > 14 * 86400 and on (instance) time() - process_start_time_seconds{job="tikv"} > 7 * 86400
         labels: {severity: ticket}

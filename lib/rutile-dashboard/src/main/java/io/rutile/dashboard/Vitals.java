@@ -16,6 +16,7 @@ import org.jspecify.annotations.Nullable;
  * @param logLagLimitMillis log backup lag that this store's flush interval no longer explains
  * @param corruption what the store has found corrupt and not yet removed
  * @param scrub null while the store starts, and from earlier releases
+ * @param lateCommit the last day's latest commit at or below a resolved ts, if there was one
  */
 public record Vitals(
     long storeId,
@@ -25,7 +26,8 @@ public record Vitals(
     List<Long> leaderlessRegions,
     long logLagLimitMillis,
     List<String> corruption,
-    @Nullable Scrub scrub) {
+    @Nullable Scrub scrub,
+    @Nullable String lateCommit) {
   /**
    * @param percent of the running scrub
    * @param finishedMillis when the last one finished; 0 if none has
@@ -35,7 +37,8 @@ public record Vitals(
   public static final String PATH = DashboardFiles.ROOT + "/api/vitals";
 
   /** The answer of a store that is still starting. */
-  public static final Vitals STARTING = new Vitals(0, Disk.OK, 0, 0, List.of(), 0, List.of(), null);
+  public static final Vitals STARTING =
+      new Vitals(0, Disk.OK, 0, 0, List.of(), 0, List.of(), null, null);
 
   public enum Disk {
     OK,

@@ -68,6 +68,17 @@ final class CdcErrors {
             + "; changes since the checkpoint may have been garbage collected");
   }
 
+  /** Final, like {@link #checkpointCollected}. The Java client matches on the first two words. */
+  static Error missedChanges(String cause) {
+    return incompatible("missed changes: rows were changed by " + cause);
+  }
+
+  static Error noTransactions() {
+    return incompatible(
+        "a cluster with storage.enable-ttl has no transactional keys, unless it also has"
+            + " storage.api-version = 2");
+  }
+
   static Error serverIsBusy(String reason) {
     return Error.newBuilder().setServerIsBusy(ServerIsBusy.newBuilder().setReason(reason)).build();
   }

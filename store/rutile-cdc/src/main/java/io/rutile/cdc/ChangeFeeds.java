@@ -3,12 +3,14 @@ package io.rutile.cdc;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.clock.Timers;
+import io.rutile.base.gap.LogGap;
 import io.rutile.base.memory.MemoryQuota;
 import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.rate.RateLimiter;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Error;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.ExtraOp;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionContext;
@@ -27,13 +29,16 @@ import java.util.List;
 import java.util.Map;
 import java.util.Objects;
 import java.util.Queue;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicLong;
+import java.util.function.LongFunction;
 import java.util.function.LongUnaryOperator;
+import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -69,9 +74,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   /**
    * What CDC needs from the running store. The pools are closed with this object.
    *
-   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; null
-   *     unless the store uses API V2
+   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only
+   *     with API V2
    * @param safePoints reads the GC safe points from PD
+   * @param gaps reads from PD the gaps that end after a timestamp
    * @param collected how far GC has got on this store
    * @param scans runs incremental scans
    * @param workers decodes applied entries
@@ -79,8 +85,10 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   public record Parts(
       Store store,
       KvEngine engine,
-      @Nullable LongUnaryOperator rawResolver,
+      APIVersion api,
+      LongUnaryOperator rawResolver,
       SafePoints.Source safePoints,
+      LongFunction<CompletionStage<List<LogGap>>> gaps,
       CollectionLimit collected,
       TaskPool scans,
       TaskPool workers,
@@ -91,6 +99,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private final MemoryQuota registrations = MemoryQuota.unlimited();
   private final ScanScheduler scans;
   private final AtomicLong connectionCount = new AtomicLong();
+  private final AtomicLong highestResolvedTs = new AtomicLong();
   private final List<Connection> connections = new CopyOnWriteArrayList<>();
   private final Map<Long, RegionSubscriptions> byRegion = new ConcurrentHashMap<>();
   private volatile CdcSettings settings;
@@ -200,6 +209,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     if (decoder == null) {
       return CdcErrors.incompatible(RAW_KV_VERSION);
     }
+    if (connection.kind() == Connection.Kind.WATCH && now.parts.api() == APIVersion.V1TTL) {
+      return CdcErrors.noTransactions();
+    }
     RegionStatus status = store.region(id.regionId()).orElse(null);
     if (status == null) {
       return CdcErrors.regionNotFound(id.regionId());
@@ -212,7 +224,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     if (request.getRegionEpoch().getVersion() != status.region().getRegionEpoch().getVersion()) {
       return CdcErrors.epochNotMatch(List.of(status.region()));
     }
-    Error collected = now.scanning.safePoints().refusal(subscription, request.getCheckpointTs());
+    Error collected = now.scanning.history().refusal(subscription, request.getCheckpointTs());
     if (collected != null) {
       return collected;
     }
@@ -238,8 +250,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       return new TxnRowDecoder(
           parts.engine(), range, checkpointTs, request.getFilterLoop(), oldValues);
     }
-    LongUnaryOperator resolver = parts.rawResolver();
-    return resolver == null ? null : new RawRowDecoder(range, checkpointTs, resolver);
+    return parts.api() == APIVersion.V2
+        ? new RawRowDecoder(range, checkpointTs, parts.rawResolver())
+        : null;
   }
 
   /** The bounds are held twice, as encoded keys and as engine keys. */
@@ -299,6 +312,61 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
         subscription.onRegionResolved(timestamp);
       }
     }
+  }
+
+  /** The highest resolved ts that any subscription was ever given. */
+  public long highestResolvedTs() {
+    return highestResolvedTs.get();
+  }
+
+  /**
+   * The highest resolved ts that a watch on the key was given, which may be above its region's; 0
+   * if there is none.
+   */
+  public long watchResolvedTs(long regionId, byte[] encodedKey) {
+    RegionSubscriptions region = byRegion.get(regionId);
+    return region == null ? 0 : region.watchResolvedTs(encodedKey);
+  }
+
+  /** The same for the subscriptions to RawKV, whose resolved ts is theirs alone. */
+  public long rawResolvedTs(long regionId, byte[] encodedKey) {
+    RegionSubscriptions region = byRegion.get(regionId);
+    return region == null ? 0 : region.rawResolvedTs(encodedKey);
+  }
+
+  /** Ends the watches on the keys of a gap, which must be in PD already. */
+  public void onGap(LogGap gap) {
+    Running now = running;
+    if (now == null || byRegion.isEmpty()) {
+      return;
+    }
+    KeyRange range = gap.range();
+    Error error = CdcErrors.missedChanges(gap.describe());
+    for (Region region : now.parts.store().overlapping(range.start(), range.end())) {
+      overlapping(region.getId(), range)
+          .filter(Subscription::isWatch)
+          .forEach(watch -> watch.end(error));
+    }
+  }
+
+  /** Ends the subscriptions to keys that are about to get a commit at or below a resolved ts. */
+  public void onLateCommit(long regionId, KeyRange range, String cause) {
+    Error error = CdcErrors.missedChanges(cause);
+    overlapping(regionId, range).forEach(subscription -> subscription.end(error));
+  }
+
+  /**
+   * An old commit of these keys is about to be written again. Clients would take it for a late one,
+   * so they are made to subscribe again from their resolved ts, at or below which they ignore it.
+   */
+  public void onRepeatedCommit(long regionId, KeyRange range) {
+    Error error = CdcErrors.serverIsBusy("a commit was repeated; subscribe again");
+    overlapping(regionId, range).forEach(subscription -> subscription.end(error));
+  }
+
+  private Stream<Subscription> overlapping(long regionId, KeyRange range) {
+    return subscriptions(regionId).stream()
+        .filter(subscription -> subscription.range().overlaps(range));
   }
 
   @Override
@@ -408,7 +476,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
               parts.scans(),
               parts.timers(),
               new RateLimiter(() -> settings.scanBytesPerSecond(), parts.clock()),
-              new SafePointCheck(parts.safePoints(), parts.timers()));
+              new HistoryCheck(parts.safePoints(), parts.gaps(), parts.timers()));
     }
 
     @Override
@@ -429,6 +497,11 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     @Override
     public void onInitialized() {
       onInitialized.run();
+    }
+
+    @Override
+    public void onResolved(long timestamp) {
+      highestResolvedTs.accumulateAndGet(timestamp, Math::max);
     }
 
     /** The connection with the largest backlog pays, not the one whose region was written last. */

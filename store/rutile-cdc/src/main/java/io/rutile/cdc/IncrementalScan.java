@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  * <p>The scan runs as a chain of short tasks, one batch of rows each, and never blocks a thread.
  * Between tasks it may wait for the rate limiter or for its client. It then keeps its snapshot but
  * closes its cursors, which would pin flushed memtables. That exposes it to GC in compactions,
- * which {@link SafePointCheck} rules out at the end. Checkpoint 0 needs no check: it asks for the
+ * which {@link HistoryCheck} rules out at the end. Checkpoint 0 needs no check: it asks for the
  * history that is left, and a compaction drops only versions that a newer one hides. Owned by
  * whichever thread runs the current task.
  */
@@ -34,7 +34,7 @@ final class IncrementalScan {
 
   /** What all scans of a store share. */
   record Environment(
-      Store store, TaskPool pool, Timers timers, RateLimiter limiter, SafePointCheck safePoints) {}
+      Store store, TaskPool pool, Timers timers, RateLimiter limiter, HistoryCheck history) {}
 
   private final Environment env;
   private final Subscription subscription;
@@ -134,7 +134,7 @@ final class IncrementalScan {
   private void finish() {
     close();
     subscription.onPrewritesSent();
-    env.safePoints().verify(subscription, checkpointTs, subscription::onScanFinished);
+    env.history().verify(subscription, checkpointTs, subscription::onScanFinished);
   }
 
   /** GC that overtakes a scan can look like corruption, so it is ruled out first. */
@@ -142,7 +142,7 @@ final class IncrementalScan {
     batcher.discard();
     close();
     long regionId = subscription.id().regionId();
-    env.safePoints()
+    env.history()
         .verify(
             subscription,
             checkpointTs,

@@ -46,6 +46,10 @@ final class RawRowDecoder implements RowDecoder {
     this.resolver = resolver;
   }
 
+  boolean covers(byte[] encodedKey) {
+    return Bytes.inRange(encodedKey, start, end);
+  }
+
   @Override
   public RowCursor scan(RegionSnapshot snapshot) {
     return new Scan(snapshot);
@@ -58,7 +62,7 @@ final class RawRowDecoder implements RowDecoder {
       while (modifies.hasNext()) {
         if (modifies.next() instanceof Modify.Put put
             && put.cf() == Cf.DEFAULT
-            && Bytes.inRange(put.key(), start, end)) {
+            && covers(put.key())) {
           return row(put.key(), LazyValue.of(put.value()));
         }
       }

@@ -67,6 +67,25 @@ final class RegionSubscriptions {
     return rebuilt;
   }
 
+  long watchResolvedTs(byte[] encodedKey) {
+    long[] highest = {0};
+    index()
+        .watches()
+        .forEachContaining(
+            encodedKey, watch -> highest[0] = Math.max(highest[0], watch.resolvedTs()));
+    return highest[0];
+  }
+
+  long rawResolvedTs(byte[] encodedKey) {
+    long highest = 0;
+    for (Subscription feed : index().changefeeds()) {
+      if (feed.decoder() instanceof RawRowDecoder raw && raw.covers(encodedKey)) {
+        highest = Math.max(highest, feed.resolvedTs());
+      }
+    }
+    return highest;
+  }
+
   void onApplied(AppliedBatch batch) {
     Index current = index();
     for (Subscription changefeed : current.changefeeds()) {

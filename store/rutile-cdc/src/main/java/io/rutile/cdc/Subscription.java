@@ -47,6 +47,9 @@ final class Subscription {
     /** Advances the resolved ts while the watch {@link #isWaiting}, at most so many times. */
     void requestRounds(Subscription watch, int attempts);
 
+    /** The subscription is about to be given this resolved ts. */
+    void onResolved(long timestamp);
+
     /** Frees memory in the backlog, possibly by ending this subscription. */
     void onBacklogFull();
 
@@ -87,7 +90,7 @@ final class Subscription {
   private volatile Phase phase = Phase.QUEUED;
   private long backlogBytes;
   private long snapshotIndex;
-  private long resolvedTs;
+  private volatile long resolvedTs;
   private long awaitedTs;
   private boolean working;
 
@@ -145,7 +148,7 @@ final class Subscription {
   }
 
   /** The newest resolved ts that was queued for the client; 0 before the first. */
-  synchronized long resolvedTs() {
+  long resolvedTs() {
     return resolvedTs;
   }
 
@@ -282,6 +285,7 @@ final class Subscription {
       if (phase != Phase.INITIALIZED || Long.compareUnsigned(timestamp, resolvedTs) <= 0) {
         return;
       }
+      host.onResolved(timestamp);
       resolvedTs = timestamp;
       // The first item may be in the worker's hands.
       if (backlog.size() > 1 && backlog.peekLast() instanceof Item.Resolved) {

@@ -2,6 +2,7 @@ package io.rutile.cdc;
 
 import io.rutile.base.clock.ManualTimers;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.gap.LogGap;
 import io.rutile.engine.api.KvEngine;
 import io.rutile.engine.memory.MemoryKvEngine;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
@@ -11,6 +12,7 @@ import io.rutile.proto.cdcpb.Event;
 import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.cdcpb.ResolvedTs;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Applied;
@@ -50,6 +52,7 @@ final class CdcFixture {
   private final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
   private final SingleEngineKv raftKv = new SingleEngineKv(engine);
 
+  final List<LogGap> gaps = new ArrayList<>();
   long safePoint;
   long onDemandTs;
   int rounds;
@@ -62,6 +65,10 @@ final class CdcFixture {
   }
 
   CdcFixture(long quotaBytes, long scanBytesPerSecond) {
+    this(quotaBytes, scanBytesPerSecond, APIVersion.V2);
+  }
+
+  CdcFixture(long quotaBytes, long scanBytesPerSecond, APIVersion api) {
     feeds =
         new ChangeFeeds(
             new CdcSettings(Duration.ofSeconds(1), quotaBytes, 2, 2, scanBytesPerSecond));
@@ -69,11 +76,13 @@ final class CdcFixture {
         new ChangeFeeds.Parts(
             store(),
             engine,
+            api,
             timestamp -> timestamp,
             () ->
                 pdIsDown
                     ? CompletableFuture.failedFuture(new IllegalStateException("PD is down"))
                     : CompletableFuture.completedFuture(SafePoints.ofCluster(safePoint)),
+            _ -> CompletableFuture.completedFuture(List.copyOf(gaps)),
             () -> OptionalLong.of(safePoint),
             new QueuePool(),
             new QueuePool(),
@@ -101,6 +110,7 @@ final class CdcFixture {
             (_, method, arguments) ->
                 switch (method.getName()) {
                   case "region" -> Optional.of(status);
+                  case "overlapping" -> List.of(REGION);
                   case "snapshot" ->
                       raftKv.snapshot((RegionContext) arguments[0], (ReadGuard) arguments[1]);
                   default -> throw new UnsupportedOperationException(method.getName());

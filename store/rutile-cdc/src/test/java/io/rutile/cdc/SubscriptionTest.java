@@ -14,9 +14,11 @@ import static org.assertj.core.api.Assertions.tuple;
 
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.cdc.CdcFixture.Client;
+import io.rutile.proto.cdcpb.ChangeDataRequest;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.cdcpb.ResolvedTs;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.Modify;
 import io.rutile.region.observe.AppliedBatch;
@@ -225,5 +227,27 @@ class SubscriptionTest {
 
     assertThat(client.read().resolved).isEmpty();
     assertThat(client.errors).singleElement().matches(Error::hasCongested);
+  }
+
+  @Test
+  void aWatchIsRefusedWhereNoTransactionCanCommit() {
+    CdcFixture.Client client =
+        new CdcFixture(1 << 20, 0, APIVersion.V1TTL).connect(Connection.Kind.WATCH);
+    client.connection.request(CdcFixture.request(1, 0).build());
+    assertThat(client.read().errors).containsExactly(CdcErrors.noTransactions());
+  }
+
+  @Test
+  void theResolvedTsOfRawKvIsAPromiseForRawKeysOnly() {
+    CdcFixture v2 = new CdcFixture(1 << 20);
+    long regionId = CdcFixture.REGION.getId();
+    CdcFixture.Client client = v2.connect();
+    client.connection.request(
+        CdcFixture.request(1, 0).setKvApi(ChangeDataRequest.KvAPI.RawKV).build());
+    client.read();
+    v2.feeds.onResolved(CdcFixture.REGION, 30);
+    assertThat(v2.feeds.rawResolvedTs(regionId, CdcFixture.key("raw"))).isEqualTo(30);
+    assertThat(v2.feeds.rawResolvedTs(regionId, CdcFixture.key("x"))).isZero();
+    assertThat(v2.feeds.watchResolvedTs(regionId, CdcFixture.key("raw"))).isZero();
   }
 }

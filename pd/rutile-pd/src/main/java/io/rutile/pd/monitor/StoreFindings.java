@@ -1,6 +1,7 @@
 package io.rutile.pd.monitor;
 
 import io.rutile.base.text.Texts;
+import io.rutile.dashboard.Vitals;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.monitor.Finding.Kind;
@@ -95,6 +96,7 @@ final class StoreFindings {
   private List<Finding> whileServing(List<Finding> known) {
     List<Finding> findings = new ArrayList<>(known);
     corruption().ifPresent(findings::add);
+    watch.vitals().map(Vitals::lateCommit).map(this::lateCommit).ifPresent(findings::add);
     double lowSpaceRatio = image.config().schedule().lowSpaceRatio();
     if (store.refusesWrites()
         || store.isLowSpace(lowSpaceRatio, image.regions().onStore(store.id()))) {
@@ -154,6 +156,16 @@ final class StoreFindings {
         };
     return Optional.ofNullable(finding)
         .map(found -> found.withDetails(watch.corruption().causes()));
+  }
+
+  private Finding lateCommit(String description) {
+    return finding(
+            Kind.LATE_COMMIT,
+            Severity.WARNING,
+            "applied a commit below its resolved ts in the last day",
+            "Changefeeds, log backup and stale reads may have missed it. Take a full backup, resync"
+                + " the changefeeds, and report it with the store's log.")
+        .withDetails(List.of("The latest was " + description + "."));
   }
 
   /** Compares the time at which the last heartbeat was sent with that at which it arrived. */

@@ -41,7 +41,7 @@ class StoreWatchTest {
   private long ticks;
 
   private static CompletableFuture<Reply> vitals(long id, Disk disk) {
-    Vitals vitals = new Vitals(id, disk, 0, 0, List.of(), 0, List.of(), null);
+    Vitals vitals = new Vitals(id, disk, 0, 0, List.of(), 0, List.of(), null, null);
     return CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(vitals)));
   }
 
@@ -75,7 +75,7 @@ class StoreWatchTest {
   @Test
   void corruptionIsShownWhileItLastsAndForADayAfter() {
     Vitals corrupt =
-        new Vitals(ID, Disk.OK, 0, 0, List.of(), 0, List.of("bad block in 7.sst"), null);
+        new Vitals(ID, Disk.OK, 0, 0, List.of(), 0, List.of("bad block in 7.sst"), null, null);
     port = () -> CompletableFuture.completedFuture(new Reply(200, DashboardJson.write(corrupt)));
     run(4);
     assertThat(watch.corruption().state()).isEqualTo(CorruptionWatch.State.REPAIRING);

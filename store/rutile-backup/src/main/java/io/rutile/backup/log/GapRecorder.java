@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
@@ -38,6 +39,7 @@ public final class GapRecorder implements UnloggedWrites {
   private final LogCluster cluster;
   private final Clock clock;
   private final Executor executor;
+  private final Consumer<LogGap> onRecorded;
   private final AtomicInteger writes = new AtomicInteger();
 
   /** The late commits that PD does not have yet; null when no task is recording any. */
@@ -52,8 +54,16 @@ public final class GapRecorder implements UnloggedWrites {
 
   /**
    * @param executor runs tasks that block on PD
+   * @param onRecorded hears of each of this store's gaps once PD has it, and before its write
+   *     starts
    */
-  public GapRecorder(TaskBoard board, LogCluster cluster, Clock clock, Executor executor) {
+  public GapRecorder(
+      TaskBoard board,
+      LogCluster cluster,
+      Clock clock,
+      Executor executor,
+      Consumer<LogGap> onRecorded) {
+    this.onRecorded = onRecorded;
     this.tasks = new LogTasks(board);
     this.gaps = new GapBoard(board);
     this.cluster = cluster;
@@ -87,6 +97,7 @@ public final class GapRecorder implements UnloggedWrites {
       GapRecord record = GapRecord.begun(now, kind, now, range);
       boolean pending = concernsTask(record.gap());
       gaps.put(record, pending);
+      onRecorded.accept(record.gap());
       return new Begun(record, pending);
     } catch (RuntimeException e) {
       throw RegionErrors.serverIsBusy("failed to notify log backup through PD: " + e.getMessage());
@@ -146,10 +157,11 @@ public final class GapRecorder implements UnloggedWrites {
       Late commits = Objects.requireNonNull(late.get());
       try {
         long now = cluster.timestamp();
-        put(
+        GapRecord record =
             GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
-                .finishedAt(now),
-            false);
+                .finishedAt(now);
+        put(record, false);
+        onRecorded.accept(record.gap());
         if (late.compareAndSet(commits, null)) {
           return;
         }

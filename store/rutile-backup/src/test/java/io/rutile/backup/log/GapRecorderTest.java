@@ -17,7 +17,8 @@ import org.junit.jupiter.api.Test;
 
 class GapRecorderTest {
   private final LogFixture store = new LogFixture();
-  private final GapRecorder recorder = new GapRecorder(store.board, store, store, Runnable::run);
+  private final GapRecorder recorder =
+      new GapRecorder(store.board, store, store, Runnable::run, _ -> {});
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {

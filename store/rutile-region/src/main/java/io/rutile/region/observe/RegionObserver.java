@@ -26,6 +26,12 @@ public interface RegionObserver {
   default void onRegionRemoved(Region region) {}
 
   /**
+   * Data entries are about to be written; nothing of them is readable yet. The list is valid only
+   * during the call. Apply worker.
+   */
+  default void beforeApplied(List<AppliedBatch> batches) {}
+
+  /**
    * Data entries were applied, in order; called after they are readable and before their writers
    * hear of it. Apply worker.
    */

@@ -14,10 +14,10 @@ import io.rutile.engine.api.KvEngine;
 import io.rutile.importer.Importer;
 import io.rutile.importer.StoredFiles;
 import io.rutile.importer.service.ImportRuntime;
-import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.TikvConfig;
+import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.store.Store;
 import io.rutile.store.disk.DiskSpace;
@@ -66,6 +66,7 @@ final class DataMovement implements AutoCloseable {
   private final TikvConfig config;
   private final ChangeFeeds feeds;
   private final LogBackup log;
+  private final LateCommitCheck lateCommits;
   private final Deque<AutoCloseable> started = new ArrayDeque<>();
   private @Nullable UnloggedWrites unlogged;
   private @Nullable Importer importer;
@@ -75,6 +76,7 @@ final class DataMovement implements AutoCloseable {
     this.live = live;
     this.config = live.current();
     this.feeds = new ChangeFeeds(config.feeds());
+    this.lateCommits = new LateCommitCheck(feeds);
     this.log = new LogBackup(config.logBackup());
     live.onChange(changed -> {
       feeds.setSettings(changed.feeds());
@@ -83,16 +85,27 @@ final class DataMovement implements AutoCloseable {
   }
 
   void start(Parts with) {
-    startFeeds(with);
-    LogBackupWiring logWiring = new LogBackupWiring(log, config, with);
+    LogBackupWiring logWiring = new LogBackupWiring(log, config, with, feeds::onGap);
     started.push(logWiring);
     unlogged = logWiring.unloggedWrites();
+    startFeeds(with);
+    lateCommits.start(
+        new LateCommitCheck.Parts(
+            with.store().readProgress(),
+            with.engine(),
+            unloggedWrites()::onLateCommit,
+            with.clock(),
+            with.metrics()));
     openImports(with);
     openBackups(with);
   }
 
   ChangeFeeds feeds() {
     return feeds;
+  }
+
+  LateCommitCheck lateCommits() {
+    return lateCommits;
   }
 
   LogBackup log() {
@@ -120,8 +133,10 @@ final class DataMovement implements AutoCloseable {
         new ChangeFeeds.Parts(
             with.store(),
             with.engine(),
-            config.storage().api() == APIVersion.V2 ? with.storage()::resolveRaw : null,
+            config.storage().api(),
+            with.storage()::resolveRaw,
             GcWiring.safePoints(with.pd(), config.storage().api()),
+            unloggedWrites()::since,
             with.collected(),
             pools.create("cdc-scan", config.feeds().scans(), 1),
             pools.create("cdc", FEED_THREADS, 1),

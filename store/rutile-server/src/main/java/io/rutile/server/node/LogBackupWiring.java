@@ -8,10 +8,12 @@ import io.rutile.backup.log.RemoteLogCluster;
 import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.log.UnloggedWrites;
 import io.rutile.backup.storage.StorageOpener;
+import io.rutile.base.gap.LogGap;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.server.config.TikvConfig;
 import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
+import java.util.function.Consumer;
 
 /**
  * Gives log backup its threads and its way to the cluster. Gaps are recorded even with {@code
@@ -28,12 +30,13 @@ final class LogBackupWiring implements AutoCloseable {
   private final LogBackup log;
   private final UnloggedWrites unlogged;
 
-  LogBackupWiring(LogBackup log, TikvConfig config, DataMovement.Parts with) {
+  LogBackupWiring(
+      LogBackup log, TikvConfig config, DataMovement.Parts with, Consumer<LogGap> onGap) {
     APIVersion api = config.storage().api();
     TaskBoard board = new PdTaskBoard(with.pd());
     LogCluster cluster = new RemoteLogCluster(with.pd(), with.channels(), api, with.clock());
     this.log = log;
-    this.unlogged = new GapRecorder(board, cluster, with.clock(), pdCalls);
+    this.unlogged = new GapRecorder(board, cluster, with.clock(), pdCalls, onGap);
     if (config.logBackup().enable()) {
       log.start(
           new LogBackup.Parts(

@@ -43,7 +43,7 @@ record StoreLayers(
     ReplicationHooks hooks = new ReplicationHooks(config.storage().api(), earlyReads);
     DataMovement movement = new DataMovement(context.live());
     List<RegionObserver> observers =
-        List.of(leadership, movement.feeds(), movement.log(), resolvedTs);
+        List.of(leadership, movement.lateCommits(), movement.feeds(), movement.log(), resolvedTs);
     GrpcRaftTransport transport = wire.raftTransport(context, member.gateway(), links);
     Store store = openStore(context, data, member, transport, hooks, observers);
     member.onOpened(store.storeId());

@@ -174,7 +174,11 @@ final class StorePorts {
             layers.storage().concurrency(), new Cluster(wire.channels(), pd, clock));
     var activity =
         new DashboardRoutes.Activity(
-            new VitalsSource(store, () -> context.live().current().logBackup().lagLimit(), clock),
+            new VitalsSource(
+                store,
+                () -> context.live().current().logBackup().lagLimit(),
+                layers.movement().lateCommits(),
+                clock),
             slowLog::recent,
             layers.movement().feeds()::status,
             layers.movement().backups().journal()::recent);

@@ -2,6 +2,7 @@ package io.rutile.server.status;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.dashboard.Vitals;
+import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.store.Store;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.ScrubStatus;
@@ -19,6 +20,7 @@ public final class VitalsSource implements Supplier<Vitals> {
 
   private final Store store;
   private final Supplier<Duration> logLagLimit;
+  private final LateCommitCheck lateCommits;
   private final Clock clock;
 
   /** Guarded by {@code this}, like the fields below. */
@@ -27,7 +29,9 @@ public final class VitalsSource implements Supplier<Vitals> {
   private Set<Long> suspects = Set.of();
   private List<Long> leaderless = List.of();
 
-  public VitalsSource(Store store, Supplier<Duration> logLagLimit, Clock clock) {
+  public VitalsSource(
+      Store store, Supplier<Duration> logLagLimit, LateCommitCheck lateCommits, Clock clock) {
+    this.lateCommits = lateCommits;
     this.store = store;
     this.logLagLimit = logLagLimit;
     this.clock = clock;
@@ -50,7 +54,8 @@ public final class VitalsSource implements Supplier<Vitals> {
         leaderlessRegions(),
         logLagLimit.get().toMillis(),
         store.quarantine().causes(),
-        new Vitals.Scrub(scrub.running(), scrub.percent(), scrub.finishedMillis()));
+        new Vitals.Scrub(scrub.running(), scrub.percent(), scrub.finishedMillis()),
+        lateCommits.recent().orElse(null));
   }
 
   private synchronized List<Long> leaderlessRegions() {

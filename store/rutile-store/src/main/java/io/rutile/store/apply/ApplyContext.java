@@ -110,6 +110,9 @@ final class ApplyContext {
     for (AppliedRegion region : touched) {
       region.putApplyState(batch);
     }
+    if (!observed.isEmpty()) {
+      services.observers().forEach(observer -> observer.beforeApplied(observed));
+    }
     batch.setLane(regionChanged ? WriteBatch.SHARED_LANE : lane);
     services.engine().write(batch, syncNext);
     regionChanged = false;

@@ -2,6 +2,7 @@ package io.rutile.store.read;
 
 import io.rutile.proto.kvrpcpb.LeaderInfo;
 import io.rutile.proto.kvrpcpb.ReadState;
+import io.rutile.proto.metapb.Region;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionDirectory;
 import io.rutile.store.region.RegionHandle;
@@ -49,6 +50,15 @@ public final class ReadProgress {
             view.safeTs().get());
   }
 
+  /** The safe ts that was announced for this range of the region; 0 unless this store leads it. */
+  public long leaderSafeTs(Region region) {
+    RegionHandle handle = directory.handle(region.getId());
+    ReadView view = handle == null ? null : handle.view();
+    return view != null && view.leader()
+        ? view.safeTs().announcedFor(region.getRegionEpoch().getVersion())
+        : 0;
+  }
+
   /** Whether the store's observers have been told of the region's entries up to that one. */
   public boolean isObserved(long regionId, long index) {
     RegionHandle handle = directory.handle(regionId);
@@ -71,7 +81,8 @@ public final class ReadProgress {
     }
     ReadState read = leader.getReadState();
     if (read.getSafeTs() != 0) {
-      view.safeTs().announce(read.getAppliedIndex(), read.getSafeTs());
+      view.safeTs()
+          .announce(read.getAppliedIndex(), read.getSafeTs(), leader.getRegionEpoch().getVersion());
     }
     return true;
   }

@@ -10,12 +10,12 @@ import org.jspecify.annotations.Nullable;
  * oldest, which a replica that always lags will still reach. Safe for use by any thread.
  */
 public final class SafeTs {
-  private record Announcement(long index, long ts) {}
+  private record Announcement(long index, long ts, long epochVersion) {}
 
   private final LongSupplier appliedIndex;
   private volatile @Nullable Announcement oldest;
   private @Nullable Announcement newest;
-  private volatile long safeTs;
+  private volatile Announcement reached = new Announcement(0, 0, 0);
 
   /**
    * @param appliedIndex of the replica, as its readers see it
@@ -25,10 +25,10 @@ public final class SafeTs {
   }
 
   /** The leader says that {@code ts} is safe once {@code index} is applied. */
-  public synchronized void announce(long index, long ts) {
+  public synchronized void announce(long index, long ts, long epochVersion) {
     settle();
-    if (Long.compareUnsigned(ts, newest == null ? safeTs : newest.ts()) > 0) {
-      newest = new Announcement(index, ts);
+    if (Long.compareUnsigned(ts, (newest == null ? reached : newest).ts()) > 0) {
+      newest = new Announcement(index, ts, epochVersion);
       if (oldest == null) {
         oldest = newest;
       }
@@ -39,16 +39,26 @@ public final class SafeTs {
   public synchronized void lower(long ts) {
     oldest = null;
     newest = null;
-    if (Long.compareUnsigned(safeTs, ts) > 0) {
-      safeTs = ts;
+    if (Long.compareUnsigned(reached.ts(), ts) > 0) {
+      reached = new Announcement(reached.index(), ts, reached.epochVersion());
     }
   }
 
   public long get() {
+    return current().ts();
+  }
+
+  /** Like {@link #get}, but 0 unless it was announced for this version of the region's range. */
+  public long announcedFor(long epochVersion) {
+    Announcement current = current();
+    return current.epochVersion() == epochVersion ? current.ts() : 0;
+  }
+
+  private Announcement current() {
     if (oldest != null) {
       settle();
     }
-    return safeTs;
+    return reached;
   }
 
   private synchronized void settle() {
@@ -58,11 +68,11 @@ public final class SafeTs {
     }
     long applied = appliedIndex.getAsLong();
     if (applied >= newest.index()) {
-      safeTs = newest.ts();
+      reached = newest;
       newest = null;
       oldest = null;
     } else if (applied >= first.index()) {
-      safeTs = first.ts();
+      reached = first;
       oldest = newest;
     }
   }

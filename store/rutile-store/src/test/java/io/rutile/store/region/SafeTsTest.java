@@ -13,7 +13,7 @@ class SafeTsTest {
     int lag = 3;
     for (long index = 1; index <= 100; index++) {
       applied = index - lag;
-      safeTs.announce(index, 1000 + index);
+      safeTs.announce(index, 1000 + index, 1);
       if (applied > 0) {
         assertThat(safeTs.get()).isBetween(1000 + applied - lag, 1000 + applied);
       }
@@ -24,11 +24,20 @@ class SafeTsTest {
 
   @Test
   void aMergeDropsTheAnnouncementsThatWait() {
-    safeTs.announce(0, 10);
-    safeTs.announce(1, 20);
-    safeTs.announce(2, 30);
+    safeTs.announce(0, 10, 1);
+    safeTs.announce(1, 20, 1);
+    safeTs.announce(2, 30, 1);
     safeTs.lower(5);
     applied = 2;
     assertThat(safeTs.get()).isEqualTo(5);
+  }
+
+  @Test
+  void whatWasAnnouncedForAnEarlierRangeIsNoPromiseForTheCurrentOne() {
+    safeTs.announce(0, 20, 1);
+    safeTs.announce(0, 10, 2);
+    assertThat(safeTs.announcedFor(2)).isZero();
+    safeTs.announce(0, 30, 2);
+    assertThat(safeTs.announcedFor(2)).isEqualTo(30);
   }
 }

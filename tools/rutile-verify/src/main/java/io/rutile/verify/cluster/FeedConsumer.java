@@ -29,8 +29,9 @@ import java.util.stream.Stream;
 /**
  * Follows all keys as TiCDC does: one stream for each store, one subscription for each region, a
  * new subscription from the last resolved ts after any error, and a hold on GC at its checkpoint.
- * The first store serves it as a watch, with a resolved ts on demand. Now and then it stops reading
- * or drops a stream. {@link FeedMatcher} judges the protocol, {@link #verify} the content.
+ * The first store serves it as a watch, with a resolved ts on demand, until an ingest ends that.
+ * Now and then it stops reading or drops a stream. {@link FeedMatcher} judges the protocol, {@link
+ * #verify} the content.
  */
 final class FeedConsumer {
   private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
@@ -51,7 +52,10 @@ final class FeedConsumer {
    * @param subscriptions by request id
    */
   private record FeedStream(
-      MovementStore store, Connection client, Map<Long, Subscription> subscriptions) {}
+      MovementStore store,
+      Connection.Kind kind,
+      Connection client,
+      Map<Long, Subscription> subscriptions) {}
 
   private final MovementCluster cluster;
   private final SimWorld world;
@@ -62,6 +66,7 @@ final class FeedConsumer {
   private final Set<Row> received = new LinkedHashSet<>();
   private long heldTs;
   private long nextRequestId = 1;
+  private boolean watching = true;
   private boolean closed;
 
   FeedConsumer(MovementCluster cluster, SplittableRandom random) {
@@ -138,14 +143,15 @@ final class FeedConsumer {
 
   private FeedStream connect(int index) {
     MovementStore store = cluster.store(index);
-    Connection.Kind kind = index == 0 ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED;
-    return new FeedStream(store, store.feeds.connect(kind, () -> {}), new TreeMap<>());
+    Connection.Kind kind =
+        index == 0 && watching ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED;
+    return new FeedStream(store, kind, store.feeds.connect(kind, () -> {}), new TreeMap<>());
   }
 
   private void poll(int index, boolean drop) {
     FeedStream stream = Objects.requireNonNull(streams.get(index));
     boolean alive = world.cluster.isUp(index) && cluster.store(index) == stream.store();
-    if (!alive || drop) {
+    if (!alive || drop || (stream.kind() == Connection.Kind.WATCH && !watching)) {
       if (alive) {
         stream.client().close();
       }
@@ -164,7 +170,7 @@ final class FeedConsumer {
     for (Event event : message.getEventsList()) {
       Subscription subscription = subscription(stream, event.getRequestId());
       if (event.hasError()) {
-        onError(event.getError());
+        onError(stream, event.getError());
         stream.subscriptions().remove(event.getRequestId());
         unsubscribed.add(subscription.span());
       }
@@ -185,8 +191,11 @@ final class FeedConsumer {
     return subscription;
   }
 
-  private void onError(Error error) {
-    if (error.hasCongested()) {
+  private void onError(FeedStream stream, Error error) {
+    if (stream.kind() == Connection.Kind.WATCH
+        && error.getCompatibility().getRequiredVersion().contains("an SST ingest")) {
+      watching = false;
+    } else if (error.hasCongested()) {
       world.probes.hit("feed congested");
     } else if (error.hasEpochNotMatch()) {
       world.probes.hit("feed resubscribed after a split or merge");

@@ -27,6 +27,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.region.observe.ImportedFiles;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.server.resolvedts.Followers;
+import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
 import io.rutile.store.Store;
@@ -75,6 +76,7 @@ final class MovementStore implements SimUpper.Extension {
 
   final ChangeFeeds feeds;
   final LogBackup log;
+  final LateCommitCheck lateCommits;
   private final int index;
   private final Path directory;
   private final MovementCluster cluster;
@@ -93,13 +95,14 @@ final class MovementStore implements SimUpper.Extension {
     this.memory = new MemoryQuota(settings.memoryBytes());
     this.directory = directory;
     this.feeds = new ChangeFeeds(settings.cdc());
+    this.lateCommits = new LateCommitCheck(feeds);
     this.log = new LogBackup(settings.log());
     this.files = new StoredFiles(directory.resolve("import"));
   }
 
   @Override
   public List<RegionObserver> observers() {
-    return List.of(feeds, log, resolvedTs);
+    return List.of(lateCommits, feeds, log, resolvedTs);
   }
 
   @Override
@@ -111,21 +114,30 @@ final class MovementStore implements SimUpper.Extension {
   public void onOpened(SimUpper.Parts with) {
     parts = with;
     startResolvedTs(with);
-    startFeeds(with);
     LogCluster others = new SimLogCluster(cluster, id());
+    GapRecorder gaps =
+        new GapRecorder(cluster.pd, others, with.fibers(), with.fibers(), feeds::onGap);
+    startFeeds(with, gaps);
     startLog(with, others);
-    importer = newImporter(with, others);
+    lateCommits.start(
+        new LateCommitCheck.Parts(
+            with.store().readProgress(),
+            with.engine(),
+            gaps::onLateCommit,
+            with.fibers(),
+            new MetricRegistry()));
+    importer = newImporter(with, gaps);
     backups = newBackupEndpoint(with);
   }
 
-  private Importer newImporter(SimUpper.Parts with, LogCluster others) {
+  private Importer newImporter(SimUpper.Parts with, GapRecorder gaps) {
     return new Importer(
         new Importer.Parts(
             with.store(),
             with.engine(),
             files,
             this::replicate,
-            new GapRecorder(cluster.pd, others, with.fibers(), with.fibers()),
+            gaps,
             new SimDisk(),
             APIVersion.V1,
             with.fibers(),
@@ -156,13 +168,15 @@ final class MovementStore implements SimUpper.Extension {
     return importer().admission().mode() == SwitchMode.Import;
   }
 
-  private void startFeeds(SimUpper.Parts with) {
+  private void startFeeds(SimUpper.Parts with, GapRecorder gaps) {
     feeds.start(
         new ChangeFeeds.Parts(
             with.store(),
             with.engine(),
-            null,
+            APIVersion.V1,
+            with.storage()::resolveRaw,
             () -> CompletableFuture.completedFuture(cluster.garbage.inForce()),
+            gaps::since,
             with.hooks()::collectedUpTo,
             with.pool(),
             with.pool(),
@@ -242,8 +256,11 @@ final class MovementStore implements SimUpper.Extension {
     }
   }
 
-  /** Requires that accounted memory is within its quotas. */
+  /** Requires that accounted memory is within its quotas, and that no commit came late. */
   void checkMemory() {
+    if (lateCommits.recent().isPresent()) {
+      throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());
+    }
     within("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
     within("log backup", log.heldBytes(), log.quotaBytes());
     if (log.heldBytes() >= settings.log().bytesMax()) {

@@ -10,17 +10,23 @@ import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.Bytes;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
+import io.rutile.client.MissedChangesException;
 import io.rutile.client.Rutile;
 import io.rutile.client.SnapshotTooOldException;
 import io.rutile.client.Transaction;
 import io.rutile.client.TransactionOptions;
 import io.rutile.client.Watch;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.CommitResponse;
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.DeleteRangeRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.KeyRange;
 import io.rutile.proto.kvrpcpb.Mutation;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.StoreSafeTSRequest;
 import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
@@ -182,7 +188,7 @@ class WatchTest {
     try (OneNode.Client client = node.client()) {
       PrepareFlashbackToVersionRequest prepare =
           PrepareFlashbackToVersionRequest.newBuilder()
-              .setContext(client.context(KeyCodec.encode(Bytes.of(from).toByteArray())))
+              .setContext(context(client, from))
               .setStartKey(ByteString.copyFromUtf8(from))
               .setEndKey(ByteString.copyFromUtf8(to))
               .setVersion(version)
@@ -201,6 +207,110 @@ class WatchTest {
       assertThat(client.tikv().kvFlashbackToVersion(finish).toString()).isEmpty();
       return finish.getCommitTs();
     }
+  }
+
+  @Test
+  void aRangeDeletionEndsTheWatchesOnItsKeysAndThoseResumedFromBeforeIt()
+      throws InterruptedException {
+    put("1", "gone/a/1");
+    try (Watch covering = db.watch(Bytes.of("gone/"));
+        Watch beside = db.watch(Bytes.of("gone/b"));
+        OneNode.Client client = node.client()) {
+      long commitTs = put("2", "gone/a/1");
+      assertThat(covering.take().commitTimestamp()).isEqualTo(commitTs);
+      DeleteRangeRequest request =
+          DeleteRangeRequest.newBuilder()
+              .setContext(context(client, "gone/a"))
+              .setStartKey(ByteString.copyFromUtf8("gone/a"))
+              .setEndKey(ByteString.copyFromUtf8("gone/b"))
+              .build();
+      assertThat(client.tikv().kvDeleteRange(request).toString()).isEmpty();
+      assertMissesChanges(covering, "a range deletion");
+      assertMissesChanges(db.watch(Bytes.of("gone/"), covering.checkpoint()), "a range deletion");
+
+      try (Watch fresh = db.watch(Bytes.of("gone/"))) {
+        Change later = change("gone/b", "3", put("3", "gone/b"), true);
+        assertThat(fresh.take()).isEqualTo(later);
+        assertThat(beside.take()).isEqualTo(later);
+      }
+    }
+  }
+
+  private static void assertMissesChanges(Watch watch, String cause) {
+    try (watch) {
+      assertThatThrownBy(() -> watch.poll(Duration.ofMinutes(1)))
+          .isInstanceOf(MissedChangesException.class)
+          .hasMessageContainingAll(cause, "read the rows again");
+    }
+  }
+
+  /** A lock outside the prefix holds the region back, so only the watch was promised anything. */
+  @Test
+  void aCommitBelowAWatchsResolvedTsIsReportedButARepeatedCommitIsNot()
+      throws InterruptedException {
+    try (Watch watch = db.watch(Bytes.of("late/"));
+        OneNode.Client client = node.client();
+        PdHttp pd = new PdHttp(node.pd.clientUrl(), null)) {
+      long blockerTs = db.timestamp();
+      prewrite(client, "late0", blockerTs);
+      long startTs = db.timestamp();
+      prewrite(client, "late/a", startTs);
+      long commitTs = db.timestamp();
+      commit(client, "late/a", startTs, commitTs);
+      assertThat(watch.take().commitTimestamp()).isEqualTo(commitTs);
+
+      prewrite(client, "late/a", startTs);
+      commit(client, "late/a", startTs, commitTs);
+      long earlyStartTs = db.timestamp();
+      long earlyCommitTs = db.timestamp();
+      long next = put("1", "late/b");
+      assertThat(watch.take()).isEqualTo(change("late/b", "1", next, true));
+
+      prewrite(client, "late/c", earlyStartTs);
+      commit(client, "late/c", earlyStartTs, earlyCommitTs);
+      commit(client, "late0", blockerTs, db.timestamp());
+      assertMissesChanges(watch, "a commit at " + earlyCommitTs);
+      assertMissesChanges(db.watch(Bytes.of("late/"), watch.checkpoint()), "missed changes");
+      await()
+          .atMost(Duration.ofMinutes(1))
+          .untilAsserted(() ->
+              assertThat(pd.json("/dashboard/api/findings").toString())
+                  .contains("late-commit", "a commit at " + earlyCommitTs));
+    }
+  }
+
+  private static Context context(OneNode.Client client, String key) {
+    return client.context(KeyCodec.encode(Bytes.of(key).toByteArray()));
+  }
+
+  /** Checks for no conflict, like a pessimistic transaction's prewrite of an index key. */
+  private static void prewrite(OneNode.Client client, String name, long startTs) {
+    ByteString key = ByteString.copyFromUtf8(name);
+    PrewriteRequest request =
+        PrewriteRequest.newBuilder()
+            .setContext(context(client, name))
+            .setStartVersion(startTs)
+            .setPrimaryLock(key)
+            .setLockTtl(Duration.ofHours(1).toMillis())
+            .setSkipConstraintCheck(true)
+            .addMutations(Mutation.newBuilder().setOp(Op.Put).setKey(key).setValue(key))
+            .build();
+    PrewriteResponse response = client.tikv().kvPrewrite(request);
+    assertThat(response.hasRegionError() || response.getErrorsCount() > 0)
+        .as("%s", response)
+        .isFalse();
+  }
+
+  private static void commit(OneNode.Client client, String key, long startTs, long commitTs) {
+    CommitRequest request =
+        CommitRequest.newBuilder()
+            .setContext(context(client, key))
+            .setStartVersion(startTs)
+            .setCommitVersion(commitTs)
+            .addKeys(ByteString.copyFromUtf8(key))
+            .build();
+    CommitResponse response = client.tikv().kvCommit(request);
+    assertThat(response.hasRegionError() || response.hasError()).as("%s", response).isFalse();
   }
 
   @Test

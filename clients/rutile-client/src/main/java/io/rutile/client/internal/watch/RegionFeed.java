@@ -122,11 +122,15 @@ final class RegionFeed implements Feeds.Feed, StoreStream.Receiver {
   @Override
   public void onError(Error error) {
     if (error.hasCompatibility()) {
-      // The protocol has no error for a checkpoint that is too old, so Rutile puts it in this one.
+      // The protocol has no error for a history that is incomplete, so Rutile uses this one.
       String text = error.getCompatibility().getRequiredVersion();
-      fail(
-          text.contains("GC safe point") ? Kind.SNAPSHOT_TOO_OLD : Kind.REJECTED,
-          "the store refused the watch: " + text);
+      if (text.startsWith("missed changes")) {
+        fail(Kind.MISSED_CHANGES, text + "; read the rows again and watch from that timestamp");
+      } else {
+        fail(
+            text.contains("GC safe point") ? Kind.SNAPSHOT_TOO_OLD : Kind.REJECTED,
+            "the store refused the watch: " + text);
+      }
     } else if (error.hasClusterIdMismatch()) {
       router.regions().unreachable(route); // A store of another cluster has taken over the address.
       retry();

@@ -4,39 +4,52 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.error.Async;
+import io.rutile.base.gap.LogGap;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.txn.gc.SafePoints;
 import java.util.ArrayList;
 import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
 import java.util.concurrent.TimeUnit;
+import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes sure that GC has removed nothing that an incremental scan should have sent.
+ * Makes sure that an incremental scan has sent every change since its checkpoint.
  *
  * <p>No store collects beyond the safe point that PD holds, so a scan is complete if, after it has
  * finished, that safe point is still at or below its checkpoint. The store's own copy of the safe
  * point would not do: a previous leader may have seen a newer one. Scans that finish together share
  * a request to PD.
  *
- * <p>Checkpoint 0 asks for whatever history is left, and always passes. Safe for use by any thread.
+ * <p>Checkpoint 0 asks for whatever history GC has left, and needs no safe point.
+ *
+ * <p>A watch is also refused if its range has a {@link LogGap} after its checkpoint. A gap that is
+ * recorded too late for this check finds the watch registered, and {@link ChangeFeeds#onGap} ends
+ * it. Changefeeds ignore gaps, as they do on TiKV. Safe for use by any thread.
  */
-final class SafePointCheck {
-  private static final Logger LOG = LoggerFactory.getLogger(SafePointCheck.class);
+final class HistoryCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(HistoryCheck.class);
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
 
   private record Waiter(Subscription subscription, long checkpointTs, Runnable onPassed) {}
 
+  private record Answer(SafePoints safePoints, List<LogGap> gaps) {}
+
   private final SafePoints.Source pd;
+  private final LongFunction<CompletionStage<List<LogGap>>> gaps;
   private final Timers timers;
   private final List<Waiter> waiters = new ArrayList<>();
   private boolean requestInFlight;
   private volatile SafePoints latest = SafePoints.ofCluster(0);
 
-  SafePointCheck(SafePoints.Source pd, Timers timers) {
+  HistoryCheck(
+      SafePoints.Source pd, LongFunction<CompletionStage<List<LogGap>>> gaps, Timers timers) {
     this.pd = pd;
+    this.gaps = gaps;
     this.timers = timers;
   }
 
@@ -57,7 +70,7 @@ final class SafePointCheck {
 
   /** Asks PD, then either runs {@code onPassed} or ends the subscription. */
   void verify(Subscription subscription, long checkpointTs, Runnable onPassed) {
-    if (checkpointTs == 0) {
+    if (checkpointTs == 0 && !subscription.isWatch()) {
       onPassed.run();
       return;
     }
@@ -83,27 +96,46 @@ final class SafePointCheck {
       return;
     }
     Async.whenComplete(
-        pd.newest(),
-        (safePoints, failure) -> {
-          if (safePoints == null) {
-            LOG.debug("cdc failed to get the GC safe point from PD", failure);
+        pd.newest().thenCombine(gapsFor(covered), Answer::new),
+        (answer, failure) -> {
+          if (answer == null) {
+            LOG.debug("cdc failed to get the GC safe point or the gaps from PD", failure);
             synchronized (this) {
               waiters.addAll(covered);
             }
             timers.after(RETRY_NANOS, this::request);
           } else {
-            latest = safePoints;
-            covered.forEach(this::decide);
+            latest = answer.safePoints();
+            covered.forEach(waiter -> decide(waiter, answer.gaps()));
             request();
           }
         });
   }
 
-  private void decide(Waiter waiter) {
+  private CompletionStage<List<LogGap>> gapsFor(List<Waiter> covered) {
+    return covered.stream()
+        .filter(waiter -> waiter.subscription().isWatch())
+        .map(Waiter::checkpointTs)
+        .min(Long::compareUnsigned)
+        .map(gaps::apply)
+        .orElseGet(() -> CompletableFuture.completedFuture(List.of()));
+  }
+
+  private static boolean misses(Waiter waiter, LogGap gap) {
+    return waiter.subscription().isWatch()
+        && Long.compareUnsigned(gap.endTs(), waiter.checkpointTs()) > 0
+        && gap.range().overlaps(waiter.subscription().range());
+  }
+
+  private void decide(Waiter waiter, List<LogGap> recorded) {
     Subscription subscription = waiter.subscription();
     Error refusal = refusal(subscription, waiter.checkpointTs());
     if (refusal == null) {
-      waiter.onPassed().run();
+      recorded.stream()
+          .filter(gap -> misses(waiter, gap))
+          .findFirst()
+          .ifPresentOrElse(
+              gap -> subscription.end(CdcErrors.missedChanges(gap.describe())), waiter.onPassed());
       return;
     }
     LOG.atWarn()

@@ -1,0 +1,227 @@
+package io.rutile.server.resolvedts;
+
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.log.LogThrottle;
+import io.rutile.base.metric.CompatCounter;
+import io.rutile.base.metric.MetricRegistry;
+import io.rutile.cdc.ChangeFeeds;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.region.Modify;
+import io.rutile.region.observe.AppliedBatch;
+import io.rutile.region.observe.RegionObserver;
+import io.rutile.store.read.ReadProgress;
+import io.rutile.txn.record.Write;
+import io.rutile.txn.record.WriteCodec;
+import java.time.Duration;
+import java.util.Arrays;
+import java.util.List;
+import java.util.Optional;
+import java.util.function.ObjLongConsumer;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Checks the promise that CDC, watches, log backup and stale reads rest on: no commit arrives at or
+ * below a resolved ts that was published.
+ *
+ * <p>It knows nothing of locks, {@code max_ts} or how a transaction commits, so it shares no
+ * reasoning with {@link ResolvedTs}. Just before a leader writes a version, it compares the
+ * version's timestamp with what has been handed out for that key: the region's safe ts, and the
+ * resolved ts of watches and RawKV subscriptions. Only a version at or below those is decoded and
+ * looked up.
+ *
+ * <p>A late commit is still written, because the other replicas write it too. It ends the
+ * subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
+ *
+ * <p>Threads: apply workers check; any thread may ask for the results.
+ */
+public final class LateCommitCheck implements RegionObserver {
+  private static final Logger LOG = LoggerFactory.getLogger(LateCommitCheck.class);
+  private static final long REPORTED_NANOS = Duration.ofDays(1).toNanos();
+  private static final long UNKNOWN = -1;
+
+  /** The txn source of a log restore's records, which are old by design and have their own gap. */
+  private static final long WRITTEN_BY_RESTORE = 1L << 16;
+
+  /**
+   * @param recordGap gets the encoded keys and the commit ts; must not block
+   */
+  public record Parts(
+      ReadProgress progress,
+      KvEngine engine,
+      ObjLongConsumer<KeyRange> recordGap,
+      Clock clock,
+      MetricRegistry metrics) {}
+
+  private record Running(Parts parts, CompatCounter.Child counter, LogThrottle errors) {}
+
+  private record Report(String description, long atNanos) {}
+
+  /** Some versions of one entry: the range of their keys, and the oldest of them. */
+  private record Versions(KeyRange range, int count, long commitTs, long resolvedTs) {
+    Versions plus(@Nullable Versions others) {
+      if (others == null) {
+        return this;
+      }
+      Versions oldest = Long.compareUnsigned(commitTs, others.commitTs) < 0 ? this : others;
+      byte[] start = range.start();
+      byte[] end = range.end();
+      return new Versions(
+          new KeyRange(
+              Bytes.compare(start, others.range.start()) < 0 ? start : others.range.start(),
+              Bytes.compare(end, others.range.end()) > 0 ? end : others.range.end()),
+          count + others.count,
+          oldest.commitTs,
+          oldest.resolvedTs);
+    }
+  }
+
+  private final ChangeFeeds feeds;
+  private volatile @Nullable Running running;
+  private volatile @Nullable Report latest;
+
+  public LateCommitCheck(ChangeFeeds feeds) {
+    this.feeds = feeds;
+  }
+
+  public void start(Parts parts) {
+    CompatCounter.Child counter =
+        parts
+            .metrics()
+            .counter(
+                "rutile_late_commits_total",
+                "Versions that were committed at or below a published resolved ts")
+            .labels();
+    running = new Running(parts, counter, new LogThrottle(parts.clock(), Duration.ofSeconds(10)));
+  }
+
+  /** Describes the latest late commit, for a day. */
+  public Optional<String> recent() {
+    Running now = running;
+    Report report = latest;
+    return now == null
+            || report == null
+            || now.parts.clock().monotonicNanos() - report.atNanos > REPORTED_NANOS
+        ? Optional.empty()
+        : Optional.of(report.description);
+  }
+
+  @Override
+  public void beforeApplied(List<AppliedBatch> batches) {
+    Running now = running;
+    if (now != null) {
+      for (AppliedBatch batch : batches) {
+        check(now, batch);
+      }
+    }
+  }
+
+  private void check(Running now, AppliedBatch batch) {
+    long regionId = batch.region().getId();
+    long safeTs = UNKNOWN;
+    Versions late = null;
+    Versions repeated = null;
+    for (Modify modify : batch.modifies()) {
+      if (!(modify instanceof Modify.Put put) || !mayBeVersion(put)) {
+        continue;
+      }
+      long commitTs = KeyCodec.timestamp(put.key());
+      long resolvedTs = subscribedTs(regionId, put, commitTs);
+      if (put.cf() == Cf.WRITE) {
+        safeTs = safeTs == UNKNOWN ? now.parts.progress().leaderSafeTs(batch.region()) : safeTs;
+        resolvedTs = Math.max(resolvedTs, safeTs);
+      }
+      if (resolvedTs == 0
+          || Long.compareUnsigned(commitTs, resolvedTs) > 0
+          || !isNewValue(put, commitTs)) {
+        continue;
+      }
+      byte[] key = KeyCodec.truncateTimestamp(put.key());
+      Versions version = new Versions(new KeyRange(key, Bytes.next(key)), 1, commitTs, resolvedTs);
+      if (isStored(now.parts.engine(), put)) {
+        repeated = version.plus(repeated);
+      } else {
+        late = version.plus(late);
+      }
+    }
+    if (late != null) {
+      report(now, regionId, late);
+    }
+    if (repeated != null) {
+      feeds.onRepeatedCommit(regionId, repeated.range);
+    }
+  }
+
+  private static boolean mayBeVersion(Modify.Put put) {
+    return put.cf() != Cf.LOCK && put.key().length > KeyCodec.TIMESTAMP_LENGTH;
+  }
+
+  /** The resolved ts of the key's subscriptions, or 0 if the commit is above those of all keys. */
+  private long subscribedTs(long regionId, Modify.Put put, long commitTs) {
+    if (Long.compareUnsigned(commitTs, feeds.highestResolvedTs()) > 0) {
+      return 0;
+    }
+    return put.cf() == Cf.WRITE
+        ? feeds.watchResolvedTs(regionId, KeyCodec.truncateTimestamp(put.key()))
+        : feeds.rawResolvedTs(regionId, put.key());
+  }
+
+  /**
+   * Whether readers of a stream would need it. RawKV on API V1 may put anything in the write CF.
+   */
+  private static boolean isNewValue(Modify.Put put, long commitTs) {
+    if (put.cf() != Cf.WRITE) {
+      return true;
+    }
+    try {
+      Write write = WriteCodec.decode(put.value());
+      byte[] userKey = KeyCodec.decode(KeyCodec.truncateTimestamp(put.key()));
+      return Arrays.equals(KeyCodec.encode(userKey, commitTs), put.key())
+          && write.type().changesValue()
+          && write.gcFence() == null // With a fence, it only notes a rollback on an old commit.
+          && (write.txnSource() & WRITTEN_BY_RESTORE) == 0;
+    } catch (RuntimeException notAVersion) {
+      return false;
+    }
+  }
+
+  /**
+   * A delayed prewrite of a pessimistic transaction can lock a key again after its commit, and the
+   * commit is then repeated. If the lookup fails, the version counts as late.
+   */
+  private static boolean isStored(KvEngine engine, Modify.Put put) {
+    try {
+      return engine.get(put.cf(), KeyCodec.dataKey(put.key())) != null;
+    } catch (RuntimeException e) {
+      LOG.warn("failed to look up a version at or below the resolved ts", e);
+      return false;
+    }
+  }
+
+  private void report(Running now, long regionId, Versions late) {
+    String description =
+        "a commit at "
+            + Long.toUnsignedString(late.commitTs)
+            + " that arrived after resolved ts "
+            + Long.toUnsignedString(late.resolvedTs)
+            + " in region "
+            + regionId;
+    now.counter.add(late.count);
+    latest = new Report(description, now.parts.clock().monotonicNanos());
+    now.parts.recordGap().accept(late.range, late.commitTs);
+    feeds.onLateCommit(regionId, late.range, description);
+    if (now.errors.record() > 0) {
+      LOG.atError()
+          .addKeyValue("region_id", regionId)
+          .addKeyValue("commit_ts", Long.toUnsignedString(late.commitTs))
+          .addKeyValue("resolved_ts", Long.toUnsignedString(late.resolvedTs))
+          .addKeyValue("versions", late.count)
+          .log("commit arrived at or below the resolved ts; streams and stale reads missed it");
+    }
+  }
+}
