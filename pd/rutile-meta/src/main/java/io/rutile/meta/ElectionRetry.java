@@ -4,16 +4,14 @@ import io.rutile.raft.core.RaftNode;
 import java.util.random.RandomGenerator;
 
 /**
- * Stands again soon after an election that nobody won. Raft itself waits for a whole election
- * timeout, which is the price of votes that split; here the leader is known to be gone, so a part
- * of it is enough. Two cases are met that way: two members that stood at the same moment, and a
- * member whose pre-vote came while another one still owed the old leader its lease.
+ * Retries a failed election sooner than Raft's election timeout would, since the leader is known to
+ * be gone. This covers a split vote, and a pre-vote that arrived while a voter still honored the
+ * old leader's lease.
  *
- * <p>Standing again ends the election that is under way. So the pause is drawn from a window that
- * doubles with each try: on a machine so busy that an election takes longer than the first ones,
- * members would otherwise go on cutting each other short.
+ * <p>A retry aborts the election in progress, so the delay is drawn from a window that doubles each
+ * time. Otherwise, members on a slow machine would keep interrupting each other.
  *
- * <p>Nothing is promised by standing: pre-votes and withheld votes protect a leader that lives.
+ * <p>Retrying is safe: pre-votes and withheld votes protect a live leader.
  *
  * <p>Owned by: the store's thread.
  */
@@ -21,7 +19,7 @@ final class ElectionRetry {
   private final RaftNode node;
   private final RandomGenerator random;
 
-  /** Long enough for two disk writes and two ways over the network, which an election takes. */
+  /** An election takes two disk writes and a network round trip. */
   private final int minTicks;
 
   private final int firstWindow;

@@ -28,7 +28,7 @@ public record Footprint(
   private static final ByteString TIDB = ByteString.copyFromUtf8("/tidb/");
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
 
-  /** Of a key with this newest version, which takes {@code totalBytes} with its history. */
+  /** The footprint of a key, given its newest version and its size including history. */
   public static Footprint of(@Nullable KeyValue newest, long totalBytes) {
     if (newest == null) {
       return new Footprint(totalBytes, 0, 0, 0, 0);

@@ -6,12 +6,12 @@ import io.rutile.proto.pdmetapb.MetaSnapshot;
 import java.util.List;
 
 /**
- * What a member that has nothing on disk begins with.
+ * The bootstrap configuration of a member that has nothing on disk.
  *
- * @param members the members as known before the first message; how to reach them
- * @param founder whether they found the group together: each of them then starts from the same
- *     first configuration. Otherwise this one was added to a running group, has no vote, and gets
- *     everything from the leader
+ * @param members the initial members and their addresses
+ * @param founder whether this member founds the group with them, all starting from the same
+ *     configuration. Otherwise it was added to a running group, has no vote yet, and gets its state
+ *     from the leader
  */
 public record Founding(List<MemberRecord> members, boolean founder) {
   /** The index of the snapshot that founders start from. */
@@ -29,7 +29,7 @@ public record Founding(List<MemberRecord> members, boolean founder) {
     return new Founding(members, false);
   }
 
-  /** What every founding member starts from; a joining one starts from nothing. */
+  /** The initial snapshot. A joining member's has no Raft configuration. */
   MetaSnapshot firstSnapshot() {
     MetaSnapshot.Builder base =
         MetaSnapshot.newBuilder().setRevision(MvccState.FIRST_REVISION).addAllMembers(members);

@@ -17,20 +17,19 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a leader does to the group: add and remove members, give caught-up ones their vote, hand
- * over leadership.
+ * Carries out membership changes, learner promotion and leader transfers.
  *
- * <p>A new member is a learner first and becomes a voter when its log is nearly the leader's, so
- * that the quorum grows only by members that are there. A removal is refused when the voters that
- * remain and answer are no quorum.
+ * <p>A new member starts as a learner and is promoted once it has caught up, so that only running
+ * members raise the quorum. A removal is refused if the remaining active voters would not be a
+ * quorum.
  *
- * <p>Owned by: the store's thread; but for {@link #tick} called only while this member leads.
+ * <p>Owned by: the store's thread. Except for {@link #tick}, called only on the leader.
  */
 final class GroupChanges {
-  /** Entries that a learner may be behind when it gets its vote. */
+  /** The most entries that a learner may lag by when it is promoted. */
   private static final long CAUGHT_UP_ENTRIES = 100;
 
-  /** For how long a successor is looked for: a member that is there answers within two ticks. */
+  /** How long to look for a transfer target. A live member responds within two ticks. */
   private static final int SUCCESSOR_TICKS = 10;
 
   /** How long a leader waits for its lease after a transfer has timed out. */
@@ -53,7 +52,7 @@ final class GroupChanges {
     this.pending = pending;
   }
 
-  /** Adds or removes a member; {@code done} is completed in every case. */
+  /** Adds or removes a member. Always completes {@code done}. */
   void change(MemberRecord record, CompletableFuture<Object> done) {
     MetaStoreException refusal = record.getRemoved() ? removal(record.getId()) : addition(record);
     if (refusal != null) {
@@ -127,8 +126,8 @@ final class GroupChanges {
   }
 
   /**
-   * Gives one learner that has caught up its vote. It must have published its name and URLs: until
-   * then, a process that joins with an empty directory at its peer URL replaces it.
+   * Promotes one learner that has caught up. It must have published its name and URLs: until then,
+   * a process that joins with an empty directory at its peer URL replaces it.
    */
   void promote() {
     if (node.confState().getLearnersCount() == 0 || node.hasPendingConf()) {
@@ -143,7 +142,7 @@ final class GroupChanges {
         try {
           propose(ConfChangeType.AddNode, member.id(), ByteString.EMPTY);
         } catch (ProposalDroppedException e) {
-          // Something else goes first; asked again soon.
+          // Retried at the next check.
         }
         return;
       }
@@ -151,9 +150,9 @@ final class GroupChanges {
   }
 
   /**
-   * Hands over to {@code memberId}, or with 0 to the voter that has most of the log. To one that
-   * does not answer nothing is handed over: meanwhile no write would be taken. But a leader that is
-   * new has not heard of everybody yet.
+   * Transfers leadership to {@code memberId}, or with 0 to the most up-to-date voter. Writes are
+   * blocked during a transfer, so an inactive member is never chosen. A new leader has not heard
+   * from every member yet, so this retries for a few ticks.
    */
   void transfer(long memberId) {
     successor = memberId;
@@ -193,7 +192,6 @@ final class GroupChanges {
     }
   }
 
-  /** Whether the member is part of the configuration. */
   static boolean contains(ConfState conf, long memberId) {
     return List.of(
             conf.getVotersList(),

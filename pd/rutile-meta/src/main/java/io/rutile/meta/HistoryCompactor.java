@@ -5,15 +5,16 @@ import io.rutile.proto.etcdserverpb.CompactionRequest;
 import java.util.ArrayDeque;
 
 /**
- * Forgets revisions older than an hour, as PD has its etcd do: until then a watch can resume. Takes
- * a sample of the revision every few minutes and compacts up to the newest that is old enough.
+ * Compacts revisions older than an hour, like the auto-compaction of PD's etcd. A watch can resume
+ * within that hour. The current revision is sampled every few minutes, and history is compacted up
+ * to the newest sample that is old enough.
  *
- * <p>Owned by: one thread of the leader, for one leadership. Time is monotonic.
+ * <p>Owned by: one thread of the leader, for one term.
  */
 public final class HistoryCompactor {
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
-  /** How long a revision can be read. */
+  /** How long a revision stays readable. */
   static final long KEPT_NANOS = 60 * MINUTE_NANOS;
 
   static final long SAMPLE_NANOS = 5 * MINUTE_NANOS;
@@ -29,7 +30,7 @@ public final class HistoryCompactor {
     this.store = store;
   }
 
-  /** Call every now and then. Blocks on the commit when there is something to forget. */
+  /** Call periodically. Blocks until the compaction commits, if one is due. */
   public void run() {
     long now = clock.monotonicNanos();
     if (samples.isEmpty() || now - samples.getLast().nanos >= SAMPLE_NANOS) {

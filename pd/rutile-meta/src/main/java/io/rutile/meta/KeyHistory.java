@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All kept versions of one key, ascending by revision. Immutable, so that readers need no lock: the
- * applying thread replaces the whole history. A version of number 0 is a deletion.
+ * The retained versions of one key, in ascending revision order. Immutable, so that readers need no
+ * lock: the apply thread replaces the whole history. Version 0 is a tombstone.
  */
 final class KeyHistory {
   /** The objects that hold a version, beyond its key and value. */
@@ -83,13 +83,13 @@ final class KeyHistory {
     return new KeyHistory(extended, bytes + weight(version));
   }
 
-  /** The pair as of {@code revision}, or null when the key did not exist then. */
+  /** The entry at {@code revision}, or null if the key did not exist then. */
   @Nullable KeyValue at(long revision) {
     int index = indexAt(revision);
     return index < 0 || isDeletion(versions[index]) ? null : versions[index];
   }
 
-  /** Index of the newest version not newer than {@code revision}, -1 for none. */
+  /** The index of the newest version at or below {@code revision}, or -1. */
   private int indexAt(long revision) {
     int low = 0;
     int high = versions.length - 1;
@@ -104,7 +104,7 @@ final class KeyHistory {
     return high;
   }
 
-  /** Versions of {@code revision} and later, ascending. */
+  /** The versions at or above {@code revision}, in ascending order. */
   List<KeyValue> since(long revision) {
     int from = indexAt(revision - 1) + 1;
     return Arrays.asList(versions).subList(from, versions.length);
@@ -119,8 +119,8 @@ final class KeyHistory {
   }
 
   /**
-   * Without what cannot be read any more at {@code compactRevision} and later; null when nothing
-   * remains.
+   * Drops the versions that no read at or above {@code compactRevision} can see. Returns null if
+   * none remains.
    */
   @Nullable KeyHistory compact(long compactRevision) {
     int keep = indexAt(compactRevision);

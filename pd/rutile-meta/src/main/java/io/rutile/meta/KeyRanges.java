@@ -5,7 +5,10 @@ import com.google.protobuf.UnsafeByteOperations;
 import io.rutile.base.bytes.Bytes;
 import java.util.Comparator;
 
-/** Key ranges in etcd's notation: empty end = one key, a single zero byte = to the last key. */
+/**
+ * Key ranges in etcd's notation: an empty end selects a single key, and a single zero byte means no
+ * upper bound.
+ */
 public final class KeyRanges {
   public static final Comparator<ByteString> ORDER = KeyRanges::compare;
 

@@ -3,9 +3,11 @@ package io.rutile.meta;
 import io.rutile.proto.pdmetapb.MemberRecord;
 import java.util.concurrent.CompletionStage;
 
-/** How a member that does not lead gets a word to the one that does. */
+/** Sends a follower's requests to the leader. */
 @FunctionalInterface
 public interface LeaderLine {
-  /** Asks the leader to store what the member says of itself; fails when it does not lead. */
+  /**
+   * Asks the leader to store a member's name and URLs. Fails if {@code leaderId} is not the leader.
+   */
   CompletionStage<Void> publish(long leaderId, MemberRecord member);
 }

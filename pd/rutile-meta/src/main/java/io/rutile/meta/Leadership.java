@@ -1,12 +1,11 @@
 package io.rutile.meta;
 
 /**
- * Leadership of the PD group as one member sees it.
+ * One member's view of the PD group's leadership.
  *
- * @param leaderId member that leads, 0 when none is known
- * @param term Raft term in which it does
- * @param serving whether this member is that leader and has applied every entry of earlier terms,
- *     so that it may serve
+ * @param leaderId the leader, or 0 if unknown
+ * @param term the current Raft term
+ * @param serving whether this member is the leader and has applied every entry of earlier terms
  */
 public record Leadership(long leaderId, long term, boolean serving) {
   public static final Leadership NONE = new Leadership(0, 0, false);

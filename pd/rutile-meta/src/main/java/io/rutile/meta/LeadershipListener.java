@@ -1,6 +1,6 @@
 package io.rutile.meta;
 
-/** Hears of leadership changes in order. Called on the store's thread: must not block. */
+/** Receives leadership changes in order. Called on the store's thread, so it must not block. */
 @FunctionalInterface
 public interface LeadershipListener {
   void changed(Leadership leadership);

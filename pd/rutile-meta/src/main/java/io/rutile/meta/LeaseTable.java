@@ -11,9 +11,9 @@ import java.util.concurrent.ConcurrentSkipListSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Leases and the keys attached to them. Grants, revocations and attachments come from the log and
- * are the same on every member. Deadlines are local: only the leader's count, a new leader starts
- * every lease anew ({@link #renewAll}), so that a lease never ends too early.
+ * Leases and the keys attached to them. Grants, revocations and attachments are replicated.
+ * Deadlines are local, and only the leader's matter. A new leader renews every lease ({@link
+ * #renewAll}), so that none expires early.
  *
  * <p>Owned by: the store's thread. Reads through {@link LeaseView} are safe from any thread.
  */
@@ -81,7 +81,7 @@ final class LeaseTable implements LeaseView {
     }
   }
 
-  /** Starts the lease anew; its granted seconds, 0 when it is gone. */
+  /** Returns the lease's TTL in seconds, or 0 if it no longer exists. */
   long renew(long id) {
     Lease lease = leases.get(id);
     if (lease == null) {

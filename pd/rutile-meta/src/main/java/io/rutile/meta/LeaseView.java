@@ -3,17 +3,17 @@ package io.rutile.meta;
 import com.google.protobuf.ByteString;
 import java.util.List;
 
-/** Reads of the lease table. Safe for use by any thread. */
+/** A read-only view of the lease table. Thread-safe. */
 public interface LeaseView {
-  /** All lease ids, ascending. */
+  /** In ascending order. */
   List<Long> ids();
 
   boolean exists(long leaseId);
 
-  /** Seconds granted, 0 for an unknown lease. */
+  /** Returns 0 for an unknown lease. */
   long grantedTtlSeconds(long leaseId);
 
-  /** Seconds until the lease expires as this member knows it, -1 for an unknown lease. */
+  /** By this member's deadline. Returns -1 for an unknown lease. */
   long remainingSeconds(long leaseId);
 
   /** Keys attached to the lease, in key order. */

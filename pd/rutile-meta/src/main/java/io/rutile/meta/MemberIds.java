@@ -10,7 +10,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Identities of members and of their group. Stateless. */
+/** Derives member and cluster IDs. */
 public final class MemberIds {
   /**
    * The default {@code initial-cluster-token}. It is not hashed, so that founders may run releases
@@ -20,17 +20,17 @@ public final class MemberIds {
 
   private MemberIds() {}
 
-  /** The id of a founding member, the same on every member: a hash of its peer URLs. */
+  /** The ID of a founder: a hash of its peer URLs, which every member can compute. */
   public static long founding(List<String> peerUrls) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()));
   }
 
-  /** The id of a member that joins later: its URLs may have been in use before. */
+  /** The ID of a member that joins later. It includes the time, since URLs can be reused. */
   public static long joining(List<String> peerUrls, long nowMillis) {
     return hash(String.join(",", peerUrls.stream().sorted().toList()) + "@" + nowMillis);
   }
 
-  /** Hash of the founders, which tells messages of one group from those of another. */
+  /** A hash of the founders, used to reject messages from another cluster. */
   public static long group(List<MemberRecord> founders, String token) {
     List<String> ids = new ArrayList<>();
     founders.forEach(member -> ids.add(Long.toUnsignedString(member.getId())));
@@ -53,9 +53,9 @@ public final class MemberIds {
   }
 
   /**
-   * Parses parts of the form {@code name=url}; a name given several times has several URLs.
+   * Parses {@code name=url} entries. A repeated name gets several URLs.
    *
-   * @throws MetaStoreException when a part has no name or no URL
+   * @throws MetaStoreException if an entry lacks a name or a URL
    */
   public static List<MemberRecord> parse(List<String> initialCluster) {
     Map<String, List<String>> urlsByName = new LinkedHashMap<>();

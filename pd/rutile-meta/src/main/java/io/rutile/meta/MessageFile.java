@@ -24,17 +24,17 @@ import java.util.zip.CheckedOutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One message in one file: 8 bytes of magic, CRC32C, then the message. A new one is written beside,
- * synced and renamed over, so that a crash leaves the old or the new one.
+ * A file that holds one protobuf message: 8 bytes of magic, a CRC32C, then the message. It is
+ * replaced atomically, by syncing a temporary file and renaming it.
  */
 public final class MessageFile<M extends MessageLite> {
-  /** Magic of the state machine's newest snapshot. */
+  /** The magic of the state machine's snapshot. */
   public static final long SNAPSHOT = 0x52_55_54_50_44_53_30_31L; // RUTPDS01
 
-  /** Magic of a member's identity. */
+  /** The magic of a member's identity file. */
   public static final long IDENTITY = 0x52_55_54_50_44_49_30_31L; // RUTPDI01
 
-  /** Magic of what was taken over from another PD. */
+  /** The magic of the state taken over from another PD. */
   public static final long INHERITANCE = 0x52_55_54_50_44_54_30_31L; // RUTPDT01
 
   private static final int HEADER_BYTES = Long.BYTES + Integer.BYTES;
@@ -50,9 +50,9 @@ public final class MessageFile<M extends MessageLite> {
   }
 
   /**
-   * The message, null when there is none yet.
+   * Returns the message, or null if the file does not exist.
    *
-   * @throws CorruptionException naming the file when it is not what was written
+   * @throws CorruptionException if the file is corrupt
    */
   public @Nullable M load() {
     if (!Directories.mayExist(file)) {

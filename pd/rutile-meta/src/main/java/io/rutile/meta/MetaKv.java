@@ -22,8 +22,9 @@ import java.util.concurrent.TimeoutException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The blocking face of {@link MetaStore} for PD's own parts, with text keys. Every method may wait
- * for a commit: callers are virtual threads, never the store's or the cluster loop's.
+ * A blocking wrapper of {@link MetaStore} with string keys, for PD's own use. Any method may wait
+ * for a commit, so call it from a virtual thread, never from the store's thread or the cluster
+ * loop.
  *
  * <p>A write that adds data is refused when the {@link SpaceQuota} is full. What a full cluster
  * must still be able to write goes through {@link #exempt} or {@link #limitedAbove}.
@@ -41,7 +42,7 @@ public final class MetaKv {
   /** The size of the largest request that the quota cannot refuse. */
   private final long exemptBytes;
 
-  /** The only term in which this one writes, 0 for any. */
+  /** The term that writes are fenced to, or 0 for any. */
   private final long term;
 
   /** Without a quota. */
@@ -60,19 +61,19 @@ public final class MetaKv {
     this.term = term;
   }
 
-  /** The same store for one leadership: its writes are refused outside of that term. */
+  /** A view whose writes are refused outside {@code leaderTerm}. */
   public MetaKv inTerm(long leaderTerm) {
     return new MetaKv(store, quota, exemptBytes, leaderTerm);
   }
 
-  /** The same store for PD's own bookkeeping, which is bounded and never refused. */
+  /** A view that ignores the quota, for PD's own bounded bookkeeping. */
   public MetaKv exempt() {
     return limitedAbove(Long.MAX_VALUE);
   }
 
   /**
-   * The same store, with the quota applied only to requests over {@code requestBytes}. For the few
-   * records that a full cluster must still be able to write, and that a client could inflate.
+   * A view that applies the quota only to requests over {@code requestBytes}. For the few records
+   * that a full cluster must still be able to write, and that a client could inflate.
    */
   public MetaKv limitedAbove(long requestBytes) {
     return new MetaKv(store, quota, requestBytes, term);
@@ -91,7 +92,7 @@ public final class MetaKv {
     return ByteString.copyFromUtf8(path);
   }
 
-  /** Eight bytes, big-endian, as PD keeps numbers. */
+  /** Encodes a number as PD does: eight bytes, big-endian. */
   public static byte[] number(long value) {
     return ByteBuffer.allocate(Long.BYTES).putLong(value).array();
   }
@@ -107,7 +108,7 @@ public final class MetaKv {
     return ByteBuffer.wrap(value).getLong();
   }
 
-  /** The value applied here, or null. On the leader that is the newest. */
+  /** The locally applied value, or null. On the leader, it is the latest. */
   public byte @Nullable [] get(String path) {
     KeyValue pair = pair(path);
     return pair == null ? null : pair.getValue().toByteArray();
@@ -125,7 +126,7 @@ public final class MetaKv {
     return pairs.isEmpty() ? null : pairs.getFirst();
   }
 
-  /** All pairs whose key starts with {@code prefix}, in key order. */
+  /** All entries whose key starts with {@code prefix}, in key order. */
   public List<KeyValue> prefix(String prefix) {
     ByteString start = key(prefix);
     return store
@@ -134,7 +135,6 @@ public final class MetaKv {
         .getKvsList();
   }
 
-  /** The number of keys that start with {@code prefix}. */
   public long count(String prefix) {
     ByteString start = key(prefix);
     RangeRequest.Builder range =
@@ -162,18 +162,17 @@ public final class MetaKv {
     exempt().commit(TxnRequest.newBuilder().addSuccess(delete).build());
   }
 
-  /** Writes unless the key exists; whether it wrote. */
+  /** Returns whether the key was absent, and so was written. */
   public boolean putIfAbsent(String path, byte[] value) {
     return commit(
         TxnRequest.newBuilder().addCompare(absent(path)).addSuccess(putOp(path, value)).build());
   }
 
-  /** Runs the transaction; whether its comparisons held. */
+  /** Runs the transaction, and returns whether its comparisons succeeded. */
   public boolean commit(TxnRequest request) {
     return run(request).getSucceeded();
   }
 
-  /** Runs the transaction. */
   public TxnResponse run(TxnRequest request) {
     if (quota == null) {
       return await(store.txn(request, term));
@@ -197,7 +196,7 @@ public final class MetaKv {
         .build();
   }
 
-  /** Holds while the key does not exist. */
+  /** A comparison that succeeds if the key does not exist. */
   public static Compare absent(String path) {
     return Compare.newBuilder()
         .setKey(key(path))
@@ -207,7 +206,7 @@ public final class MetaKv {
         .build();
   }
 
-  /** Holds while the key exists with that value. */
+  /** A comparison that succeeds if the key has this value. */
   public static Compare equalTo(String path, byte[] value) {
     return Compare.newBuilder()
         .setKey(key(path))
@@ -217,7 +216,7 @@ public final class MetaKv {
         .build();
   }
 
-  /** Waits for a {@linkplain MetaStore#readBarrier read barrier}, and withdraws it on a timeout. */
+  /** Waits for a {@linkplain MetaStore#readBarrier read barrier}, and cancels it on a timeout. */
   public static void awaitBarrier(MetaStore store) {
     CompletableFuture<Void> barrier = store.readBarrier().toCompletableFuture();
     try {
@@ -227,7 +226,7 @@ public final class MetaKv {
     }
   }
 
-  /** Waits for a stage of the store. Failures come out as {@link MetaStoreException}. */
+  /** Waits for a store operation, and reports its failure as a {@link MetaStoreException}. */
   public static <T> T await(CompletionStage<T> stage) {
     try {
       return stage.toCompletableFuture().get(COMMIT_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS);

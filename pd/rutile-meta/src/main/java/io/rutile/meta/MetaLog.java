@@ -20,13 +20,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of PD's one Raft group: durable in a {@link RaftLog}, and, since it is short, in memory
- * too, where the core reads it.
+ * The log of PD's single Raft group. It is persisted in a {@link RaftLog} and, since it is short,
+ * also kept in memory for the Raft core.
  *
  * <p>Owned by: the store's thread.
  */
 final class MetaLog implements RaftStorage {
-  /** The group's id in the shared log; PD has only one. */
+  /** The ID of PD's only group in the {@link RaftLog}. */
   static final long GROUP = 1;
 
   private final RaftLog log;
@@ -35,7 +35,6 @@ final class MetaLog implements RaftStorage {
   private HardState hardState;
   private ConfState confState;
 
-  /** The entry before the first kept one. */
   private long truncatedIndex;
 
   private long truncatedTerm;
@@ -44,8 +43,8 @@ final class MetaLog implements RaftStorage {
   private volatile long storedIndex;
 
   /**
-   * @param base the snapshot found at start: the log must reach on from it
-   * @param snapshots for a member that is too far behind
+   * @param base the snapshot found at startup; the log must continue from it without a gap
+   * @param snapshots supplies snapshots for members that are too far behind
    */
   MetaLog(RaftLog log, MetaSnapshot base, SnapshotStore snapshots) {
     this.log = log;
@@ -142,7 +141,7 @@ final class MetaLog implements RaftStorage {
         .toByteArray();
   }
 
-  /** Makes durable what a Ready hands over, but for its snapshot. */
+  /** Persists a Ready's entries and hard state, but not its snapshot. */
   void write(Ready ready) {
     if (ready.entries().isEmpty() && ready.hardState() == null) {
       return;
@@ -172,7 +171,7 @@ final class MetaLog implements RaftStorage {
     }
   }
 
-  /** The state machine was replaced by a snapshot that is durable: the log starts behind it. */
+  /** Restarts the log after a snapshot that has been durably installed. */
   void startAfter(MetaSnapshot snapshot, @Nullable HardState hard) {
     if (hard != null) {
       hardState = hard;
@@ -181,7 +180,7 @@ final class MetaLog implements RaftStorage {
     restart(snapshot.getAppliedIndex(), snapshot.getAppliedTerm());
   }
 
-  /** Forgets entries up to {@code index}, which a durable snapshot contains. */
+  /** Discards the entries up to {@code index}, which a durable snapshot must cover. */
   void compact(long index) {
     if (index <= truncatedIndex) {
       return;

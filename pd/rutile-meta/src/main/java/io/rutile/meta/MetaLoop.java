@@ -37,21 +37,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The thread of a member's store. One round: take the waiting tasks, let time pass, then write,
- * send and apply what the Raft core hands out. While it syncs the log, further writes queue up and
- * share the next sync.
+ * The event loop of a member's store. Each iteration handles the queued tasks, ticks, and then
+ * persists, sends and applies the Raft core's Ready. Writes that queue up during a log sync share
+ * the next one.
  *
- * <p>A member serves as leader once its claim, the first entry of its term, is applied: then it has
- * applied everything that an earlier leader acknowledged. Writes are accepted only from then on,
- * and only in that term.
+ * <p>A leader starts serving once it has applied its claim, the first command of its term. By then
+ * it has applied everything that an earlier leader acknowledged. It accepts writes only from then
+ * on, and only in that term.
  *
- * <p>When the core, the log or the machine fails, the loop ends for good: it must not go on with a
- * state that may differ from what it promised.
+ * <p>Any failure of the core, the log or the state machine stops the loop for good, since its state
+ * may no longer match what it has acknowledged.
  */
 final class MetaLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetaLoop.class);
 
-  /** A fifth of the entries between two snapshots is kept, for members that lag a little. */
+  /** Log compaction keeps a fifth of a snapshot interval, for members that lag slightly. */
   private static final long KEPT_PART = 5;
 
   /** The log is held in memory, so large entries force a snapshot early. */
@@ -62,7 +62,7 @@ final class MetaLoop implements AutoCloseable {
 
   private static final int BATCH = 512;
 
-  /** Ticks between two looks of a leader at its leases and learners. */
+  /** How often the leader checks for expired leases and learners to promote. */
   private static final int LEADER_CHECK_TICKS = 5;
 
   private final MetaStoreOptions options;
@@ -87,7 +87,7 @@ final class MetaLoop implements AutoCloseable {
   private volatile boolean running = true;
   private long claimedTerm;
 
-  /** Why this member ends, once it has sent this round's messages. */
+  /** If set, the loop stops with this error after sending the current iteration's messages. */
   private @Nullable MetaStoreException leaving;
 
   private long bytesSinceSnapshot;
@@ -122,7 +122,7 @@ final class MetaLoop implements AutoCloseable {
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
   }
 
-  /** Whether there is a group and this member is not part of it. */
+  /** Whether the configuration has voters and excludes this member. */
   private boolean isRemoved(ConfState conf) {
     return conf.getVotersCount() > 0 && !GroupChanges.contains(conf, options.memberId());
   }
@@ -194,7 +194,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** Before the first {@link #turn}. */
+  /** Call before the first {@link #turn}. */
   void begin() {
     options.transport().members(machine.members());
     ticker.restart();
@@ -209,7 +209,7 @@ final class MetaLoop implements AutoCloseable {
         && conf.getVoters(0) == options.memberId();
   }
 
-  /** One round, for {@code first}, which was waited for, and all that waits behind it. */
+  /** Runs one iteration, for {@code first} and the tasks queued behind it. */
   void turn(@Nullable MetaTask first) {
     if (first != null) {
       handle(first);
@@ -226,12 +226,12 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** One round for what waits, without waiting for more: for whoever drives the loop by hand. */
+  /** Runs one iteration without waiting for a task. For callers that drive the loop themselves. */
   void turn() {
     turn(queue.poll());
   }
 
-  /** After the last {@link #turn}: everyone who waits is told. */
+  /** Call after the last {@link #turn}. Fails all pending requests. */
   void end() {
     running = false;
     publish(Leadership.NONE);
@@ -255,7 +255,6 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** One tick when it is time. */
   private void passTime() {
     if (ticker.take()) {
       node.tick();
@@ -345,7 +344,7 @@ final class MetaLoop implements AutoCloseable {
     long startNanos = clock.monotonicNanos();
     Ready ready = node.ready();
     if (!node.isLeader() || node.leaseRevoked()) {
-      lease.revoke(); // before a message leaves that could elect another member
+      lease.revoke(); // before sending a message that could elect another member
     }
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), startNanos);
@@ -414,7 +413,7 @@ final class MetaLoop implements AutoCloseable {
     node.advanceApplied(snapshot.getAppliedIndex());
   }
 
-  /** Follows the core's role: claims when it leads, steps down when it does not. */
+  /** Tracks the Raft role: proposes a claim on becoming leader, and steps down on losing it. */
   private void noteLeadership() {
     if (!node.isLeader()) {
       if (claimedTerm != 0) {
@@ -454,7 +453,7 @@ final class MetaLoop implements AutoCloseable {
     try {
       node.propose(ByteString.EMPTY, claim.toByteString());
       claimedTerm = node.term();
-      node.ping(); // the lease begins with the first round
+      node.ping(); // the first heartbeat round establishes the lease
     } catch (ProposalDroppedException e) {
       LOG.atDebug()
           .addKeyValue("term", node.term())

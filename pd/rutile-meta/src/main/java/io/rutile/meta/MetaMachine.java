@@ -12,9 +12,9 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that follows from the log: keys, leases, members, and who claimed to lead last.
+ * The replicated state machine: keys, leases, members and the last leader claim.
  *
- * <p>Owned by: the store's thread; any thread may watch, and read keys, leases, members and
+ * <p>Owned by: the store's thread. Any thread may watch, and read keys, leases, members and
  * removals.
  */
 final class MetaMachine {
@@ -53,7 +53,7 @@ final class MetaMachine {
     return startedMembers;
   }
 
-  /** Whether the member was removed for good; any thread. */
+  /** Whether the member was permanently removed. Any thread. */
   boolean isRemoved(long id) {
     return publishedRemovals.contains(id);
   }
@@ -71,7 +71,7 @@ final class MetaMachine {
     appliedTerm = term;
   }
 
-  /** Term and member of the last claim. */
+  /** Whether the last claim came from this member in this term. */
   boolean isClaimedBy(long member, long term) {
     return leaderId == member && leaderTerm == term;
   }
@@ -79,9 +79,9 @@ final class MetaMachine {
   /**
    * Applies one command.
    *
-   * @return the answer for whoever proposed it
-   * @throws MetaStoreException when the command is refused, which changes nothing, or when its
-   *     response is too large
+   * @return the response for its proposer
+   * @throws MetaStoreException if the command is refused, which changes nothing, or if its response
+   *     is too large
    */
   @Nullable Object apply(MetaCommand command) {
     return switch (command.getCommandCase()) {
@@ -108,7 +108,7 @@ final class MetaMachine {
     };
   }
 
-  /** Only a change of the configuration adds members: one that was removed stays away. */
+  /** Only a conf change adds members, so an update cannot bring back a removed one. */
   private void updateMember(MemberRecord record) {
     if (!members.containsKey(record.getId())) {
       throw memberNotFound();
@@ -120,7 +120,7 @@ final class MetaMachine {
     return new MetaStoreException(MetaStoreException.Kind.MEMBER, "etcdserver: member not found");
   }
 
-  /** Part of a change of the configuration. */
+  /** Applies the member record of a conf change. */
   void changeMember(MemberRecord record) {
     if (record.getRemoved()) {
       members.remove(record.getId());
@@ -168,7 +168,7 @@ final class MetaMachine {
     return snapshot.build();
   }
 
-  /** Replaces everything by a snapshot; watches get what they had not seen. */
+  /** Replaces the state with a snapshot, and catches up the watches. */
   void restore(MetaSnapshot snapshot) {
     state.restore(snapshot);
     members.clear();

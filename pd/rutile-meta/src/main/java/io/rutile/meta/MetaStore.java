@@ -12,34 +12,34 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The replicated, revisioned key-value store of PD. Safe for use by any thread.
+ * PD's replicated, revisioned key-value store. Thread-safe.
  *
- * <p>A write completes after it was committed by a majority and applied here; it fails with {@link
- * MetaStoreException} when this member does not lead or the outcome is not known in time.
- * Completion runs on the store's own thread: a dependent stage must not block.
+ * <p>A write completes once it is committed and locally applied. It fails with {@link
+ * MetaStoreException} if this member is not the leader, or if the outcome is not known in time.
+ * Futures complete on the store's thread, so dependent stages must not block.
  *
- * <p>Responses carry no header: services add their own.
+ * <p>Services fill in the response headers.
  */
 public interface MetaStore extends AutoCloseable {
   /** Evaluates the transaction atomically in log order. */
   CompletionStage<TxnResponse> txn(TxnRequest request);
 
   /**
-   * As {@link #txn(TxnRequest)}, but refused unless this member serves as leader in {@code term}:
-   * what a leadership began to write must not land in a later one, not even of the same member.
+   * Like {@link #txn(TxnRequest)}, but refused unless this member serves as leader in {@code term}.
+   * A write prepared in one term must not land in a later one, even under the same leader.
    */
   CompletionStage<TxnResponse> txn(TxnRequest request, long term);
 
   /**
-   * Reads the state applied here. It may be old unless {@link #readBarrier()} completed before.
+   * Reads the local state, which may be stale unless a {@link #readBarrier()} came first.
    *
-   * @throws MetaStoreException when the revision asked for is compacted or in the future
+   * @throws MetaStoreException if the requested revision is compacted or in the future
    */
   RangeResponse range(RangeRequest request);
 
   /**
-   * Completes when the local state contains every write acknowledged before the call, anywhere:
-   * reads after it are linearizable.
+   * Completes once the local state contains every write that any member acknowledged before the
+   * call. Reads after it are linearizable.
    */
   CompletionStage<Void> readBarrier();
 
@@ -47,29 +47,29 @@ public interface MetaStore extends AutoCloseable {
 
   CompletionStage<Void> revokeLease(long leaseId);
 
-  /** Renews the lease; the granted time to live in seconds, or 0 when the lease is gone. */
+  /** Renews the lease. Returns its TTL in seconds, or 0 if it no longer exists. */
   CompletionStage<Long> keepLeaseAlive(long leaseId);
 
   LeaseView leases();
 
   CompletionStage<Void> compact(CompactionRequest request);
 
-  /** Revision of the newest write applied here. The first write makes revision 2, as in etcd. */
+  /** The latest locally applied revision. The first write creates revision 2, as in etcd. */
   long revision();
 
   /**
-   * The revision up to which every watch here has been given what there was. Completes on the watch
-   * thread, before anything later is delivered.
+   * The revision up to which all local watches have received their events. Completes on the watch
+   * thread, before any later event is delivered.
    */
   CompletionStage<Long> deliveredRevision();
 
-  /** Older revisions cannot be read any more. */
+  /** The oldest readable revision. */
   long compactRevision();
 
   /** Registers a watch; see {@link WatchSpec}. */
   WatchHandle watch(WatchSpec spec, WatchListener listener);
 
-  /** Who leads, as this member knows it. */
+  /** This member's view of the leadership. */
   Leadership leadership();
 
   /** Calls the listener now and at each change of {@link #leadership()}, on the store's thread. */
@@ -77,25 +77,24 @@ public interface MetaStore extends AutoCloseable {
 
   List<MemberRecord> members();
 
-  /** Whether the member has a vote; one that was added gets it when it has caught up. */
+  /** A new member becomes a voter once it has caught up. */
   boolean isVoter(long memberId);
 
-  /** Publishes name and URLs of a member that was added before. */
+  /** Publishes the name and URLs of an existing member. */
   CompletionStage<Void> updateMember(MemberRecord record);
 
   /**
-   * Adds a member; it starts afterwards. It gets the log first and a vote once it has caught up, so
-   * that a member which never starts costs the others no quorum. Completes when the leader knows
-   * it.
+   * Adds a member, before it starts. It joins as a learner, so a member that never starts does not
+   * affect the quorum. Completes once the leader has applied the change.
    */
   CompletionStage<Void> addMember(MemberRecord record);
 
-  /** Removes a member, the leader too. Refused when the others could not go on without it. */
+  /** Removes a member, which may be the leader. Refused if the rest would lack a quorum. */
   CompletionStage<Void> removeMember(long memberId);
 
   /**
-   * Asks the leader to hand over to that voter, or, with 0, to the one that is best prepared. Best
-   * effort: nothing happens when that member does not answer.
+   * Asks the leader to transfer leadership to this voter, or with 0 to the most up-to-date one.
+   * Best effort: nothing happens if the target is inactive.
    */
   void transferLeadership(long memberId);
 

@@ -4,11 +4,10 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import java.nio.file.Path;
 
-/** Why PD's store did not do what was asked. */
+/** A failed operation on PD's store. */
 public final class MetaStoreException extends RutileException {
-  /** The ways to fail. */
   public enum Kind {
-    /** Another member leads, or none: nothing was written. */
+    /** This member is not the leader: nothing was written. */
     NOT_LEADER("PD:etcd:ErrEtcdNotLeader", ErrorCategory.RETRY_ELSEWHERE),
     /** The outcome is not known: the write may or may not take effect. */
     UNKNOWN_OUTCOME("PD:etcd:ErrEtcdTimeout", ErrorCategory.RETRY_LATER),

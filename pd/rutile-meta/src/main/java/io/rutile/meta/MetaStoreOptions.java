@@ -8,17 +8,16 @@ import java.util.function.LongConsumer;
 import java.util.random.RandomGenerator;
 
 /**
- * What a member's store is made of.
+ * The settings and dependencies of a member's store.
  *
- * @param memberId Raft id of this member, not 0
- * @param directory where the snapshot lies
- * @param log the durable log; closed with the store
- * @param tickMillis length of a Raft tick
- * @param electionTicks ticks of silence after which an election may start
- * @param snapshotEntries applied entries after which a snapshot is written and the log cut
- * @param random source of election jitter
- * @param synced hears how many nanoseconds each write of the log took that had to be durable
- * @param fatal hears of a failure after which the store does nothing more
+ * @param memberId this member's Raft ID, never 0
+ * @param directory holds the snapshot
+ * @param log the durable log, closed with the store
+ * @param electionTicks the election timeout
+ * @param snapshotEntries the number of applied entries that triggers a snapshot and log compaction
+ * @param random the source of election jitter
+ * @param synced receives the duration of each synced log write, in nanoseconds
+ * @param fatal receives the failure that stops the store
  */
 public record MetaStoreOptions(
     long memberId,
@@ -32,7 +31,7 @@ public record MetaStoreOptions(
     RandomGenerator random,
     LongConsumer synced,
     Consumer<Throwable> fatal) {
-  /** Name of the snapshot in {@link #directory}. */
+  /** The snapshot's file name in {@link #directory}. */
   public static final String SNAPSHOT_FILE = "snapshot";
 
   long electionTimeoutNanos() {

@@ -6,12 +6,12 @@ import io.rutile.proto.pdmetapb.MetaCommand;
 import java.nio.file.Path;
 import java.util.concurrent.CompletableFuture;
 
-/** What other threads ask of the store's thread. */
+/** A command for the store's thread. */
 sealed interface MetaTask {
-  /** A member's message; may be lost. */
+  /** A Raft message from another member. May be lost. */
   record Step(Message message) implements MetaTask {}
 
-  /** A MsgSnapshot with its synced file; {@code done} is completed in every case. */
+  /** A MsgSnapshot with its synced file. {@code done} is always completed. */
   record Install(Message message, Path file, CompletableFuture<Void> done) implements MetaTask {}
 
   /** This member's snapshot file is corrupt. */
@@ -25,25 +25,24 @@ sealed interface MetaTask {
   record Leave(MetaStoreException reason) implements MetaTask {}
 
   /**
-   * A write; {@code done} is completed in every case. With a term other than 0 it is refused unless
-   * this member leads in that term.
+   * A write. {@code done} is always completed. With a nonzero term, it is refused unless this
+   * member leads in that term.
    */
   record Propose(MetaCommand.Builder command, long term, CompletableFuture<Object> done)
       implements MetaTask {}
 
-  /** A change of members; {@code done} is completed in every case. */
+  /** A membership change. {@code done} is always completed. */
   record ChangeMember(MemberRecord record, CompletableFuture<Object> done) implements MetaTask {}
 
-  /** A linearizable read waits here. */
+  /** The barrier of a linearizable read. */
   record Barrier(CompletableFuture<Void> done) implements MetaTask {}
 
   record KeepAlive(long leaseId, CompletableFuture<Long> done) implements MetaTask {}
 
   record AddLeadershipListener(LeadershipListener listener) implements MetaTask {}
 
-  /** Hands leadership to a member; 0 for the one that is best prepared. */
+  /** Transfers leadership to a member, or with 0 to the most up-to-date one. */
   record Transfer(long memberId) implements MetaTask {}
 
-  /** Wakes the thread. */
   record Wake() implements MetaTask {}
 }

@@ -26,19 +26,19 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The state machine: every key with its kept versions, and the leases. It is all in memory, since
- * PD's state is small; the log and snapshots make it durable.
+ * The multi-version key space and its leases. PD's state is small, so it is all in memory; the log
+ * and snapshots make it durable.
  *
- * <p>Changes come from one thread, the applying one, and become visible together when it publishes
- * the new revision. A read fixes a revision first and ignores newer versions, so it is consistent
- * without a lock; when a compaction overtakes it, it starts again, or fails as compacted if it
- * named its revision.
+ * <p>Only the apply thread changes it, and a command's changes become visible together when it
+ * publishes the new revision. A read picks a revision and ignores newer versions, so it needs no
+ * lock. If a compaction overtakes a read, it retries, or fails as compacted if it asked for that
+ * revision.
  *
- * <p>Invariant: applying the same commands in the same order gives the same state on every member:
- * nothing here reads a clock, but for lease deadlines, which are not part of that state.
+ * <p>Invariant: the same commands in the same order give the same state on every member. Only lease
+ * deadlines read a clock, and they are not replicated.
  */
 final class MvccState {
-  /** Revision of an empty store; the first write makes 2. */
+  /** The revision of an empty store. */
   static final long FIRST_REVISION = 1;
 
   private volatile ConcurrentSkipListMap<ByteString, KeyHistory> histories =
@@ -71,7 +71,7 @@ final class MvccState {
   /** What one command changed. */
   record Change(long revision, List<Event> events) {}
 
-  /** Applies the transaction; {@code changed} is called when it wrote anything. */
+  /** Applies the transaction, and calls {@code changed} if it wrote anything. */
   TxnResponse txn(TxnRequest request, Consumer<Change> changed) {
     TxnRun run = new TxnRun(this, revision + 1);
     TxnResponse response = run.execute(request);
@@ -159,7 +159,7 @@ final class MvccState {
         "etcdserver: mvcc: required revision has been compacted");
   }
 
-  /** Reads as of the revision that the request names, or as of now. Safe for use by any thread. */
+  /** Reads at the requested revision, or else the latest. Any thread. */
   RangeResponse range(RangeRequest request) {
     while (true) {
       long current = revision;
@@ -174,13 +174,13 @@ final class MvccState {
     }
   }
 
-  /** The pair as of {@code at}, or null. */
+  /** The entry at revision {@code at}, or null. */
   @Nullable KeyValue get(ByteString key, long at) {
     KeyHistory history = histories.get(key);
     return history == null ? null : history.at(at);
   }
 
-  /** Calls back the pairs of the range as of {@code at}, in key order. */
+  /** Visits the range's entries at revision {@code at}, in key order. */
   void forEach(ByteString key, ByteString rangeEnd, long at, Consumer<KeyValue> consumer) {
     for (KeyHistory history : historiesIn(key, rangeEnd)) {
       KeyValue pair = history.at(at);
@@ -216,7 +216,7 @@ final class MvccState {
         : version;
   }
 
-  /** Records a version made by the running command; not visible before its revision is. */
+  /** Adds a version, which stays invisible until its revision is published. */
   void append(KeyValue version) {
     append(histories.get(version.getKey()), version);
   }
@@ -229,10 +229,10 @@ final class MvccState {
   }
 
   /**
-   * Passes on the range's changes in the revisions {@code from} to {@code to}, in order, until the
-   * receiver returns false. Safe for use by any thread.
+   * Replays the range's changes from revision {@code from} to {@code to}, in order, until the
+   * receiver returns false. Any thread.
    *
-   * @return false if a revision that was still to be passed on has been compacted
+   * @return false if a revision that was still needed has been compacted
    */
   boolean replay(WatchSpec spec, long from, long to, Predicate<Change> receiver) {
     if (from < compactRevision) {
@@ -275,7 +275,7 @@ final class MvccState {
     return event.build();
   }
 
-  /** Writes the state into a snapshot. On the applying thread. */
+  /** Writes the state into a snapshot. Apply thread only. */
   void save(MetaSnapshot.Builder snapshot) {
     snapshot.setRevision(revision).setCompactRevision(compactRevision);
     histories.forEach((key, history) ->
@@ -287,7 +287,7 @@ final class MvccState {
     }
   }
 
-  /** Replaces the whole state by that of a snapshot. On the applying thread. */
+  /** Replaces the state with a snapshot's. Apply thread only. */
   void restore(MetaSnapshot snapshot) {
     var replacement = new ConcurrentSkipListMap<ByteString, KeyHistory>(KeyRanges.ORDER);
     leases.clear();

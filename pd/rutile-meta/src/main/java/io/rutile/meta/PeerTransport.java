@@ -7,10 +7,10 @@ import java.util.List;
 
 /** Carries Raft messages to other members. Called by the store's thread; never blocks. */
 public interface PeerTransport extends AutoCloseable {
-  /** Where the members are. Called whenever they change. */
+  /** Updates the members' addresses. Called whenever they change. */
   void members(List<MemberRecord> members);
 
-  /** Sends, or loses. */
+  /** Messages may be lost. */
   void send(List<Message> messages);
 
   /** Sends a MsgSnapshot with its file, closes the file, and reports the outcome to the store. */
@@ -19,7 +19,7 @@ public interface PeerTransport extends AutoCloseable {
   @Override
   void close();
 
-  /** For a member that is alone. */
+  /** For a single-member group. */
   PeerTransport NONE =
       new PeerTransport() {
         @Override

@@ -7,8 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes proposed by this member and not yet answered. Every one is answered exactly once: applied,
- * refused, or, when leadership ends in between, as of unknown outcome.
+ * This member's proposals in flight. Each completes exactly once: as applied, as refused, or with
+ * an unknown outcome if leadership is lost first.
  *
  * <p>Owned by: the store's thread.
  */
@@ -18,8 +18,8 @@ final class PendingWrites {
   private long lastSequence;
 
   /**
-   * @param start where sequence numbers begin: a random one, since entries of an earlier run of
-   *     this member may still be applied and must not answer a write of this run
+   * @param start the first sequence number. It must be random, since entries from before a restart
+   *     may still be applied and must not complete a new write
    */
   PendingWrites(long start) {
     this.lastSequence = start;

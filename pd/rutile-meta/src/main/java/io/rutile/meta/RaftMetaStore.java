@@ -18,24 +18,24 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * {@link MetaStore} on one Raft group: writes go through the log, reads come from the state machine
- * here. This class is the door; {@link MetaLoop} behind it owns everything.
+ * A {@link MetaStore} on one Raft group. Writes go through the log, and reads come from the local
+ * state machine. This is a thread-safe facade over {@link MetaLoop}, which owns the state.
  */
 public final class RaftMetaStore implements MetaStore {
   private final MetaLoop loop;
   private final AtomicReference<Footprint> pending = new AtomicReference<>(Footprint.NONE);
 
   /**
-   * Opens the store of one member and starts its thread.
+   * Opens a member's store and starts its thread.
    *
-   * @param founding what the member begins with, used only when nothing is on disk
+   * @param founding used only if nothing is on disk
    */
   public RaftMetaStore(MetaStoreOptions options, Founding founding) {
     this(new MetaLoop(options, founding));
     loop.start();
   }
 
-  /** The door to a loop that somebody else drives. */
+  /** Wraps a loop that the caller drives. */
   RaftMetaStore(MetaLoop loop) {
     this.loop = loop;
   }
@@ -50,19 +50,19 @@ public final class RaftMetaStore implements MetaStore {
     loop.offer(new MetaTask.RewriteSnapshot());
   }
 
-  /** A message for this member, other than a snapshot. Any thread. */
+  /** Delivers a Raft message other than a snapshot. Any thread. */
   public void step(Message message) {
     loop.offer(new MetaTask.Step(message));
   }
 
-  /** The last message to a member may be lost. Any thread. */
+  /** Reports that the last message to a member may have been lost. Any thread. */
   public void reportUnreachable(long memberId) {
     loop.offer(new MetaTask.Unreachable(memberId));
   }
 
   /**
-   * Another member of the group, which has applied it, says that this one was removed: it ends.
-   * Else a member that missed its removal would ask for votes forever. Any thread.
+   * Stops this member, because another has applied its removal. Otherwise, a member that missed its
+   * own removal would campaign forever. Any thread.
    */
   public void reportRemoved() {
     loop.offer(new MetaTask.Leave(MetaStoreException.removed()));
@@ -78,22 +78,21 @@ public final class RaftMetaStore implements MetaStore {
     loop.offer(new MetaTask.Leave(MetaStoreException.dataLost(loop.directory())));
   }
 
-  /** Whether that member was removed, as far as this one has applied the log. Any thread. */
+  /** Whether the member's removal has been applied locally. Any thread. */
   public boolean isRemoved(long memberId) {
     return loop.machine().isRemoved(memberId);
   }
 
-  /** A snapshot reached a member, or did not. Any thread. */
+  /** Any thread. */
   public void reportSnapshot(long memberId, boolean delivered) {
     loop.offer(new MetaTask.SnapshotSent(memberId, delivered));
   }
 
-  /** Whether this member still leads in {@code term} for certain. Cheap; any thread. */
+  /** Whether this member holds the leader lease in {@code term}. Cheap; any thread. */
   public boolean isLeaseValid(long term) {
     return loop.isLeaseValid(term);
   }
 
-  /** Raft's applied index and term as of now, for reports. */
   public RaftProgress progress() {
     return loop.progress();
   }
@@ -127,7 +126,7 @@ public final class RaftMetaStore implements MetaStore {
         .whenComplete((_, _) -> pending.accumulateAndGet(write, Footprint::minus));
   }
 
-  /** The most that the transaction takes until it is applied, and adds then. */
+  /** An upper bound on the transaction's footprint, both while pending and once applied. */
   public Footprint growth(TxnRequest request) {
     Footprint puts = Footprint.growth(loop.machine().state(), request);
     long rest = Math.max(0, request.getSerializedSize() - puts.totalBytes());
@@ -194,7 +193,7 @@ public final class RaftMetaStore implements MetaStore {
     return loop.machine().watches().passedRevision();
   }
 
-  /** Of the keys, their history and the leases. */
+  /** The footprint of the keys, their history and the leases. */
   public Footprint footprint() {
     return loop.machine().state().footprint();
   }

@@ -1,10 +1,4 @@
 package io.rutile.meta;
 
-/**
- * How far this member's log is.
- *
- * @param term Raft term
- * @param commit last index known to be committed
- * @param applied last index applied here
- */
+/** A member's Raft term, commit index and applied index. */
 public record RaftProgress(long term, long commit, long applied) {}

@@ -9,13 +9,13 @@ import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
 
-/** Range reads with etcd's filters, orders and limits. Stateless. */
+/** Serves range reads with etcd's filters, sort orders and limits. */
 final class RangeReader {
   private RangeReader() {}
 
   /**
-   * @param at revision to read
-   * @param header revision that the response tells
+   * @param at the revision to read at
+   * @param header the revision to report in the response header
    */
   static RangeResponse read(MvccState state, RangeRequest request, long at, long header) {
     RangeResponse.Builder response = RangeResponse.newBuilder().setHeader(MvccState.header(header));

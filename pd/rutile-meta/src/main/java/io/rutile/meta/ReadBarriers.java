@@ -12,13 +12,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Linearizable reads under way. All that arrive in one turn of the loop share one question to the
- * leader; a question that got lost is asked again.
+ * Pending linearizable reads. Those that arrive in one loop iteration share one ReadIndex request,
+ * which is resent if it gets no response.
  *
  * <p>Owned by: the store's thread.
  */
 final class ReadBarriers {
-  /** Ticks after which an unanswered question is asked again. */
   private static final int RETRY_TICKS = 5;
 
   private static final class Question {
@@ -37,8 +36,8 @@ final class ReadBarriers {
   private long nextId;
 
   /**
-   * @param firstId random, or a late reply to an earlier process would pass for the reply to a new
-   *     read
+   * @param firstId must be random, or a late reply to an earlier process could be mistaken for the
+   *     reply to a new read
    */
   ReadBarriers(RaftNode node, long firstId) {
     this.nextId = firstId;
@@ -49,7 +48,7 @@ final class ReadBarriers {
     fresh.add(done);
   }
 
-  /** Asks for everything that arrived. */
+  /** Sends one ReadIndex request for all new reads. */
   void ask() {
     if (!fresh.isEmpty()) {
       long id = nextId++;
@@ -84,7 +83,7 @@ final class ReadBarriers {
     }
   }
 
-  /** Lets everyone go whose index is applied. */
+  /** Completes the reads whose read index has been applied. */
   void release(long applied) {
     questions
         .values()

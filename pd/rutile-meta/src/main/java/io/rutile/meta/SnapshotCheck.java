@@ -11,11 +11,11 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * What every snapshot of the state machine is like, held to before one is taken over: a state that
- * breaks it would fail later, in the middle of a command, on each member that has it. Stateless.
+ * Validates a snapshot before it is loaded. An invalid state would otherwise fail later, in the
+ * middle of a command, on every member that has it.
  */
 final class SnapshotCheck {
-  /** Longest life of a lease, as the etcd facade grants it. */
+  /** The longest TTL that the etcd API grants. */
   private static final long TTL_SECONDS_MAX = 9_000_000_000L;
 
   private SnapshotCheck() {}
@@ -23,7 +23,7 @@ final class SnapshotCheck {
   /**
    * Returns the snapshot.
    *
-   * @throws CorruptionException when no state machine can have written it
+   * @throws CorruptionException if it is invalid
    */
   static MetaSnapshot checked(MetaSnapshot snapshot) {
     long revision = snapshot.getRevision();

@@ -17,25 +17,24 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes a member the only one of its group when the others are lost for good, before its store is
- * opened.
+ * Implements {@code force-new-cluster}: makes a member the only one in its group after the others
+ * are permanently lost. Runs before its store is opened.
  *
- * <p>Its whole log is applied, whether committed or not: an entry may have been acknowledged
- * without this member having heard of it, and one that was not is as good as a write whose outcome
- * nobody knows. The result replaces the member's snapshot in one step, so that a crash leaves the
- * old group or the new one. The others count as removed: one that comes back after all is told so,
- * and ends.
+ * <p>The whole log is applied, committed or not: an entry may have been acknowledged without this
+ * member learning of its commit, and applying any other is like a write with an unknown outcome.
+ * The result replaces the snapshot atomically, so a crash leaves either the old group or the new
+ * one. The other members are marked as removed, so one that returns is told so and stops.
  *
- * <p>What only the others had is gone, and among it may be {@link Reservations}.
+ * <p>Entries that only the others had are lost, and may include {@link Reservations}.
  */
 public final class SoleSurvivor {
-  /** What the owner of the store reserves in it and must never give out twice. */
+  /** Values that the store's owner reserves in it and must never allocate twice. */
   @FunctionalInterface
   public interface Reservations {
     /**
-     * The changes that go on above whatever the lost members may have reserved.
+     * Returns the writes that skip past anything that the lost members may have reserved.
      *
-     * @param stored the value of a key on this member, null when it has none
+     * @param stored looks up a key on this member; null if absent
      */
     TxnRequest skip(Function<String, byte @Nullable []> stored);
   }
@@ -51,12 +50,11 @@ public final class SoleSurvivor {
   }
 
   /**
-   * Leaves the member alone in its group; one that is alone already stays as it is.
+   * Removes all other members from the group. Does nothing if there are none.
    *
    * @param options of the store that is opened next
-   * @param reservations that the lost members may have made
-   * @return whether anything had to be done
-   * @throws MetaStoreException MEMBER when the member has no data, or was removed from its group
+   * @return whether anything changed
+   * @throws MetaStoreException if the member has no data, or was removed from its group
    */
   public static boolean secede(MetaStoreOptions options, Reservations reservations) {
     SnapshotStore file = new SnapshotStore(options.directory());
@@ -79,14 +77,16 @@ public final class SoleSurvivor {
     return true;
   }
 
-  /** What a member hears that has nothing to go on with. */
   public static MetaStoreException noData(Path directory) {
     return new MetaStoreException(
         MetaStoreException.Kind.MEMBER,
         "force-new-cluster needs an existing member's data, but there is none in " + directory);
   }
 
-  /** Applies what the snapshot lacks; the ids of all others that were ever part of the group. */
+  /**
+   * Applies the log entries after the snapshot. Returns the IDs of all other members that the
+   * snapshot or those entries name.
+   */
   private TreeSet<Long> replay(ConfState conf) {
     TreeSet<Long> others = new TreeSet<>(conf.getVotersList());
     others.addAll(conf.getVotersOutgoingList());
@@ -101,7 +101,7 @@ public final class SoleSurvivor {
       self = now == null ? self : now;
     }
     if (self != null && machine.member(options.memberId()) == null) {
-      machine.changeMember(self); // its removal was the last that it heard of, and not committed
+      machine.changeMember(self); // the log ends with this member's uncommitted removal
     }
     others.remove(options.memberId());
     return others;
@@ -128,7 +128,7 @@ public final class SoleSurvivor {
     try {
       machine.apply(command);
     } catch (MetaStoreException refused) {
-      // Whoever proposed it was told so, or would have been; the state is unchanged.
+      // A refused command leaves the state unchanged, as it would have on the leader.
     }
   }
 

@@ -22,11 +22,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction being applied. All comparisons, nested ones too, are decided on the state before
- * it; then everything that can be refused is checked; only then it writes, so that a refused one
- * changes nothing. Writes of one transaction share one revision, and its later reads see them.
+ * Applies one transaction. It evaluates all comparisons, including nested ones, against the prior
+ * state, then validates the chosen operations, and only then writes, so a refused transaction
+ * changes nothing. Its writes share one revision, and its later reads see them.
  *
- * <p>Owned by: the applying thread.
+ * <p>Owned by: the apply thread.
  */
 final class TxnRun {
   private static final long READ_BUDGET_BYTES = Share.REQUESTS.bytes();
@@ -185,7 +185,7 @@ final class TxnRun {
     return response;
   }
 
-  /** The version that a put makes. */
+  /** The version that a put creates. */
   static KeyValue version(PutRequest put, @Nullable KeyValue old, long revision) {
     return KeyValue.newBuilder()
         .setKey(put.getKey())
@@ -226,7 +226,7 @@ final class TxnRun {
     return response.build();
   }
 
-  /** Returns the deleted pairs. */
+  /** Returns the deleted entries. */
   List<KeyValue> delete(ByteString key, ByteString rangeEnd) {
     List<KeyValue> deleted = new ArrayList<>();
     for (KeyHistory history : state.historiesIn(key, rangeEnd)) {

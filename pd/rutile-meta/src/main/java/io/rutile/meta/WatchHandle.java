@@ -3,7 +3,7 @@ package io.rutile.meta;
 /** A registered watch. */
 @FunctionalInterface
 public interface WatchHandle extends AutoCloseable {
-  /** Stops the watch; a call that is under way may still arrive. */
+  /** Cancels the watch. A delivery in progress may still reach the listener. */
   @Override
   void close();
 }

@@ -11,6 +11,6 @@ public interface WatchListener {
   /** Returns false if the watch has ended and needs no more events. */
   boolean events(long revision, List<Event> events);
 
-  /** The start revision is compacted: nothing follows. */
+  /** The watch needs a revision that has been compacted, and has ended. */
   void compacted(long compactRevision);
 }

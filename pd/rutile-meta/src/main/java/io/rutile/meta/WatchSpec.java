@@ -5,11 +5,10 @@ import com.google.protobuf.ByteString;
 /**
  * What to watch.
  *
- * @param key first key
- * @param rangeEnd end of the range, exclusive; empty for the single key, one zero byte for "to the
- *     end"
- * @param startRevision first revision to report, 0 for what comes after the registration
- * @param previousValues whether events carry the pair as it was before
+ * @param key the first key
+ * @param rangeEnd the exclusive end, in the notation of {@link KeyRanges}
+ * @param startRevision the first revision to report, or 0 to start after the current one
+ * @param previousValues whether events carry the previous value
  */
 public record WatchSpec(
     ByteString key, ByteString rangeEnd, long startRevision, boolean previousValues) {

@@ -2,10 +2,10 @@
  * PD's durable state: a revisioned key-value store with leases and watches, replicated by one Raft
  * group among the PD members.
  *
- * <p>Commands are log entries; the state machine ({@code MvccState}) is changed by one thread only,
- * the one that applies the log, in log order. Readers on any thread see the state as of a published
- * revision without locks. Invariant: a revision is assigned to one command only, on every member to
- * the same, and never lost once a write of it was acknowledged.
+ * <p>Commands are log entries, which one thread applies in order to the state machine ({@code
+ * MvccState}). Readers on any thread see a published revision without locks. Invariant: each
+ * revision belongs to exactly one command, the same on every member, and is never lost once
+ * acknowledged.
  */
 @NullMarked
 package io.rutile.meta;

@@ -16,11 +16,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * The store of a single member that keeps everything in memory and commits at once, for simulations
- * in which PD's own replication is not the subject. Its state machine is that of {@link
- * RaftMetaStore}, and terms fence writes as there: {@link #lead} begins the next one.
+ * An in-memory, single-member store that commits synchronously, for simulations that do not test
+ * PD's own replication. It has the state machine of {@link RaftMetaStore} and the same term
+ * fencing; {@link #lead} starts a new term.
  *
- * <p>Owned by: the one thread of the simulation.
+ * <p>Owned by: the simulation's thread.
  */
 public final class MemoryMetaStore implements MetaStore {
   private static final long MEMBER = 1;
@@ -36,7 +36,7 @@ public final class MemoryMetaStore implements MetaStore {
     this.watches = new WatchRegistry(state, Runnable::run);
   }
 
-  /** Begins the next term, as after a change of the leader; returns it. */
+  /** Starts and returns the next term, as after a leader change. */
   public long lead() {
     leadership = new Leadership(MEMBER, leadership.term() + 1, true);
     state.leases().renewAll();
@@ -44,7 +44,6 @@ public final class MemoryMetaStore implements MetaStore {
     return leadership.term();
   }
 
-  /** What the write gives, or why it was refused. */
   private static <T> CompletionStage<T> done(Supplier<T> write) {
     try {
       return CompletableFuture.completedFuture(write.get());
@@ -175,7 +174,6 @@ public final class MemoryMetaStore implements MetaStore {
             MetaStoreException.Kind.MEMBER, "an in-memory meta store has only one member"));
   }
 
-  /** There is nobody else to lead. */
   @Override
   public void transferLeadership(long memberId) {}
 

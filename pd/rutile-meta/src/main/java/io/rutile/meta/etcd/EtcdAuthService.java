@@ -7,7 +7,10 @@ import io.rutile.proto.etcdserverpb.AuthStatusResponse;
 import io.rutile.proto.etcdserverpb.AuthenticateRequest;
 import io.rutile.proto.etcdserverpb.AuthenticateResponse;
 
-/** {@code etcdserverpb.Auth}: off, and says so as etcd does. Certificates keep strangers out. */
+/**
+ * {@code etcdserverpb.Auth}, which reports that authentication is disabled. Clients are
+ * authenticated by their certificates.
+ */
 public final class EtcdAuthService extends AuthGrpc.AuthImplBase {
   private final EtcdNode node;
 

@@ -22,12 +22,11 @@ import io.rutile.rpc.channel.HostPort;
 import java.util.List;
 
 /**
- * The service {@code etcdserverpb.Cluster}: the members of PD as etcd shows them. Every added
- * member begins as a learner and is promoted by the leader once it has caught up, so that asking
- * for it is answered at once.
+ * {@code etcdserverpb.Cluster}, for PD's members. A new member always starts as a learner, so
+ * adding one succeeds at once. The leader promotes it when it has caught up.
  */
 public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
-  /** Of all URLs of one member; member records are outside the space quota. */
+  /** The limit on one member's URLs in total, since member records are outside the space quota. */
   private static final int URL_CHARS_MAX = 4 << 10;
 
   private final EtcdNode node;
@@ -145,7 +144,7 @@ public final class EtcdClusterService extends ClusterGrpc.ClusterImplBase {
         });
   }
 
-  /** The leader gives a learner its vote by itself: until it has, it is not in sync. */
+  /** The leader promotes learners automatically, so a member that is still one is not in sync. */
   @Override
   public void memberPromote(
       MemberPromoteRequest request, StreamObserver<MemberPromoteResponse> out) {

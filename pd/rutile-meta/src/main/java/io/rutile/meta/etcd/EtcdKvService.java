@@ -16,7 +16,7 @@ import io.rutile.proto.etcdserverpb.ResponseOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import io.rutile.proto.etcdserverpb.TxnResponse;
 
-/** The service {@code etcdserverpb.KV}. Calls wait, each on a virtual thread. */
+/** {@code etcdserverpb.KV}. Each call blocks on its own virtual thread. */
 public final class EtcdKvService extends KVGrpc.KVImplBase {
   private final EtcdNode node;
 

@@ -20,11 +20,11 @@ import io.rutile.rpc.server.EachCall;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The service {@code etcdserverpb.Lease}. Only the leader knows how long a lease still lives, so
- * all but the list of leases is handed on to it.
+ * {@code etcdserverpb.Lease}. Only the leader knows a lease's deadline, so every call except the
+ * listing is forwarded to it.
  */
 public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
-  /** A lease lives longer than an election takes, or a change of leader would end it. */
+  /** Longer than an election, so that a lease survives a leader change. */
   private static final long TTL_SECONDS_MIN = 5;
 
   private static final long TTL_SECONDS_MAX = 9_000_000_000L;
@@ -33,7 +33,7 @@ public final class EtcdLeaseService extends LeaseGrpc.LeaseImplBase {
   private final AtomicLong nextId;
 
   /**
-   * @param firstId where ids begin that the client leaves to the server: a random number
+   * @param firstId the first server-assigned lease ID; must be random
    */
   public EtcdLeaseService(EtcdNode node, long firstId) {
     this.node = node;

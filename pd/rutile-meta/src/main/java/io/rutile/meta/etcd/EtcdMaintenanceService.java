@@ -13,9 +13,9 @@ import io.rutile.proto.etcdserverpb.StatusRequest;
 import io.rutile.proto.etcdserverpb.StatusResponse;
 import java.util.concurrent.locks.LockSupport;
 
-/** The part of {@code etcdserverpb.Maintenance} that says how a member is and moves the leader. */
+/** The status, alarm and leader transfer calls of {@code etcdserverpb.Maintenance}. */
 public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImplBase {
-  /** The etcd whose behaviour the facade has; clients switch features by it. */
+  /** The etcd version that this API emulates. Clients enable features by it. */
   static final String VERSION = "3.5.15";
 
   private static final long MOVE_NANOS_MAX = 5_000_000_000L;
@@ -55,8 +55,8 @@ public final class EtcdMaintenanceService extends MaintenanceGrpc.MaintenanceImp
   }
 
   /**
-   * No member raises alarms: one without space ends. Clients ask for them to learn whether the
-   * group is well.
+   * There are never any alarms: a member that runs out of disk space exits. Clients list alarms as
+   * a health check.
    */
   @Override
   public void alarm(AlarmRequest request, StreamObserver<AlarmResponse> out) {

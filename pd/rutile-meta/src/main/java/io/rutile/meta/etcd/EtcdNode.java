@@ -15,8 +15,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the facade's services share: this member's place in the group, response headers, and etcd's
- * statuses for what the store refuses. Any thread.
+ * What the etcd services share: this member's identity, response headers, and the mapping of store
+ * errors to etcd's statuses. Thread-safe.
  */
 public final class EtcdNode {
   private final RaftMetaStore store;
@@ -25,7 +25,7 @@ public final class EtcdNode {
   private final SpaceQuota quota;
 
   /**
-   * @param groupId shown as etcd's cluster id, which is not PD's
+   * @param groupId reported as etcd's cluster ID, which differs from PD's
    */
   public EtcdNode(RaftMetaStore store, long memberId, long groupId, SpaceQuota quota) {
     this.store = store;
@@ -46,12 +46,12 @@ public final class EtcdNode {
     return memberId;
   }
 
-  /** Header with the revision applied here. */
+  /** A header with the locally applied revision. */
   ResponseHeader header() {
     return header(store.revision());
   }
 
-  /** The header of a response that the store made, completed by what it does not know. */
+  /** Completes a header from the store, which sets only the revision. */
   ResponseHeader header(ResponseHeader made) {
     return header(made.getRevision());
   }
@@ -65,7 +65,7 @@ public final class EtcdNode {
         .build();
   }
 
-  /** The leader when that is another member, null when it is this one or none. */
+  /** The leader, or null if it is this member or unknown. */
   @Nullable MemberRecord otherLeader() {
     long leader = store.leadership().leaderId();
     if (leader == memberId) {
@@ -79,12 +79,12 @@ public final class EtcdNode {
     return null;
   }
 
-  /** Waits until what is read here contains every write that was acknowledged before. */
+  /** Waits until local reads see every write acknowledged so far. */
   void barrier() {
     MetaKv.awaitBarrier(store);
   }
 
-  /** Runs the call, which may wait, and sends its answer or etcd's status for its failure. */
+  /** Runs a call that may block, and sends its response or its failure as etcd's status. */
   static <R> void reply(StreamObserver<R> out, Supplier<R> call) {
     UnaryReply.send(out, call, EtcdNode::status);
   }
@@ -108,7 +108,6 @@ public final class EtcdNode {
     return Status.FAILED_PRECONDITION.withDescription("etcdserver: " + text).asRuntimeException();
   }
 
-  /** The status that etcd would answer with. */
   static StatusRuntimeException status(Throwable failure) {
     return switch (failure) {
       case StatusRuntimeException status -> status;

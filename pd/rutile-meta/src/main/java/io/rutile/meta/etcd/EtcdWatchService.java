@@ -17,7 +17,7 @@ import io.rutile.proto.etcdserverpb.WatchRequest;
 import io.rutile.proto.etcdserverpb.WatchResponse;
 import java.util.Objects;
 
-/** The service {@code etcdserverpb.Watch}: one {@link WatchStream} for each call. */
+/** {@code etcdserverpb.Watch}, with one {@link WatchStream} per call. */
 public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncService {
   private static final Context.Key<Object> CONNECTION = Context.key("etcd-watch-connection");
 
@@ -26,7 +26,7 @@ public final class EtcdWatchService implements BindableService, WatchGrpc.AsyncS
   private final WatchQuota quota;
 
   /**
-   * @param timers for what is told to watches on which nothing happens
+   * @param timers schedules progress notifications for idle watches
    */
   public EtcdWatchService(EtcdNode node, Timers timers, WatchQuota quota) {
     this.node = node;

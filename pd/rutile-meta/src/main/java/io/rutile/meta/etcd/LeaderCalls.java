@@ -10,17 +10,16 @@ import io.rutile.rpc.server.CallProxy;
 import java.util.Set;
 
 /**
- * Hands calls on to the leader that any member of PD takes and only the leader can serve. A call
- * that was handed on once is served where it arrives, or refused there: leadership may have moved
- * meanwhile.
+ * Forwards leader-only calls from any member to the leader. A call is forwarded at most once: if
+ * leadership has moved meanwhile, its recipient refuses it.
  */
 public final class LeaderCalls implements ServerInterceptor {
   private static final Metadata.Key<String> HANDED_ON =
       Metadata.Key.of("rutile-handed-on", Metadata.ASCII_STRING_MARSHALLER);
 
   /**
-   * Methods of the facade that change something or need the leader's lease deadlines, and those of
-   * PD itself that clients may ask of any member.
+   * The etcd methods that write or need the leader's lease deadlines, and the PD methods that
+   * clients may send to any member.
    */
   private static final Set<String> LEADER_ONLY =
       Set.of(

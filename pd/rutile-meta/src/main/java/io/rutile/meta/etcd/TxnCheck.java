@@ -14,9 +14,9 @@ import java.util.HashSet;
 import java.util.List;
 import java.util.Set;
 
-/** Refuses requests that etcd refuses before it looks at any data. Stateless. */
+/** Applies etcd's static validation of requests. */
 final class TxnCheck {
-  /** Operations in one list of a transaction; etcd's default. */
+  /** The limit for each list in a transaction; etcd's default. */
   private static final int OPERATIONS_MAX = 128;
 
   private TxnCheck() {}
@@ -80,7 +80,7 @@ final class TxnCheck {
     }
   }
 
-  /** What one list of operations may write: no key is put twice or put and deleted. */
+  /** The writes of one operation list. No key may be put twice, or both put and deleted. */
   private static final class Writes {
     private final Set<ByteString> puts = new HashSet<>();
     private final List<DeleteRangeRequest> deletions = new ArrayList<>();

@@ -22,19 +22,19 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The watches of one client stream. A watch is announced first and registered from the revision
- * that the announcement makes the next one, so that no event falls between the two.
+ * The watches of one client stream. A watch is acknowledged first, then registered from the
+ * revision after the one in the acknowledgement, so that it misses no event.
  *
- * <p>Events come on the watch thread, requests on gRPC's; what cannot be written yet waits here. A
- * client that is too slow loses its stream and resumes from the last revision it saw. State is
- * guarded by {@code this}; nothing blocks under the lock.
+ * <p>Events arrive on the watch thread, and requests on gRPC's. Responses queue here until the
+ * stream is writable. A client that is too slow loses its stream, and resumes from the last
+ * revision it saw. State is guarded by {@code this}; nothing blocks under the lock.
  */
 final class WatchStream implements StreamObserver<WatchRequest> {
   private static final Status TOO_SLOW =
       Status.UNAVAILABLE.withDescription(
           "etcdserver: the watcher has fallen behind; resume the watch");
 
-  /** How often a quiet watch that asked for it is told the revision, as etcd does. */
+  /** The interval of progress notifications to an idle watch that asked for them, as in etcd. */
   private static final long PROGRESS_NANOS = 600_000_000_000L;
 
   /** The watch id that means all watches of the stream. */
@@ -121,7 +121,7 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** A watch that never was: announced and cancelled in one, with etcd's id for none. */
+  /** Refuses a watch as etcd does: one response, both created and canceled, with watch ID -1. */
   private void refuse(String reason) {
     send(
         response(ALL, node.store().revision())
@@ -142,7 +142,10 @@ final class WatchStream implements StreamObserver<WatchRequest> {
     }
   }
 
-  /** Told by the watch thread, so that it comes after all events up to that revision. */
+  /**
+   * Sends a progress notification from the watch thread, so that it follows all events up to its
+   * revision.
+   */
   private synchronized void progress(long id) {
     if (id == ALL && pendingProgress >= PENDING_PROGRESS_MAX) {
       return;

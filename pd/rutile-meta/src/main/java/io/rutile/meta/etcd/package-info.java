@@ -1,10 +1,10 @@
 /**
- * The part of etcd v3's gRPC interface that TiDB's family of clients uses, over PD's own replicated
- * store: keys, leases, watches, members. Revisions, orders and error texts are etcd's.
+ * The subset of etcd's v3 gRPC API that TiDB and its tools use, served from PD's own replicated
+ * store: keys, leases, watches and members. Revisions, ordering and error texts are etcd's.
  *
- * <p>Any member answers. What only the leader can do is handed on to it; reads are linearizable by
- * a barrier, unless the caller wants them serializable. Watches are served by the member that was
- * asked, from its own copy.
+ * <p>Any member accepts calls, and forwards leader-only ones. Reads are linearizable through a read
+ * barrier, unless the caller asks for serializable ones. Each member serves watches from its own
+ * copy.
  */
 @NullMarked
 package io.rutile.meta.etcd;

@@ -21,8 +21,8 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link PeerTransport} over gRPC: one stream of frames to each member, and a call of its own for
- * each snapshot, whose end is reported to the sender's Raft.
+ * A {@link PeerTransport} over gRPC. It has one stream of frames to each member, and a separate
+ * call for each snapshot, whose outcome it reports to Raft.
  *
  * <p>{@link #send} and {@link #members} are called by the store's thread, {@link #publish} by any.
  */
@@ -38,7 +38,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   private volatile @Nullable RaftMetaStore store;
 
   /**
-   * @param probes measure the way to the other members; closed with this
+   * @param probes measures round-trip times to the other members; closed with the transport
    */
   public GrpcPeerTransport(MemberIdentity self, ChannelOptions options, PeerProbes probes) {
     this.self = self;
@@ -52,7 +52,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
     probes.start(links::all);
   }
 
-  /** Where reports about links go; the store needs a transport first. */
+  /** Sets the store that receives link failures. The store is created after its transport. */
   public void attach(RaftMetaStore reports) {
     self.describe(reports);
     store = reports;
@@ -67,7 +67,7 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
     return links;
   }
 
-  /** Tells the store what links find out. */
+  /** Forwards link events to the store. */
   private final class Reports implements PeerLink.Listener {
     @Override
     public void unreachable(long id) {

@@ -24,8 +24,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Asks a running cluster to take this member in, by etcd's own call on the client port. Blocks. A
- * cluster that does not answer is asked again for a while.
+ * Joins a running cluster through etcd's MemberAdd call on the client port. It blocks, and retries
+ * for up to a minute while the cluster is unavailable.
  *
  * <p>An interrupted join leaves a nameless member at this peer URL. It is replaced, not resumed: it
  * may have acknowledged entries, which the leader would never send to that ID again.
@@ -38,12 +38,12 @@ public final class JoinClient {
   private JoinClient() {}
 
   /**
-   * Joins.
+   * Adds this member to the cluster.
    *
-   * @param clientUrls of the cluster's members; peer URLs work too
-   * @param name of this member
-   * @param peerUrls where the others reach this member
-   * @throws MetaStoreException when the cluster refuses or does not answer
+   * @param clientUrls the existing members' client or peer URLs
+   * @param name this member's name
+   * @param peerUrls this member's peer URLs
+   * @throws MetaStoreException if the cluster refuses or does not respond
    */
   public static MemberIdentity join(
       Clock clock,

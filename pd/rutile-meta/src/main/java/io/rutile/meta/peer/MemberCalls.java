@@ -14,8 +14,8 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Membership calls of a process that is not part of the group yet, or not any more. Each takes a
- * client URL or a peer URL, and blocks. Used by one thread.
+ * Membership calls for a process that is outside the group. Each takes a client or peer URL, and
+ * blocks. Not thread-safe.
  */
 public final class MemberCalls implements AutoCloseable {
   private static final long PROBE_SECONDS = 3;
@@ -26,7 +26,7 @@ public final class MemberCalls implements AutoCloseable {
     this.channels = new ChannelPool(options);
   }
 
-  /** What the member at that URL knows, which may be stale; empty if none answers. */
+  /** The member list as that member knows it, which may be stale. Empty if it does not respond. */
   public Optional<MemberListResponse> probe(String url) {
     try {
       return Optional.of(
@@ -41,9 +41,9 @@ public final class MemberCalls implements AutoCloseable {
   }
 
   /**
-   * The members as a majority confirms them.
+   * A linearizable read of the member list.
    *
-   * @throws IOException if the member does not answer, or has no majority
+   * @throws IOException if the member does not respond, or has no quorum
    */
   public MemberListResponse list(String url) throws IOException {
     try {

@@ -76,7 +76,7 @@ public final class MemberIdentity {
     return view;
   }
 
-  /** Why a frame is not for this member, in the words that callers recognize; null if it is. */
+  /** Why a frame is not for this member, in the wording that callers match on; null if it is. */
   @Nullable String mismatch(long group, long cluster, long to) {
     long own = clusterId();
     if (cluster != 0 && own != 0 && cluster != own) {

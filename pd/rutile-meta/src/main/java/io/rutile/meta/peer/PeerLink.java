@@ -19,22 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The stream of messages to one member at one address. It is opened by the first message, and by
- * the first one some time after it broke. State is guarded by {@code this}.
+ * The message stream to one member at one address. A message opens it on demand, with a short
+ * backoff after a failure. State is guarded by {@code this}.
  */
 final class PeerLink implements PeerLinks.Link {
-  /** Hears what a link finds out; from any thread. */
+  /** Receives link events, on any thread. */
   interface Listener {
-    /** The last messages to that member may be lost. */
+    /** Recent messages to the member may have been lost. */
     void unreachable(long memberId);
 
-    /** The member on the other side knows that this one was removed. */
+    /** The other member reports that this one was removed. */
     void removed();
   }
 
   private static final Logger LOG = LoggerFactory.getLogger(PeerLink.class);
 
-  /** Messages that wait for the stream; when full, further ones are lost. */
+  /** Messages beyond this are dropped. */
   private static final int QUEUE_MAX = 4_096;
 
   private static final int FRAME_BYTES_MAX = 8 << 20;
@@ -66,7 +66,9 @@ final class PeerLink implements PeerLinks.Link {
     return address;
   }
 
-  /** Queues the message and sends what the stream takes. Whether it was queued. */
+  /**
+   * Queues the message and flushes as far as flow control allows. Returns false if it was dropped.
+   */
   synchronized boolean send(Message message) {
     if (closed || waitingToRetry || queue.size() >= QUEUE_MAX) {
       return false;
@@ -134,8 +136,8 @@ final class PeerLink implements PeerLinks.Link {
   }
 
   /**
-   * Takes no further messages, and ends the stream behind those that it was given: the last one
-   * tells a member that it was removed.
+   * Refuses new messages, and closes the stream once the queue is sent: the last message tells a
+   * member that it was removed.
    */
   @Override
   public synchronized void finish() {
@@ -143,7 +145,7 @@ final class PeerLink implements PeerLinks.Link {
     flush();
   }
 
-  /** Ends at once; what waits is lost. */
+  /** Closes at once, dropping queued messages. */
   @Override
   public synchronized void close() {
     closed = true;
@@ -154,7 +156,6 @@ final class PeerLink implements PeerLinks.Link {
     }
   }
 
-  /** One stream. */
   private final class Frames implements ClientResponseObserver<PeerFrame, PeerAck> {
     @SuppressWarnings("NullAway.Init") // set by beforeStart, which precedes every use
     ClientCallStreamObserver<PeerFrame> requests;

@@ -22,14 +22,14 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe. Changes are guarded by {@code this}; lookups take no lock.
  */
 public final class PeerLinks<L extends PeerLinks.Link> {
-  /** The way to one member at one address. */
+  /** A connection to one member at one address. */
   public interface Link {
     String address();
 
-    /** Ends after the messages that it has accepted. */
+    /** Closes after sending the messages that it has accepted. */
     void finish();
 
-    /** Ends at once. */
+    /** Closes at once. */
     void close();
   }
 
@@ -58,7 +58,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
     return Collections.unmodifiableMap(links);
   }
 
-  /** Takes the member list that this member has applied. */
+  /** Updates the links from the applied member list. */
   public synchronized void members(List<MemberRecord> members) {
     recordedUrls.clear();
     for (MemberRecord member : members) {
@@ -76,7 +76,7 @@ public final class PeerLinks<L extends PeerLinks.Link> {
   }
 
   /**
-   * Takes the URL in an admitted frame.
+   * Learns a sender's URL from an admitted frame.
    *
    * @param ahead whether the sender has applied more of the log than this member
    */

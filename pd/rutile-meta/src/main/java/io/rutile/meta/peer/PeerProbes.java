@@ -14,11 +14,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Measures how long the way to each other member and back takes, by asking it every few seconds
- * whether it is well. One that does not answer is heard of by its link. Safe for use by any thread.
+ * Measures the round-trip time to each other member with a health check every few seconds. Failures
+ * are left to the member's link to report. Thread-safe.
  */
 public final class PeerProbes {
-  /** Takes what was measured, from any thread. */
+  /** Receives measurements, on any thread. */
   public interface Sink {
     void answered(long memberId, long nanos);
   }
@@ -34,7 +34,7 @@ public final class PeerProbes {
     this.sink = sink;
   }
 
-  /** Begins, and goes on until {@link #close}. */
+  /** Probes periodically until {@link #close}. */
   void start(Supplier<Map<Long, PeerLink>> members) {
     CompletableFuture.delayedExecutor(INTERVAL_SECONDS, TimeUnit.SECONDS)
         .execute(() -> {

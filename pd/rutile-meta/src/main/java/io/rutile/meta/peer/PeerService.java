@@ -16,13 +16,16 @@ import java.io.IOException;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** Hands what other members send to the store's thread. Only the snapshot calls block. */
+/**
+ * The peer port's service, which passes other members' messages to the store's thread. Only the
+ * snapshot calls block.
+ */
 public final class PeerService extends PdPeerGrpc.PdPeerImplBase {
   private final RaftMetaStore store;
   private final PeerAdmission admission;
 
   /**
-   * @param transport carries the answers
+   * @param transport carries the replies
    * @param listedElsewhere see {@link PeerAdmission}
    */
   public PeerService(

@@ -1,7 +1,7 @@
 /**
- * Members of PD among themselves, over gRPC on the peer port: Raft messages, snapshots, and what a
- * member tells the leader. Messages may be lost, Raft sends again; frames of another group are
- * refused. Nothing here blocks a caller.
+ * gRPC between PD members, on the peer port: Raft messages, snapshots, and followers' requests to
+ * the leader. Messages may be lost, since Raft resends them. Frames from another group are refused.
+ * Sending never blocks.
  */
 @NullMarked
 package io.rutile.meta.peer;

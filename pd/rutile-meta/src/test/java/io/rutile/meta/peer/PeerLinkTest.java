@@ -53,7 +53,7 @@ class PeerLinkTest {
     member.shutdownNow();
   }
 
-  /** The last message tells a member that it was removed, after which the link is given up. */
+  /** The last message tells a member that it was removed, and then the link is closed. */
   @Test
   void aLinkThatIsFinishedDeliversWhatItWasGiven() throws InterruptedException {
     assertThat(link.send(message(1))).isTrue();
