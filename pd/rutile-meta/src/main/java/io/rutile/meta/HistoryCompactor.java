@@ -15,7 +15,7 @@ public final class HistoryCompactor {
   private static final long MINUTE_NANOS = 60_000_000_000L;
 
   /** How long a revision stays readable. */
-  static final long KEPT_NANOS = 60 * MINUTE_NANOS;
+  static final long RETENTION_NANOS = 60 * MINUTE_NANOS;
 
   static final long SAMPLE_NANOS = 5 * MINUTE_NANOS;
 
@@ -37,7 +37,7 @@ public final class HistoryCompactor {
       samples.add(new Sample(now, store.revision()));
     }
     long revision = 0;
-    while (!samples.isEmpty() && now - samples.getFirst().nanos >= KEPT_NANOS) {
+    while (!samples.isEmpty() && now - samples.getFirst().nanos >= RETENTION_NANOS) {
       revision = samples.removeFirst().revision;
     }
     if (revision > store.compactRevision()) {

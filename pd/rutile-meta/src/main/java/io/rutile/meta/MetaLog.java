@@ -80,7 +80,7 @@ final class MetaLog implements RaftStorage {
 
   /** Whether this is a founder's log that has never held an entry. Any thread. */
   boolean isBlank() {
-    return storedIndex == Founding.FIRST_INDEX;
+    return storedIndex == Bootstrap.FIRST_INDEX;
   }
 
   /** The first snapshot is saved before anything is logged, so a used log has lost its snapshot. */

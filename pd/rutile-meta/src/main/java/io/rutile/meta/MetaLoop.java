@@ -52,7 +52,7 @@ final class MetaLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(MetaLoop.class);
 
   /** Log compaction keeps a fifth of a snapshot interval, for members that lag slightly. */
-  private static final long KEPT_PART = 5;
+  private static final long RETAINED_LOG_DIVISOR = 5;
 
   /** The log is held in memory, so large entries force a snapshot early. */
   private static final long SNAPSHOT_BYTES = Share.PD_LOG.bytes();
@@ -74,7 +74,7 @@ final class MetaLoop implements AutoCloseable {
   private volatile LeaderLease lease;
   private final ReadBarriers barriers;
   private final PendingWrites pending;
-  private final GroupChanges changes;
+  private final MembershipChanges changes;
   private final ElectionRetry elections;
   private final LinkedBlockingQueue<MetaTask> queue = new LinkedBlockingQueue<>();
   private final List<LeadershipListener> listeners = new ArrayList<>();
@@ -93,7 +93,7 @@ final class MetaLoop implements AutoCloseable {
   private long bytesSinceSnapshot;
   private int ticks;
 
-  MetaLoop(MetaStoreOptions options, Founding founding) {
+  MetaLoop(MetaStoreOptions options, Bootstrap bootstrap) {
     this.options = options;
     this.clock = options.clock();
     this.ticker = new Ticker(clock, Duration.ofMillis(options.tickMillis()));
@@ -101,7 +101,7 @@ final class MetaLoop implements AutoCloseable {
     IncomingSnapshot.deleteAll(options.directory());
     MetaSnapshot stored = snapshots.load();
     boolean fresh = stored == null;
-    MetaSnapshot base = stored == null ? founding.firstSnapshot() : stored;
+    MetaSnapshot base = stored == null ? bootstrap.firstSnapshot() : stored;
     if (fresh) {
       MetaLog.requireUnused(options.log());
       snapshots.save(base);
@@ -116,7 +116,7 @@ final class MetaLoop implements AutoCloseable {
     long firstId = options.random().nextLong();
     this.barriers = new ReadBarriers(node, firstId);
     this.pending = new PendingWrites(firstId);
-    this.changes = new GroupChanges(options.memberId(), node, machine, pending);
+    this.changes = new MembershipChanges(options.memberId(), node, machine, pending);
     this.elections = new ElectionRetry(node, options.electionTicks(), options.random());
     this.voters = Set.copyOf(base.getConfState().getVotersList());
     this.thread = Thread.ofPlatform().name("pd-meta").daemon().unstarted(this::run);
@@ -124,7 +124,7 @@ final class MetaLoop implements AutoCloseable {
 
   /** Whether the configuration has voters and excludes this member. */
   private boolean isRemoved(ConfState conf) {
-    return conf.getVotersCount() > 0 && !GroupChanges.contains(conf, options.memberId());
+    return conf.getVotersCount() > 0 && !MembershipChanges.contains(conf, options.memberId());
   }
 
   private RaftConfig config(MetaSnapshot base, boolean fresh) {
@@ -182,7 +182,7 @@ final class MetaLoop implements AutoCloseable {
     try {
       begin();
       while (running) {
-        turn(queue.poll(waitNanos(), TimeUnit.NANOSECONDS));
+        runOnce(queue.poll(waitNanos(), TimeUnit.NANOSECONDS));
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
@@ -194,7 +194,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  /** Call before the first {@link #turn}. */
+  /** Call before the first {@link #runOnce}. */
   void begin() {
     options.transport().members(machine.members());
     ticker.restart();
@@ -210,13 +210,13 @@ final class MetaLoop implements AutoCloseable {
   }
 
   /** Runs one iteration, for {@code first} and the tasks queued behind it. */
-  void turn(@Nullable MetaTask first) {
+  void runOnce(@Nullable MetaTask first) {
     if (first != null) {
       handle(first);
-      takeWaiting();
+      drainQueue();
     }
-    passTime();
-    barriers.ask();
+    tickIfDue();
+    barriers.sendReadIndex();
     while (running && node.hasReady()) {
       process(null);
     }
@@ -227,11 +227,11 @@ final class MetaLoop implements AutoCloseable {
   }
 
   /** Runs one iteration without waiting for a task. For callers that drive the loop themselves. */
-  void turn() {
-    turn(queue.poll());
+  void runOnce() {
+    runOnce(queue.poll());
   }
 
-  /** Call after the last {@link #turn}. Fails all pending requests. */
+  /** Call after the last {@link #runOnce}. Fails all pending requests. */
   void end() {
     running = false;
     publish(Leadership.NONE);
@@ -245,7 +245,7 @@ final class MetaLoop implements AutoCloseable {
     return node.hasReady() ? 0 : Math.max(0, ticker.nextNanos() - clock.monotonicNanos());
   }
 
-  private void takeWaiting() {
+  private void drainQueue() {
     for (int i = 1; i < BATCH; i++) {
       MetaTask task = queue.poll();
       if (task == null) {
@@ -255,7 +255,7 @@ final class MetaLoop implements AutoCloseable {
     }
   }
 
-  private void passTime() {
+  private void tickIfDue() {
     if (ticker.take()) {
       node.tick();
       node.resignIfUnheard();
@@ -360,15 +360,15 @@ final class MetaLoop implements AutoCloseable {
     }
     send(ready.persistedMessages());
     node.onPersisted(ready.number());
-    ready.readStates().forEach(barriers::answered);
-    noteLeadership();
+    ready.readStates().forEach(barriers::onReadState);
+    updateLeadership();
     for (Entry entry : ready.committedEntries()) {
       apply(entry);
       bytesSinceSnapshot += entry.getData().size();
     }
     if (!ready.committedEntries().isEmpty()) {
       node.advanceApplied(ready.committedEntries().getLast().getIndex());
-      noteLeadership();
+      updateLeadership();
       snapshotWhenDue();
     }
     progress = new RaftProgress(node.term(), node.commitIndex(), machine.appliedIndex());
@@ -414,7 +414,7 @@ final class MetaLoop implements AutoCloseable {
   }
 
   /** Tracks the Raft role: proposes a claim on becoming leader, and steps down on losing it. */
-  private void noteLeadership() {
+  private void updateLeadership() {
     if (!node.isLeader()) {
       if (claimedTerm != 0) {
         claimedTerm = 0;
@@ -531,7 +531,7 @@ final class MetaLoop implements AutoCloseable {
   private void snapshotWhenDue() {
     if (machine.appliedIndex() - snapshots.index() >= options.snapshotEntries()) {
       writeSnapshot();
-      log.compact(machine.appliedIndex() - options.snapshotEntries() / KEPT_PART);
+      log.compact(machine.appliedIndex() - options.snapshotEntries() / RETAINED_LOG_DIVISOR);
     } else if (bytesSinceSnapshot >= SNAPSHOT_BYTES) {
       long previous = snapshots.index();
       writeSnapshot();

@@ -28,10 +28,10 @@ public final class RaftMetaStore implements MetaStore {
   /**
    * Opens a member's store and starts its thread.
    *
-   * @param founding used only if nothing is on disk
+   * @param bootstrap used only if nothing is on disk
    */
-  public RaftMetaStore(MetaStoreOptions options, Founding founding) {
-    this(new MetaLoop(options, founding));
+  public RaftMetaStore(MetaStoreOptions options, Bootstrap bootstrap) {
+    this(new MetaLoop(options, bootstrap));
     loop.start();
   }
 

@@ -20,19 +20,19 @@ import org.jspecify.annotations.Nullable;
 final class ReadBarriers {
   private static final int RETRY_TICKS = 5;
 
-  private static final class Question {
+  private static final class PendingRead {
     private final List<CompletableFuture<Void>> waiting;
     private int ageTicks;
     private long index = -1;
 
-    private Question(List<CompletableFuture<Void>> waiting) {
+    private PendingRead(List<CompletableFuture<Void>> waiting) {
       this.waiting = waiting;
     }
   }
 
   private final RaftNode node;
-  private final Map<Long, Question> questions = new HashMap<>();
-  private List<CompletableFuture<Void>> fresh = new ArrayList<>();
+  private final Map<Long, PendingRead> pending = new HashMap<>();
+  private List<CompletableFuture<Void>> unsent = new ArrayList<>();
   private long nextId;
 
   /**
@@ -45,15 +45,15 @@ final class ReadBarriers {
   }
 
   void add(CompletableFuture<Void> done) {
-    fresh.add(done);
+    unsent.add(done);
   }
 
   /** Sends one ReadIndex request for all new reads. */
-  void ask() {
-    if (!fresh.isEmpty()) {
+  void sendReadIndex() {
+    if (!unsent.isEmpty()) {
       long id = nextId++;
-      questions.put(id, new Question(fresh));
-      fresh = new ArrayList<>();
+      pending.put(id, new PendingRead(unsent));
+      unsent = new ArrayList<>();
       node.readIndex(context(id));
     }
   }
@@ -64,44 +64,43 @@ final class ReadBarriers {
 
   /** Also drops the reads that have timed out, which would pile up while there is no leader. */
   void tick() {
-    questions.values().forEach(question -> question.waiting.removeIf(CompletableFuture::isDone));
-    questions.values().removeIf(question -> question.waiting.isEmpty());
-    for (Map.Entry<Long, Question> entry : questions.entrySet()) {
-      Question question = entry.getValue();
-      question.ageTicks++;
-      if (question.index < 0 && question.ageTicks % RETRY_TICKS == 0) {
+    pending.values().forEach(read -> read.waiting.removeIf(CompletableFuture::isDone));
+    pending.values().removeIf(read -> read.waiting.isEmpty());
+    for (Map.Entry<Long, PendingRead> entry : pending.entrySet()) {
+      PendingRead read = entry.getValue();
+      read.ageTicks++;
+      if (read.index < 0 && read.ageTicks % RETRY_TICKS == 0) {
         node.readIndex(context(entry.getKey()));
       }
     }
   }
 
-  void answered(ReadState state) {
-    @Nullable Question question =
-        questions.get(MetaKv.number(state.requestContext().toByteArray()));
-    if (question != null) {
-      question.index = state.index();
+  void onReadState(ReadState state) {
+    @Nullable PendingRead read = pending.get(MetaKv.number(state.requestContext().toByteArray()));
+    if (read != null) {
+      read.index = state.index();
     }
   }
 
   /** Completes the reads whose read index has been applied. */
   void release(long applied) {
-    questions
+    pending
         .values()
-        .removeIf(question -> {
-          if (question.index < 0 || question.index > applied) {
+        .removeIf(read -> {
+          if (read.index < 0 || read.index > applied) {
             return false;
           }
-          question.waiting.forEach(done -> done.complete(null));
+          read.waiting.forEach(done -> done.complete(null));
           return true;
         });
   }
 
   void fail(MetaStoreException cause) {
-    fresh.forEach(done -> done.completeExceptionally(cause));
-    fresh.clear();
-    questions
+    unsent.forEach(done -> done.completeExceptionally(cause));
+    unsent.clear();
+    pending
         .values()
-        .forEach(question -> question.waiting.forEach(done -> done.completeExceptionally(cause)));
-    questions.clear();
+        .forEach(read -> read.waiting.forEach(done -> done.completeExceptionally(cause)));
+    pending.clear();
   }
 }

@@ -86,7 +86,7 @@ final class SnapshotStore {
    * the receiver is recent enough.
    */
   Snapshot describe(long to) {
-    if (!GroupChanges.contains(saved.getConfState(), to)) {
+    if (!MembershipChanges.contains(saved.getConfState(), to)) {
       throw new SnapshotTemporarilyUnavailableException("the member is still being added");
     }
     return Snapshot.newBuilder().setMetadata(saved).build();

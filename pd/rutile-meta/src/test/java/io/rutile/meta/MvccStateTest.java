@@ -62,7 +62,7 @@ class MvccStateTest {
   }
 
   @Test
-  void decidesBeforeItWritesAndSeesItsOwnWrites() {
+  void aTransactionComparesFirstAndReadsItsOwnWrites() {
     put("a", "1");
     TxnResponse response =
         run(
@@ -113,7 +113,7 @@ class MvccStateTest {
   }
 
   @Test
-  void aRevokedLeaseTakesItsKeysAlong() {
+  void revokingALeaseDeletesItsKeys() {
     state.grant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
     run(
         TxnRequest.newBuilder()
@@ -133,7 +133,7 @@ class MvccStateTest {
   }
 
   @Test
-  void compactionForgetsOnlyWhatNobodyMayRead() {
+  void compactionKeepsVersionsThatAreStillReadable() {
     put("a", "1");
     put("a", "2");
     long kept = put("b", "1");
@@ -148,7 +148,7 @@ class MvccStateTest {
   }
 
   @Test
-  void knowsTheSizeOfWhatItKeeps() {
+  void tracksItsFootprint() {
     assertThat(state.footprint().totalBytes()).isZero();
     put("a", "x".repeat(1000));
     long second = put("a", "x".repeat(500));
@@ -177,7 +177,7 @@ class MvccStateTest {
   }
 
   @Test
-  void aSnapshotIsTheWholeState() {
+  void aSnapshotRestoresTheWholeState() {
     state.grant(LeaseGrantRequest.newBuilder().setID(7).setTTL(10).build());
     put("a", "1");
     put("b", "2");

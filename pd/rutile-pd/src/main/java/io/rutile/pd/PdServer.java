@@ -21,7 +21,7 @@ import io.rutile.meta.etcd.EtcdLeaseService;
 import io.rutile.meta.etcd.EtcdMaintenanceService;
 import io.rutile.meta.etcd.EtcdNode;
 import io.rutile.meta.etcd.EtcdWatchService;
-import io.rutile.meta.etcd.LeaderCalls;
+import io.rutile.meta.etcd.LeaderForwarder;
 import io.rutile.meta.etcd.PeerMemberList;
 import io.rutile.meta.etcd.WatchQuota;
 import io.rutile.meta.peer.MemberChannels;
@@ -365,7 +365,7 @@ public final class PdServer implements AutoCloseable {
         .service(HandlerQuota.measuringUploads(new PdService(gate, members).bindService()))
         .onEventLoop(PDGrpc.getTsoMethod())
         .service(new KeyspaceService(gate))
-        .interceptor(new LeaderCalls(etcd, channels))
+        .interceptor(new LeaderForwarder(etcd, channels))
         .service(new MetaStorageService(gate))
         .service(new ResourceManagerService(gate))
         .service(new EtcdClusterService(etcd, clock))

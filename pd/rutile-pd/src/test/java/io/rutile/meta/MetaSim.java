@@ -116,7 +116,7 @@ final class MetaSim {
       founders.add(SimOperator.record(i, SimOperator.urlOf(i)));
     }
     for (MemberRecord founder : founders) {
-      members.add(new SimMember(this, founder, Founding.of(founders)));
+      members.add(new SimMember(this, founder, Bootstrap.of(founders)));
     }
   }
 

@@ -80,7 +80,7 @@ class PeerAdmissionTest {
                 random,
                 _ -> {},
                 _ -> {}),
-            Founding.of(FOUNDERS));
+            Bootstrap.of(FOUNDERS));
     store = new RaftMetaStore(loop);
     admission = new PeerAdmission(store, new MemberIdentity(GROUP, 1), links, listedBy::add);
     loop.begin();
@@ -105,7 +105,7 @@ class PeerAdmissionTest {
 
   private void step(Message.Builder message) {
     store.step(message.build());
-    loop.turn();
+    loop.runOnce();
   }
 
   private void remove(long memberId) {
@@ -152,7 +152,7 @@ class PeerAdmissionTest {
   @Test
   void aBlankFounderThatHasRunStopsWithoutVoting() {
     assertThat(admit(view(2, "http://pd:2").setReceiverHasRun(true)).isOk()).isFalse();
-    assertThatThrownBy(loop::turn).hasMessageContaining("has run before");
+    assertThatThrownBy(loop::runOnce).hasMessageContaining("has run before");
   }
 
   @Test
@@ -209,7 +209,7 @@ class PeerAdmissionTest {
   private CompletionStage<Void> read() {
     step(message(MessageType.MsgHeartbeat, 2));
     CompletionStage<Void> read = store.readBarrier();
-    loop.turn();
+    loop.runOnce();
     return read;
   }
 

@@ -41,7 +41,7 @@ final class SimMember {
   final String peerUrl;
   final SimClock clock;
   private final MetaSim sim;
-  private final Founding founding;
+  private final Bootstrap bootstrap;
   private MemoryRaftLog log = new MemoryRaftLog();
   private MetaLoop loop;
   private RaftMetaStore store;
@@ -92,11 +92,11 @@ final class SimMember {
   }
 
   @SuppressWarnings("NullAway.Init") // set by boot
-  SimMember(MetaSim sim, MemberRecord record, Founding founding) {
+  SimMember(MetaSim sim, MemberRecord record, Bootstrap bootstrap) {
     this.sim = sim;
     this.id = record.getId();
     this.peerUrl = record.getPeerUrls(0);
-    this.founding = founding;
+    this.bootstrap = bootstrap;
     this.clock = new SimClock(sim, sim.random.nextLong(970, 1031));
     try {
       Files.createDirectories(sim.directory(id));
@@ -125,9 +125,9 @@ final class SimMember {
     try {
       if (forced) {
         forced = false;
-        SoleSurvivor.secede(options, new LostReservations(clock));
+        ForceNewCluster.removeOtherMembers(options, new LostReservations(clock));
       }
-      loop = new MetaLoop(options, founding);
+      loop = new MetaLoop(options, bootstrap);
     } catch (MetaStoreException removed) {
       gone = true;
       return;
@@ -206,7 +206,7 @@ final class SimMember {
    */
   void loseVolume(SplittableRandom random) {
     kill(random);
-    gone = !founding.founder();
+    gone = !bootstrap.founder();
     emptied = true;
     log = new MemoryRaftLog();
     try {
@@ -267,7 +267,7 @@ final class SimMember {
       sim.timestamp(this);
     }
     try {
-      loop.turn();
+      loop.runOnce();
     } catch (MetaStoreException refused) {
       sim.tally().stoppedEmpty += emptied && refused.getMessage().contains("run before") ? 1 : 0;
       exit();

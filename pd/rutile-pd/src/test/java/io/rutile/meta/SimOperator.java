@@ -121,7 +121,7 @@ final class SimOperator {
     List<MemberRecord> group = leader.store().members();
     unstarted(group)
         .forEach(added -> {
-          sim.members.add(new SimMember(sim, added, Founding.joining(group)));
+          sim.members.add(new SimMember(sim, added, Bootstrap.joining(group)));
           sim.tally().joined++;
         });
     SimMember empty = lost;

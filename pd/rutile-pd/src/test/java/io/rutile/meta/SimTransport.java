@@ -15,7 +15,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /** Production's links and frames, with a {@link SimWire} in place of gRPC streams. */
-final class SimTransport implements PeerTransport, LeaderLine {
+final class SimTransport implements PeerTransport, LeaderClient {
   private static final long GROUP_ID = 3;
 
   record Link(String address) implements PeerLinks.Link {

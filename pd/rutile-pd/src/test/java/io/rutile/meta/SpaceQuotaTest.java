@@ -54,7 +54,7 @@ class SpaceQuotaTest {
                 new SplittableRandom(1),
                 nanos -> {},
                 Throwable::printStackTrace),
-            Founding.of(List.of(MemberRecord.newBuilder().setId(1).build())));
+            Bootstrap.of(List.of(MemberRecord.newBuilder().setId(1).build())));
     quota = new SpaceQuota(store, 0, HEAP_LIMIT);
     await().pollInterval(Duration.ofMillis(5)).until(() -> store.leadership().serving());
   }

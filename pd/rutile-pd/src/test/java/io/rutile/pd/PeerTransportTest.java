@@ -12,7 +12,7 @@ import io.grpc.netty.NettyServerBuilder;
 import io.grpc.util.MutableHandlerRegistry;
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.memory.MemoryRaftLog;
-import io.rutile.meta.Founding;
+import io.rutile.meta.Bootstrap;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.RaftMetaStore;
@@ -103,8 +103,8 @@ class PeerTransportTest {
                   _ -> {},
                   failures::add),
               leader == null
-                  ? Founding.of(List.of(record))
-                  : Founding.joining(List.of(leader.record, record)));
+                  ? Bootstrap.of(List.of(record))
+                  : Bootstrap.joining(List.of(leader.record, record)));
       opened.push(store);
       transport.attach(store);
       service = new PeerService(store, identity, transport, _ -> {});

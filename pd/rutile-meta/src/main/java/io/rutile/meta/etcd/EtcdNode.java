@@ -52,8 +52,8 @@ public final class EtcdNode {
   }
 
   /** Completes a header from the store, which sets only the revision. */
-  ResponseHeader header(ResponseHeader made) {
-    return header(made.getRevision());
+  ResponseHeader header(ResponseHeader partial) {
+    return header(partial.getRevision());
   }
 
   ResponseHeader header(long revision) {

@@ -1,7 +1,7 @@
 package io.rutile.meta.peer;
 
 import com.google.common.util.concurrent.ListenableFuture;
-import io.rutile.meta.LeaderLine;
+import io.rutile.meta.LeaderClient;
 import io.rutile.meta.MetaStoreException;
 import io.rutile.meta.PeerTransport;
 import io.rutile.meta.RaftMetaStore;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>{@link #send} and {@link #members} are called by the store's thread, {@link #publish} by any.
  */
-public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
+public final class GrpcPeerTransport implements PeerTransport, LeaderClient {
   private static final long PUBLISH_SECONDS_MAX = 5;
 
   private final MemberIdentity self;
@@ -71,17 +71,17 @@ public final class GrpcPeerTransport implements PeerTransport, LeaderLine {
   private final class Reports implements PeerLink.Listener {
     @Override
     public void unreachable(long id) {
-      RaftMetaStore told = store;
-      if (told != null) {
-        told.reportUnreachable(id);
+      RaftMetaStore target = store;
+      if (target != null) {
+        target.reportUnreachable(id);
       }
     }
 
     @Override
     public void removed() {
-      RaftMetaStore told = store;
-      if (told != null) {
-        told.reportRemoved();
+      RaftMetaStore target = store;
+      if (target != null) {
+        target.reportRemoved();
       }
     }
   }

@@ -32,8 +32,8 @@ import java.util.concurrent.locks.LockSupport;
  */
 public final class JoinClient {
   private static final long CALL_SECONDS = 10;
-  private static final long PATIENCE_NANOS = 60_000_000_000L;
-  private static final long PAUSE_NANOS = 300_000_000L;
+  private static final long TIMEOUT_NANOS = 60_000_000_000L;
+  private static final long BACKOFF_NANOS = 300_000_000L;
 
   private JoinClient() {}
 
@@ -51,21 +51,21 @@ public final class JoinClient {
       List<String> clientUrls,
       String name,
       List<String> peerUrls) {
-    long deadline = clock.monotonicNanos() + PATIENCE_NANOS;
+    long deadline = clock.monotonicNanos() + TIMEOUT_NANOS;
     try (ChannelPool channels = new ChannelPool(options)) {
-      for (int turn = 0; ; turn++) {
-        String url = clientUrls.get(turn % clientUrls.size());
+      for (int attempt = 0; ; attempt++) {
+        String url = clientUrls.get(attempt % clientUrls.size());
         try {
           return join(channels, clientUrl(channels, url), name, peerUrls);
         } catch (StatusRuntimeException e) {
           Status.Code code = e.getStatus().getCode();
-          boolean passing =
+          boolean retryable =
               code == Status.Code.UNAVAILABLE || code == Status.Code.DEADLINE_EXCEEDED;
-          if (!passing || clock.monotonicNanos() >= deadline) {
+          if (!retryable || clock.monotonicNanos() >= deadline) {
             throw refused("cannot join the cluster at " + url + ": " + CallFailures.describe(e));
           }
         }
-        LockSupport.parkNanos(PAUSE_NANOS);
+        LockSupport.parkNanos(BACKOFF_NANOS);
       }
     }
   }

@@ -46,7 +46,7 @@ public final class PeerProbes {
   }
 
   private void probe(long memberId, Channel channel) {
-    long began = clock.monotonicNanos();
+    long startNanos = clock.monotonicNanos();
     ListenableFuture<HealthCheckResponse> answer =
         ClientCalls.futureUnaryCall(
             channel.newCall(
@@ -56,7 +56,7 @@ public final class PeerProbes {
     answer.addListener(
         () -> {
           if (answer.state() == ListenableFuture.State.SUCCESS) {
-            sink.answered(memberId, clock.monotonicNanos() - began);
+            sink.answered(memberId, clock.monotonicNanos() - startNanos);
           }
         },
         Runnable::run);

@@ -25,13 +25,13 @@ import org.junit.jupiter.api.Timeout;
 
 @Timeout(30)
 class PeerLinkTest {
-  private static final long PATIENCE_SECONDS = 20;
+  private static final long TIMEOUT_SECONDS = 20;
   private static final String END = "end of the stream";
   private static final String UNREACHABLE = "member is unreachable";
   private static final String REMOVED = "this member was removed";
 
   private final ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-  private final LinkedBlockingQueue<Object> heard = new LinkedBlockingQueue<>();
+  private final LinkedBlockingQueue<Object> received = new LinkedBlockingQueue<>();
   private volatile @Nullable Status refusal;
   private Server member;
   private PeerLink link;
@@ -55,28 +55,28 @@ class PeerLinkTest {
 
   /** The last message tells a member that it was removed, and then the link is closed. */
   @Test
-  void aLinkThatIsFinishedDeliversWhatItWasGiven() throws InterruptedException {
+  void finishDeliversQueuedMessages() throws InterruptedException {
     assertThat(link.send(message(1))).isTrue();
     assertThat(link.send(message(2))).isTrue();
     link.finish();
     assertThat(link.send(message(3))).isFalse();
-    assertThat(hear()).isEqualTo(1L);
-    assertThat(hear()).isEqualTo(2L);
-    assertThat(hear()).isEqualTo(END);
+    assertThat(receive()).isEqualTo(1L);
+    assertThat(receive()).isEqualTo(2L);
+    assertThat(receive()).isEqualTo(END);
   }
 
   @Test
-  void aLinkInUseIsFinishedBehindItsLastMessage() throws InterruptedException {
+  void finishClosesAnOpenStreamAfterItsLastMessage() throws InterruptedException {
     link.send(message(1));
-    assertThat(hear()).isEqualTo(1L);
+    assertThat(receive()).isEqualTo(1L);
     link.send(message(2));
     link.finish();
-    assertThat(hear()).isEqualTo(2L);
-    assertThat(hear()).isEqualTo(END);
+    assertThat(receive()).isEqualTo(2L);
+    assertThat(receive()).isEqualTo(END);
   }
 
-  private Object hear() throws InterruptedException {
-    return heard.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+  private Object receive() throws InterruptedException {
+    return received.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   private static Message message(long term) {
@@ -84,30 +84,30 @@ class PeerLinkTest {
   }
 
   @Test
-  void aMemberThatWasRemovedHearsItFromOneThatKnows() throws InterruptedException {
+  void aRemovalRefusalIsReported() throws InterruptedException {
     refusal = PeerAdmission.REMOVED;
     link.send(message(1));
-    assertThat(hear()).isEqualTo(UNREACHABLE);
-    assertThat(hear()).isEqualTo(REMOVED);
+    assertThat(receive()).isEqualTo(UNREACHABLE);
+    assertThat(receive()).isEqualTo(REMOVED);
   }
 
   @Test
-  void aMemberThatIsRefusedForAnotherReasonGoesOn() throws InterruptedException {
+  void otherRefusalsAreNotReportedAsRemoval() throws InterruptedException {
     refusal = Status.FAILED_PRECONDITION;
     link.send(message(1));
-    assertThat(hear()).isEqualTo(UNREACHABLE);
-    assertThat(heard).isEmpty();
+    assertThat(receive()).isEqualTo(UNREACHABLE);
+    assertThat(received).isEmpty();
   }
 
   private final class Listener implements PeerLink.Listener {
     @Override
     public void unreachable(long memberId) {
-      heard.add(UNREACHABLE);
+      received.add(UNREACHABLE);
     }
 
     @Override
     public void removed() {
-      heard.add(REMOVED);
+      received.add(REMOVED);
     }
   }
 
@@ -122,17 +122,17 @@ class PeerLinkTest {
             out.onError(refused.asRuntimeException());
             return;
           }
-          frame.getMessagesList().forEach(message -> heard.add(message.getTerm()));
+          frame.getMessagesList().forEach(message -> received.add(message.getTerm()));
         }
 
         @Override
         public void onError(Throwable failure) {
-          heard.add(failure);
+          received.add(failure);
         }
 
         @Override
         public void onCompleted() {
-          heard.add(END);
+          received.add(END);
           out.onNext(PeerAck.getDefaultInstance());
           out.onCompleted();
         }

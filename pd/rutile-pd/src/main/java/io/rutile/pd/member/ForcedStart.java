@@ -1,8 +1,8 @@
 package io.rutile.pd.member;
 
+import io.rutile.meta.ForceNewCluster;
 import io.rutile.meta.MessageFile;
 import io.rutile.meta.MetaStoreOptions;
-import io.rutile.meta.SoleSurvivor;
 import io.rutile.pd.meta.LostReservations;
 import io.rutile.proto.pdmetapb.MemberIdentity;
 import java.nio.file.Path;
@@ -40,7 +40,7 @@ public final class ForcedStart {
    */
   public void check() {
     if (wanted && file.load() == null) {
-      throw SoleSurvivor.noData(directory);
+      throw ForceNewCluster.noData(directory);
     }
   }
 
@@ -59,7 +59,8 @@ public final class ForcedStart {
           "force-new-cluster was applied at an earlier start and is ignored; remove the setting");
       return;
     }
-    if (wanted && SoleSurvivor.secede(options, new LostReservations(options.clock()))) {
+    if (wanted
+        && ForceNewCluster.removeOtherMembers(options, new LostReservations(options.clock()))) {
       LOG.warn("force-new-cluster applied: this member is now the only member of the cluster");
     }
     file.save(identity.toBuilder().setForced(wanted).build());

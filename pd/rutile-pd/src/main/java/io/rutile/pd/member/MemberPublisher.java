@@ -1,6 +1,6 @@
 package io.rutile.pd.member;
 
-import io.rutile.meta.LeaderLine;
+import io.rutile.meta.LeaderClient;
 import io.rutile.meta.Leadership;
 import io.rutile.meta.MetaKv;
 import io.rutile.meta.MetaStoreException;
@@ -26,7 +26,7 @@ public final class MemberPublisher implements AutoCloseable {
   private static final long RETRY_MILLIS = 500;
 
   private final RaftMetaStore store;
-  private final LeaderLine leader;
+  private final LeaderClient leader;
   private final MemberRecord self;
   private final Semaphore wake = new Semaphore(0);
   private final Thread thread;
@@ -34,7 +34,7 @@ public final class MemberPublisher implements AutoCloseable {
   private volatile boolean peerUrlPublished;
   private List<String> warnedOf = List.of();
 
-  public MemberPublisher(RaftMetaStore store, LeaderLine leader, MemberRecord self) {
+  public MemberPublisher(RaftMetaStore store, LeaderClient leader, MemberRecord self) {
     this.store = store;
     this.leader = leader;
     this.self = self;

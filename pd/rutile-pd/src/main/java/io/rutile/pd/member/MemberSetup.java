@@ -1,7 +1,7 @@
 package io.rutile.pd.member;
 
 import io.rutile.base.clock.Randoms;
-import io.rutile.meta.Founding;
+import io.rutile.meta.Bootstrap;
 import io.rutile.meta.MemberIds;
 import io.rutile.meta.MessageFile;
 import io.rutile.meta.MetaStoreException;
@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param memberId id of this member in the group
  * @param founding what the store begins with if it has nothing yet
  */
-public record MemberSetup(long groupId, long memberId, Founding founding) {
+public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
   static final String IDENTITY_FILE = "identity";
 
   /** The settings that a founder takes its identity from. */
@@ -49,10 +49,10 @@ public record MemberSetup(long groupId, long memberId, Founding founding) {
       known = joins ? join.get() : founder(flags, founders);
       file.save(known);
     }
-    Founding founding =
+    Bootstrap founding =
         known.getContactsCount() > 0
-            ? Founding.joining(known.getContactsList())
-            : Founding.of(founders);
+            ? Bootstrap.joining(known.getContactsList())
+            : Bootstrap.of(founders);
     return new MemberSetup(known.getGroupId(), known.getMemberId(), founding);
   }
 

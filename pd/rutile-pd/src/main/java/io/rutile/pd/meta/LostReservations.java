@@ -1,8 +1,8 @@
 package io.rutile.pd.meta;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.meta.ForceNewCluster;
 import io.rutile.meta.MetaKv;
-import io.rutile.meta.SoleSurvivor;
 import io.rutile.proto.etcdserverpb.TxnRequest;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Function;
@@ -12,7 +12,7 @@ import org.jspecify.annotations.Nullable;
  * Timestamps and ids that members who are lost may have reserved. Neither may be given twice, so
  * both go on a good way above what the surviving member knows of.
  */
-public final class LostReservations implements SoleSurvivor.Reservations {
+public final class LostReservations implements ForceNewCluster.Reservations {
   /** How far timestamps go on above the clock and above the last window known here. */
   private static final long TIMESTAMP_GAP_MILLIS = 10_000;
 

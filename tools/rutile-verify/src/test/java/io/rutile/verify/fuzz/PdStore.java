@@ -2,7 +2,7 @@ package io.rutile.verify.fuzz;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.engine.memory.MemoryRaftLog;
-import io.rutile.meta.Founding;
+import io.rutile.meta.Bootstrap;
 import io.rutile.meta.MetaStoreOptions;
 import io.rutile.meta.PeerTransport;
 import io.rutile.meta.RaftMetaStore;
@@ -45,7 +45,7 @@ final class PdStore implements AutoCloseable {
                 new SplittableRandom(1),
                 nanos -> {},
                 fatal::add),
-            Founding.of(List.of(MemberRecord.newBuilder().setId(MEMBER).build())));
+            Bootstrap.of(List.of(MemberRecord.newBuilder().setId(MEMBER).build())));
     Awaitility.await().until(() -> store.leadership().serving());
   }
 

@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 
 /** Sends a follower's requests to the leader. */
 @FunctionalInterface
-public interface LeaderLine {
+public interface LeaderClient {
   /**
    * Asks the leader to store a member's name and URLs. Fails if {@code leaderId} is not the leader.
    */

@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Owned by: the store's thread. Except for {@link #tick}, called only on the leader.
  */
-final class GroupChanges {
+final class MembershipChanges {
   /** The most entries that a learner may lag by when it is promoted. */
   private static final long CAUGHT_UP_ENTRIES = 100;
 
@@ -45,7 +45,7 @@ final class GroupChanges {
   private int successorTicks;
   private int leaselessTicks;
 
-  GroupChanges(long selfId, RaftNode node, MetaMachine machine, PendingWrites pending) {
+  MembershipChanges(long selfId, RaftNode node, MetaMachine machine, PendingWrites pending) {
     this.selfId = selfId;
     this.node = node;
     this.machine = machine;
@@ -113,14 +113,14 @@ final class GroupChanges {
       return MetaMachine.memberNotFound();
     }
     long remaining = 0;
-    long answering = 0;
+    long active = 0;
     for (PeerProgress member : node.status().progress()) {
       if (!member.learner() && member.id() != memberId) {
         remaining++;
-        answering += member.id() == selfId || member.recentActive() ? 1 : 0;
+        active += member.id() == selfId || member.recentActive() ? 1 : 0;
       }
     }
-    return answering > remaining / 2
+    return active > remaining / 2
         ? null
         : refused("etcdserver: re-configuration failed due to not enough started members");
   }
@@ -157,10 +157,10 @@ final class GroupChanges {
   void transfer(long memberId) {
     successor = memberId;
     successorTicks = SUCCESSOR_TICKS;
-    handOver();
+    tryTransfer();
   }
 
-  private void handOver() {
+  private void tryTransfer() {
     node.status().progress().stream()
         .filter(member -> member.id() != selfId && !member.learner() && member.recentActive())
         .filter(member -> successor == 0 || member.id() == successor)
@@ -174,7 +174,7 @@ final class GroupChanges {
   void tick() {
     if (successorTicks > 0) {
       successorTicks--;
-      handOver();
+      tryTransfer();
     }
     resignIfLeaseless();
   }

@@ -13,20 +13,20 @@ import java.util.List;
  *     configuration. Otherwise it was added to a running group, has no vote yet, and gets its state
  *     from the leader
  */
-public record Founding(List<MemberRecord> members, boolean founder) {
+public record Bootstrap(List<MemberRecord> members, boolean founder) {
   /** The index of the snapshot that founders start from. */
   static final long FIRST_INDEX = 1;
 
-  public Founding {
+  public Bootstrap {
     members = List.copyOf(members);
   }
 
-  public static Founding of(List<MemberRecord> founders) {
-    return new Founding(founders, true);
+  public static Bootstrap of(List<MemberRecord> founders) {
+    return new Bootstrap(founders, true);
   }
 
-  public static Founding joining(List<MemberRecord> members) {
-    return new Founding(members, false);
+  public static Bootstrap joining(List<MemberRecord> members) {
+    return new Bootstrap(members, false);
   }
 
   /** The initial snapshot. A joining member's has no Raft configuration. */

@@ -27,7 +27,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Entries that only the others had are lost, and may include {@link Reservations}.
  */
-public final class SoleSurvivor {
+public final class ForceNewCluster {
   /** Values that the store's owner reserves in it and must never allocate twice. */
   @FunctionalInterface
   public interface Reservations {
@@ -43,7 +43,7 @@ public final class SoleSurvivor {
   private final MetaMachine machine;
   private final MetaLog log;
 
-  private SoleSurvivor(MetaStoreOptions options, MetaSnapshot base, SnapshotStore file) {
+  private ForceNewCluster(MetaStoreOptions options, MetaSnapshot base, SnapshotStore file) {
     this.options = options;
     this.machine = new MetaMachine(options.clock(), base);
     this.log = new MetaLog(options.log(), base, file);
@@ -56,16 +56,16 @@ public final class SoleSurvivor {
    * @return whether anything changed
    * @throws MetaStoreException if the member has no data, or was removed from its group
    */
-  public static boolean secede(MetaStoreOptions options, Reservations reservations) {
+  public static boolean removeOtherMembers(MetaStoreOptions options, Reservations reservations) {
     SnapshotStore file = new SnapshotStore(options.directory());
     MetaSnapshot stored = file.load();
     if (stored == null || stored.getConfState().getVotersCount() == 0) {
       throw noData(options.directory());
     }
-    if (!GroupChanges.contains(stored.getConfState(), options.memberId())) {
+    if (!MembershipChanges.contains(stored.getConfState(), options.memberId())) {
       throw MetaStoreException.removed();
     }
-    SoleSurvivor survivor = new SoleSurvivor(options, stored, file);
+    ForceNewCluster survivor = new ForceNewCluster(options, stored, file);
     TreeSet<Long> others = survivor.replay(stored.getConfState());
     if (others.isEmpty()) {
       return false;

@@ -13,8 +13,8 @@ import java.util.Set;
  * Forwards leader-only calls from any member to the leader. A call is forwarded at most once: if
  * leadership has moved meanwhile, its recipient refuses it.
  */
-public final class LeaderCalls implements ServerInterceptor {
-  private static final Metadata.Key<String> HANDED_ON =
+public final class LeaderForwarder implements ServerInterceptor {
+  private static final Metadata.Key<String> FORWARDED =
       Metadata.Key.of("rutile-handed-on", Metadata.ASCII_STRING_MARSHALLER);
 
   /**
@@ -44,7 +44,7 @@ public final class LeaderCalls implements ServerInterceptor {
   private final EtcdNode node;
   private final MemberChannels channels;
 
-  public LeaderCalls(EtcdNode node, MemberChannels channels) {
+  public LeaderForwarder(EtcdNode node, MemberChannels channels) {
     this.node = node;
     this.channels = channels;
   }
@@ -53,14 +53,14 @@ public final class LeaderCalls implements ServerInterceptor {
   public <Q, R> ServerCall.Listener<Q> interceptCall(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     if (!LEADER_ONLY.contains(call.getMethodDescriptor().getFullMethodName())
-        || headers.containsKey(HANDED_ON)) {
+        || headers.containsKey(FORWARDED)) {
       return next.startCall(call, headers);
     }
     MemberRecord leader = node.otherLeader();
     if (leader == null) {
       return next.startCall(call, headers);
     }
-    headers.put(HANDED_ON, "1");
+    headers.put(FORWARDED, "1");
     return CallProxy.start(
         call,
         headers,
