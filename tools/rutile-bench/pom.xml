@@ -85,13 +85,6 @@
       <groupId>tools.jackson.core</groupId>
       <artifactId>jackson-databind</artifactId>
     </dependency>
-    <!-- What replication is compared with. -->
-    <dependency>
-      <groupId>io.microraft</groupId>
-      <artifactId>microraft</artifactId>
-      <version>0.7</version>
-      <scope>test</scope>
-    </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
