@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Which heap the launcher gives a store. */
+/** The heap and the other JVM options that the launcher gives a store. */
 class HeapSizeTest {
   @TempDir Path directory;
 
@@ -25,20 +25,15 @@ class HeapSizeTest {
 
   private String javaOptions(String config, String heap, String cores) throws IOException {
     Path file = Files.writeString(directory.resolve("my tikv.toml"), config);
-    try (RutileProcess process =
-        RutileProcess.launch(
-            directory.resolve("log"),
-            List.of("tikv-server", "--config", file.toString()),
-            Map.of(
-                "RUTILE_HEAP",
-                heap,
-                "OMP_NUM_THREADS",
-                cores,
-                RutileProcess.JAVA_OPTIONS,
-                "-XX:+PrintCommandLineFlags -version"))) {
-      process.await();
-      return process.output();
-    }
+    return run(
+        List.of("tikv-server", "--config", file.toString()),
+        Map.of(
+            "RUTILE_HEAP",
+            heap,
+            "OMP_NUM_THREADS",
+            cores,
+            RutileProcess.JAVA_OPTIONS,
+            "-XX:+PrintCommandLineFlags -version"));
   }
 
   @ParameterizedTest
@@ -68,10 +63,43 @@ class HeapSizeTest {
         .contains("-XX:MaxRAMPercentage=25");
   }
 
+  @ParameterizedTest
+  @ValueSource(strings = {"256m", "262144K", "268435456"})
+  void rutileHeapChangesOnlyTheSize(String heap) throws IOException {
+    assertThat(javaOptions("memory-usage-limit = '2GB'", heap, "32"))
+        .contains("-XX:MaxHeapSize=" + (256 << 20))
+        .isEqualTo(javaOptions("memory-usage-limit = '1GB'", "", "32"));
+  }
+
   @Test
-  void whatTheOperatorSetsStands() throws IOException {
-    assertThat(javaOptions("memory-usage-limit = \"1.5GB\"", "128m"))
-        .contains("-XX:MaxHeapSize=" + (128 << 20))
-        .doesNotContain("NewSize");
+  void onlyALaterJdkIgnoresAnOptionThatItLacks() throws IOException {
+    assertThat(startOn("25.0.1")).contains("Unrecognized VM option 'Dropped'");
+    assertThat(startOn("26")).contains("Runtime Environment").doesNotContain("Unrecognized");
+  }
+
+  /** Runs the launcher on this JDK, which claims to have the given version. */
+  private String startOn(String version) throws IOException {
+    Path jdk = Files.createDirectory(directory.resolve(version));
+    Path bin = Files.createDirectory(jdk.resolve("bin"));
+    for (String tool : List.of("java", "javac")) {
+      Files.createSymbolicLink(
+          bin.resolve(tool), Path.of(System.getProperty("java.home"), "bin", tool));
+    }
+    Files.writeString(jdk.resolve("release"), "JAVA_VERSION=\"" + version + "\"\n");
+    return run(
+        List.of("tikv-server"),
+        Map.of(
+            "RUTILE_JAVA_HOME",
+            jdk.toString(),
+            RutileProcess.JAVA_OPTIONS,
+            "-XX:+Dropped -version"));
+  }
+
+  private String run(List<String> arguments, Map<String, String> environment) throws IOException {
+    Path log = Files.createTempFile(directory, "launcher", ".log");
+    try (RutileProcess process = RutileProcess.launch(log, arguments, environment)) {
+      process.await();
+      return process.output();
+    }
   }
 }
