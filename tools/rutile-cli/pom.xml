@@ -145,6 +145,19 @@
             </manifest>
           </archive>
         </configuration>
+        <executions>
+          <execution>
+            <id>test-jar</id>
+            <goals>
+              <goal>test-jar</goal>
+            </goals>
+            <configuration combine.self="override">
+              <includes>
+                <include>io/rutile/cli/testing/**</include>
+              </includes>
+            </configuration>
+          </execution>
+        </executions>
       </plugin>
       <plugin>
         <groupId>org.apache.maven.plugins</groupId>
@@ -210,6 +223,20 @@
               <arguments>
                 <argument>${project.basedir}/src/packaging/UpgradeClasses.java</argument>
                 <argument>${project.build.directory}/rutile/lib/picocli-${picocli.version}.jar</argument>
+              </arguments>
+            </configuration>
+          </execution>
+          <!-- ./rutile and the process tests compare this file's time with the code's. -->
+          <execution>
+            <id>stamp</id>
+            <goals>
+              <goal>exec</goal>
+            </goals>
+            <phase>package</phase>
+            <configuration>
+              <executable>touch</executable>
+              <arguments>
+                <argument>${project.build.directory}/rutile/built</argument>
               </arguments>
             </configuration>
           </execution>

@@ -123,6 +123,13 @@
     </dependency>
     <dependency>
       <groupId>io.rutile</groupId>
+      <artifactId>rutile-cli</artifactId>
+      <version>${project.version}</version>
+      <type>test-jar</type>
+      <scope>test</scope>
+    </dependency>
+    <dependency>
+      <groupId>io.rutile</groupId>
       <artifactId>rutile-pd</artifactId>
       <type>test-jar</type>
       <scope>test</scope>

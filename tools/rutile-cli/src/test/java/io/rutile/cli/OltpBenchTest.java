@@ -2,7 +2,7 @@ package io.rutile.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.cli.backup.SmallCluster;
+import io.rutile.cli.testing.OneNode;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -17,7 +17,7 @@ class OltpBenchTest {
   @Tag("night")
   void everyLoadCompletesTransactions(@TempDir Path directory) {
     CommandRun run;
-    try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
+    try (OneNode cluster = OneNode.start(directory, Map.of())) {
       String options =
           " --rows 500 --regions 8 --threads 4 --warmup 1 --duration 1 --rounds 1 --floor";
       run = CommandRun.of(("bench oltp --pd small=" + cluster.endpoint() + options).split(" "));
@@ -37,7 +37,7 @@ class OltpBenchTest {
   @Tag("night")
   void aFailureNamesItsCluster(@TempDir Path directory) {
     CommandRun run;
-    try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
+    try (OneNode cluster = OneNode.start(directory, Map.of())) {
       run =
           CommandRun.of(
               "bench", "oltp", "point_select", "--no-load", "--pd", "empty=" + cluster.endpoint());

@@ -2,7 +2,7 @@ package io.rutile.cli;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.cli.backup.SmallCluster;
+import io.rutile.cli.testing.OneNode;
 import java.nio.file.Path;
 import java.util.Map;
 import org.junit.jupiter.api.Tag;
@@ -14,7 +14,7 @@ class SerializableBenchTest {
   @Tag("night")
   void everyCallerCommitsInEveryLoad(@TempDir Path directory) {
     CommandRun run;
-    try (SmallCluster cluster = new SmallCluster(directory, Map.of())) {
+    try (OneNode cluster = OneNode.start(directory, Map.of())) {
       String options = " --callers 4 --warmup 0 --rounds 1 --round-millis 100";
       run = CommandRun.of(("bench serializable --pd " + cluster.endpoint() + options).split(" "));
     }

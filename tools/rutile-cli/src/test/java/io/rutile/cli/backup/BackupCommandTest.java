@@ -1,10 +1,11 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ConflictException;
 import io.rutile.client.KeyValue;
@@ -42,12 +43,12 @@ class BackupCommandTest {
 
   @TempDir static Path directory;
 
-  private static SmallCluster source;
+  private static OneNode source;
 
   @BeforeAll
   static void start() {
     source =
-        new SmallCluster(
+        OneNode.start(
             directory.resolve("source"),
             Map.of(
                 "backup.sst-max-size", "1KB",
@@ -91,7 +92,7 @@ class BackupCommandTest {
     return Integer.parseInt(value.toUtf8().strip());
   }
 
-  private static Map<String, Integer> balances(SmallCluster cluster, long timestamp) {
+  private static Map<String, Integer> balances(OneNode cluster, long timestamp) {
     Map<String, Integer> found = new TreeMap<>();
     for (KeyValue pair :
         patiently(
@@ -119,7 +120,7 @@ class BackupCommandTest {
     }
   }
 
-  private static CommandRun run(SmallCluster cluster, String... arguments) {
+  private static CommandRun run(OneNode cluster, String... arguments) {
     List<String> all = new ArrayList<>(List.of(arguments));
     all.addAll(List.of("--pd", cluster.endpoint()));
     CommandRun run = CommandRun.of(all.toArray(String[]::new));
@@ -177,7 +178,7 @@ class BackupCommandTest {
         teller.get();
       }
     }
-    try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       target.splitAtRaw("account-E");
       run(target, "restore", full, later);
       for (long timestamp : new long[] {fullTs, laterTs}) {
@@ -187,7 +188,7 @@ class BackupCommandTest {
       }
       assertThat(patiently(() -> target.db().snapshot(fullTs).get(Bytes.of("closed")))).isPresent();
       assertThat(patiently(() -> target.db().snapshot(laterTs).get(Bytes.of("closed")))).isEmpty();
-      assertThat(PdClient.await(target.pd().scanRegions(new byte[0], new byte[0], 0)))
+      assertThat(PdClient.await(target.pdClient().scanRegions(new byte[0], new byte[0], 0)))
           .as("a region for each part of the backup")
           .hasSizeGreaterThan(1);
       CommandRun again = CommandRun.of("restore", full, "--pd", target.endpoint());
@@ -240,7 +241,7 @@ class BackupCommandTest {
         .until(() -> timestampOf(run(source, "log-backup", "status")) >= last);
     run(source, "log-backup", "stop");
     assertThat(run(source, "log-backup", "status").out()).contains("no log backup task is running");
-    try (SmallCluster target = new SmallCluster(directory.resolve("moment"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("moment"), Map.of())) {
       String to = Long.toUnsignedString(moment);
       assertThat(CommandRun.of("restore", full, "--log", log, "--pd", target.endpoint()).err())
           .contains("the log is encrypted, but no key was given");
@@ -283,7 +284,7 @@ class BackupCommandTest {
                 crypter[2],
                 crypter[3]));
     assertThat(CommandRun.of("backup", "verify", place).err()).contains("needs its key");
-    try (SmallCluster target = new SmallCluster(directory.resolve("second"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("second"), Map.of())) {
       run(target, "restore", place, crypter[0], crypter[1], crypter[2], crypter[3]);
       assertThat(balances(target, timestamp)).hasSize(10);
     }
@@ -292,8 +293,8 @@ class BackupCommandTest {
   @Test
   void rawPairsOfARangeWithTheirTime() throws Exception {
     String place = folder("raw");
-    try (SmallCluster from =
-        new SmallCluster(directory.resolve("raw1"), Map.of("storage.enable-ttl", "true"))) {
+    try (OneNode from =
+        OneNode.start(directory.resolve("raw1"), Map.of("storage.enable-ttl", "true"))) {
       for (int i = 0; i < 300; i++) {
         RawKv raw = i == 7 ? from.raw().withTtl(Duration.ofSeconds(10_000)) : from.raw();
         raw.put(Bytes.of("key" + i), Bytes.of("value" + i));
@@ -303,8 +304,8 @@ class BackupCommandTest {
       String end = Bytes.of("kez").toHex();
       run(from, "backup", place, "--raw", "--start", start, "--end", end);
     }
-    try (SmallCluster to =
-        new SmallCluster(
+    try (OneNode to =
+        OneNode.start(
             directory.resolve("raw2"),
             Map.of("log-backup.enable", "false", "storage.enable-ttl", "true"))) {
       assertThat(CommandRun.of("log-backup", "start", place, "--pd", to.endpoint()).err())

@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -13,6 +13,7 @@ import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.base.testing.Emulator;
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
@@ -65,7 +66,7 @@ class CloudBackupTest {
     List<KeyValue> backedUp;
     List<KeyValue> logged;
     long loggedTs;
-    try (SmallCluster source = new SmallCluster(directory.resolve("source"), QUICK_LOG);
+    try (OneNode source = OneNode.start(directory.resolve("source"), QUICK_LOG);
         ObjectStorage objects = Storages.open(StorageUrl.parse(log, Map.of()))) {
       source.splitAt("key-5");
       write(source, "backed up");
@@ -81,11 +82,11 @@ class CloudBackupTest {
     }
 
     run("backup", "verify", full);
-    try (SmallCluster target = new SmallCluster(directory.resolve("restored"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("restored"), Map.of())) {
       run("restore", full, "--pd", target.endpoint());
       assertThat(contents(target)).isEqualTo(backedUp);
     }
-    try (SmallCluster target = new SmallCluster(directory.resolve("recovered"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("recovered"), Map.of())) {
       run(
           "restore",
           full,
@@ -104,7 +105,7 @@ class CloudBackupTest {
     assertThat(run.exitCode()).as(run.err()).isZero();
   }
 
-  private static long write(SmallCluster cluster, String value) {
+  private static long write(OneNode cluster, String value) {
     return patiently(() -> {
       try (Transaction txn = cluster.db().begin()) {
         for (int i = 0; i < 100; i++) {
@@ -115,7 +116,7 @@ class CloudBackupTest {
     });
   }
 
-  private static List<KeyValue> contents(SmallCluster cluster) {
+  private static List<KeyValue> contents(OneNode cluster) {
     return patiently(() -> cluster.db().snapshot().scan(Range.all()).toList());
   }
 }

@@ -1,10 +1,11 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
@@ -41,7 +42,7 @@ class EarlierReleaseTest {
   }
 
   /** The files were written by a clock that may be ahead of this machine's. */
-  private void advanceTso(SmallCluster cluster) throws IOException {
+  private void advanceTso(OneNode cluster) throws IOException {
     byte[] checkpoint =
         Files.readAllBytes(directory.resolve("log/v1/global_checkpoint/central_global.ts"));
     long wanted = Long.reverseBytes(ByteBuffer.wrap(checkpoint).getLong()) + 1;
@@ -57,7 +58,7 @@ class EarlierReleaseTest {
   @Test
   void restoresToTheEndOfTheLog() throws IOException {
     unpack();
-    try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       advanceTso(target);
       CommandRun run =
           CommandRun.of(

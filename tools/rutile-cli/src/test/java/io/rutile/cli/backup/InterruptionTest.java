@@ -1,10 +1,11 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Transaction;
 import io.rutile.proto.backup.BackupMeta;
@@ -29,7 +30,7 @@ class InterruptionTest {
 
   @TempDir Path directory;
 
-  private static void put(SmallCluster cluster, String key, String value) {
+  private static void put(OneNode cluster, String key, String value) {
     long unused =
         patiently(() -> {
           Transaction transaction = cluster.db().begin();
@@ -38,11 +39,11 @@ class InterruptionTest {
         });
   }
 
-  private static String get(SmallCluster cluster, String key) {
+  private static String get(OneNode cluster, String key) {
     return patiently(() -> cluster.db().snapshot().get(Bytes.of(key))).orElseThrow().toUtf8();
   }
 
-  private static CommandRun run(SmallCluster cluster, String command, Object... arguments) {
+  private static CommandRun run(OneNode cluster, String command, Object... arguments) {
     List<String> words = new ArrayList<>(List.of(command, "--pd", cluster.endpoint()));
     Stream.of(arguments).map(Object::toString).forEach(words::add);
     return CommandRun.of(words.toArray(String[]::new));
@@ -68,7 +69,7 @@ class InterruptionTest {
    *
    * @param killed gets the place as a dead process would have left it
    */
-  private void halfBackup(SmallCluster source, Path place, Path killed) throws Exception {
+  private void halfBackup(OneNode source, Path place, Path killed) throws Exception {
     long lock = source.lock(Bytes.of("z").toByteArray());
     try (ExecutorService thread = Executors.newSingleThreadExecutor()) {
       Future<CommandRun> backup = thread.submit(() -> run(source, "backup", place));
@@ -103,7 +104,7 @@ class InterruptionTest {
     Path place = Files.createDirectory(directory.resolve("half"));
     Path earlier = directory.resolve("earlier");
     Path later = Files.createDirectory(directory.resolve("later"));
-    try (SmallCluster source = new SmallCluster(directory.resolve("source"), Map.of())) {
+    try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
       put(source, "a", "1");
       put(source, "z", "2");
       source.splitAt("m");
@@ -125,7 +126,7 @@ class InterruptionTest {
       }
       assertThat(run(source, "backup", later, "--since", place).err()).isEmpty();
     }
-    try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       for (Path incomplete : List.of(place, later)) {
         Path file =
             incomplete.resolve(read(incomplete, "backupmeta").getFilesList().getLast().getName());

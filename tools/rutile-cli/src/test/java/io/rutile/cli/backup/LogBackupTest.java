@@ -1,7 +1,7 @@
 package io.rutile.cli.backup;
 
 import static io.rutile.base.bytes.Bytes.prefixEnd;
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -12,6 +12,7 @@ import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Transaction;
 import io.rutile.client.pd.PdClient;
@@ -59,13 +60,13 @@ class LogBackupTest {
 
   @TempDir Path directory;
 
-  private SmallCluster cluster;
+  private OneNode cluster;
   private Path log;
 
   @BeforeEach
   void start() throws IOException {
     cluster =
-        new SmallCluster(
+        OneNode.start(
             directory.resolve("cluster"),
             Map.of("log-backup.max-flush-interval", "1s", "log-backup.min-ts-interval", "200ms"));
     log = Files.createDirectory(directory.resolve("log"));
@@ -94,7 +95,8 @@ class LogBackupTest {
 
   private List<ByteBuffer> kept(String prefix) {
     byte[] first = prefix.getBytes(StandardCharsets.UTF_8);
-    return patiently(() -> PdClient.await(cluster.pd().metaGet(first, prefixEnd(first)))).stream()
+    return patiently(() -> PdClient.await(cluster.pdClient().metaGet(first, prefixEnd(first))))
+        .stream()
         .map(pair -> pair.getValue().asReadOnlyByteBuffer())
         .toList();
   }
@@ -116,12 +118,12 @@ class LogBackupTest {
   void howFarItIsGrowsWithTime() throws IOException {
     long written = put("a");
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= written);
-    long idle = patiently(() -> PdClient.await(cluster.pd().tso()));
+    long idle = patiently(() -> PdClient.await(cluster.pdClient().tso()));
     await().atMost(PATIENCE).until(() -> globalCheckpoint() >= idle);
     long known = globalCheckpoint();
     byte[] file = Files.readAllBytes(log.resolve("v1/global_checkpoint/central_global.ts"));
     assertThat(Long.reverseBytes(ByteBuffer.wrap(file).getLong()))
-        .isBetween(known, patiently(() -> PdClient.await(cluster.pd().tso())));
+        .isBetween(known, patiently(() -> PdClient.await(cluster.pdClient().tso())));
     assertThat(safePoints()).contains("backup-stream-rutile-");
 
     Iterator<SubscribeFlushEventResponse> flushes =
@@ -153,7 +155,7 @@ class LogBackupTest {
   @Test
   void aRegionIsKnownByItsEpoch() {
     RegionInfo region =
-        patiently(() -> PdClient.await(cluster.pd().getRegion(new byte[0]))).orElseThrow();
+        patiently(() -> PdClient.await(cluster.pdClient().getRegion(new byte[0]))).orElseThrow();
     long version = region.region().getRegionEpoch().getVersion();
     await()
         .atMost(PATIENCE)
@@ -213,12 +215,12 @@ class LogBackupTest {
     long lost = put("a");
     Matcher hold = Pattern.compile("backup-stream-rutile-\\d+").matcher(safePoints());
     assertThat(hold.find()).isTrue();
-    assertThat(PdClient.await(cluster.pd().updateGcSafePoint(lost))).isLessThan(lost);
+    assertThat(PdClient.await(cluster.pdClient().updateGcSafePoint(lost))).isLessThan(lost);
     await()
         .atMost(PATIENCE)
         .until(() -> {
-          PdClient.await(cluster.pd().updateServiceGcSafePoint(hold.group(), 0, 0));
-          return PdClient.await(cluster.pd().updateGcSafePoint(lost)) == lost;
+          PdClient.await(cluster.pdClient().updateServiceGcSafePoint(hold.group(), 0, 0));
+          return PdClient.await(cluster.pdClient().updateGcSafePoint(lost)) == lost;
         });
     cluster.splitAt("m");
 

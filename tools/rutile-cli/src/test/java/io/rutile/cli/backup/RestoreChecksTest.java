@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -9,6 +9,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
@@ -48,14 +49,14 @@ class RestoreChecksTest {
 
   @TempDir static Path directory;
 
-  private static SmallCluster source;
-  private static SmallCluster target;
+  private static OneNode source;
+  private static OneNode target;
 
   @BeforeAll
   static void start() {
-    source = new SmallCluster(directory.resolve("source"), Map.of());
+    source = OneNode.start(directory.resolve("source"), Map.of());
     target =
-        new SmallCluster(
+        OneNode.start(
             directory.resolve("target"),
             Map.of("log-backup.max-flush-interval", "1s", "log-backup.min-ts-interval", "200ms"));
   }
@@ -67,7 +68,7 @@ class RestoreChecksTest {
   }
 
   /** Null deletes the key. */
-  private static void write(SmallCluster cluster, String key, @Nullable String value) {
+  private static void write(OneNode cluster, String key, @Nullable String value) {
     long unused =
         patiently(() -> {
           Transaction transaction = cluster.db().begin();
@@ -80,7 +81,7 @@ class RestoreChecksTest {
         });
   }
 
-  private static Map<String, String> read(SmallCluster cluster, String prefix) {
+  private static Map<String, String> read(OneNode cluster, String prefix) {
     Rutile client = cluster.db();
     Map<String, String> found = new TreeMap<>();
     for (KeyValue pair :
@@ -90,15 +91,14 @@ class RestoreChecksTest {
     return found;
   }
 
-  private static CommandRun run(SmallCluster cluster, Object... arguments) {
+  private static CommandRun run(OneNode cluster, Object... arguments) {
     return CommandRun.of(
         Stream.concat(Stream.of(arguments), Stream.of("--pd", cluster.endpoint()))
             .map(Object::toString)
             .toArray(String[]::new));
   }
 
-  private static CommandRun tryBackup(
-      SmallCluster cluster, Path to, String prefix, Object... flags) {
+  private static CommandRun tryBackup(OneNode cluster, Path to, String prefix, Object... flags) {
     List<Object> words =
         new ArrayList<>(List.of("backup", to, "--start", Bytes.of(prefix).toHex()));
     words.addAll(List.of("--end", Range.prefix(Bytes.of(prefix)).end().toHex()));
@@ -130,7 +130,7 @@ class RestoreChecksTest {
   private static void leaveOldProgress(Path backup, List<File> done) throws IOException {
     MetaFile.Builder progress = MetaFile.newBuilder().addRawRanges(RawRange.getDefaultInstance());
     done.forEach(file -> progress.addBackupRangesBuilder().setStartKey(file.getStartKey()));
-    String name = "checkpoints/restore-" + Long.toUnsignedString(target.pd().clusterId());
+    String name = "checkpoints/restore-" + Long.toUnsignedString(target.pdClient().clusterId());
     Files.write(backup.resolve(name), progress.build().toByteArray());
   }
 
@@ -321,10 +321,11 @@ class RestoreChecksTest {
     Path full = backup("gc-full", "gc");
     write(source, "gc1", null);
     Path increment = backup("gc-next", "gc", "--since", full);
-    for (SmallCluster cluster : List.of(source, target)) {
+    for (OneNode cluster : List.of(source, target)) {
       long unused =
           patiently(() ->
-              PdClient.await(cluster.pd().tso().thenCompose(cluster.pd()::updateGcSafePoint)));
+              PdClient.await(
+                  cluster.pdClient().tso().thenCompose(cluster.pdClient()::updateGcSafePoint)));
     }
     assertFails(
         tryBackup(source, directory.resolve("gc-late"), "gc", "--since", full), "GC safe point");

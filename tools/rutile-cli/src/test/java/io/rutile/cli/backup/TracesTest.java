@@ -7,6 +7,7 @@ import io.rutile.base.clock.Clock;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.Main;
 import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Transaction;
 import io.rutile.proto.backup.BackupMeta;
@@ -38,9 +39,9 @@ class TracesTest {
 
   @TempDir Path directory;
 
-  private static void put(SmallCluster cluster) {
+  private static void put(OneNode cluster) {
     long unused =
-        SmallCluster.patiently(() -> {
+        OneNode.patiently(() -> {
           Transaction transaction = cluster.db().begin();
           transaction.put(Bytes.of(ROW), Bytes.of(ROW));
           return transaction.commit();
@@ -48,7 +49,7 @@ class TracesTest {
   }
 
   /** The tool in a process of its own, which can be killed. */
-  private Process start(SmallCluster cluster, String command, Path place) throws Exception {
+  private Process start(OneNode cluster, String command, Path place) throws Exception {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),
             "-XX:TieredStopAtLevel=1",
@@ -69,7 +70,7 @@ class TracesTest {
     assertThat(process.destroyForcibly().waitFor()).isNotZero();
   }
 
-  private static List<JsonNode> list(SmallCluster cluster, String path, String part) {
+  private static List<JsonNode> list(OneNode cluster, String path, String part) {
     try (PdHttp pages = new PdHttp(cluster.endpoint(), null)) {
       JsonNode page = pages.json("/pd/api/v1/" + path);
       List<JsonNode> found = new ArrayList<>();
@@ -78,26 +79,26 @@ class TracesTest {
     }
   }
 
-  private static List<JsonNode> holds(SmallCluster cluster) {
+  private static List<JsonNode> holds(OneNode cluster) {
     return list(cluster, "gc/safepoint", "service_gc_safe_points").stream()
         .filter(hold -> hold.path("service_id").asString().startsWith("rutile-backup-"))
         .toList();
   }
 
-  private static List<JsonNode> labels(SmallCluster cluster) {
+  private static List<JsonNode> labels(OneNode cluster) {
     return list(cluster, "config/region-label/rules", "").stream()
         .filter(rule -> rule.path("id").asString().startsWith("rutile-restore-"))
         .toList();
   }
 
-  private static SwitchMode mode(SmallCluster cluster) {
+  private static SwitchMode mode(OneNode cluster) {
     return ImportSSTGrpc.newBlockingStub(cluster.channel())
         .getMode(GetModeRequest.getDefaultInstance())
         .getMode();
   }
 
   /** While imports are refused, a restore waits. */
-  private static void suspendImports(SmallCluster cluster, boolean on) {
+  private static void suspendImports(OneNode cluster, boolean on) {
     SuspendImportRPCResponse unused =
         ImportSSTGrpc.newBlockingStub(cluster.channel())
             .suspendImportRPC(
@@ -107,14 +108,14 @@ class TracesTest {
                     .build());
   }
 
-  private static void assertSucceeds(SmallCluster cluster, String command, Path place) {
+  private static void assertSucceeds(OneNode cluster, String command, Path place) {
     CommandRun run = CommandRun.of(command, place.toString(), "--pd", cluster.endpoint());
     assertThat(run.err()).isEmpty();
     assertThat(run.exitCode()).isZero();
   }
 
   /** Has a backup begin that cannot end, since a lock is in its way, and kills it. */
-  private long killBackup(SmallCluster source, Path place) throws Exception {
+  private long killBackup(OneNode source, Path place) throws Exception {
     put(source);
     long lock = source.lock(LOCKED);
     Process backup = start(source, "backup", place);
@@ -127,7 +128,7 @@ class TracesTest {
     return lock;
   }
 
-  private void killRestore(SmallCluster target, Path place) throws Exception {
+  private void killRestore(OneNode target, Path place) throws Exception {
     suspendImports(target, true);
     Process restore = start(target, "restore", place);
     try {
@@ -143,7 +144,7 @@ class TracesTest {
   @Test
   void toolsLeaveTheClusterAsItWas() throws Exception {
     Path place = directory.resolve("backup");
-    try (SmallCluster source = new SmallCluster(directory.resolve("source"), Map.of())) {
+    try (OneNode source = OneNode.start(directory.resolve("source"), Map.of())) {
       long lock = killBackup(source, place);
       JsonNode hold = holds(source).getFirst();
       long endsInSeconds = hold.path("expired_at").asLong() - Clock.system().wallMillis() / 1000;
@@ -154,7 +155,7 @@ class TracesTest {
       assertThat(hold.path("safe_point").asLong()).isEqualTo(meta.getEndVersion() - 1);
       assertThat(holds(source)).isEmpty();
     }
-    try (SmallCluster target = new SmallCluster(directory.resolve("target"), Map.of())) {
+    try (OneNode target = OneNode.start(directory.resolve("target"), Map.of())) {
       killRestore(target, place);
       JsonNode label = labels(target).getFirst().path("labels").path(0);
       assertThat(label.path("key").asString()).isEqualTo("schedule");

@@ -3,7 +3,7 @@ package io.rutile.cli.kv;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 
-import io.rutile.cli.backup.SmallCluster;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import java.io.ByteArrayInputStream;
@@ -28,7 +28,7 @@ import org.junit.jupiter.params.provider.ValueSource;
 import picocli.CommandLine;
 
 class KvCommandTest {
-  private static SmallCluster cluster;
+  private static OneNode cluster;
 
   private byte[] stdin = {};
   private boolean terminal;
@@ -37,7 +37,7 @@ class KvCommandTest {
 
   @BeforeAll
   static void startCluster(@TempDir Path directory) {
-    cluster = new SmallCluster(directory, Map.of());
+    cluster = OneNode.start(directory, Map.of());
   }
 
   @AfterAll

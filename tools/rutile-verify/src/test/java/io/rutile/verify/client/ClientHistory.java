@@ -1,9 +1,10 @@
 package io.rutile.verify.client;
 
-import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.cli.testing.OneNode;
 import io.rutile.base.clock.Clock;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
@@ -68,7 +69,7 @@ final class ClientHistory implements AutoCloseable {
     seeds = new Random(seed);
     raw = new RawWorkload(apiV2, this::probe);
     ClientOptions listening =
-        ClientCluster.PATIENT.withListener(
+        OneNode.PATIENT.withListener(
             new TransactionListener() {
               @Override
               public void onRetry(RutileClientException cause) {

@@ -2,6 +2,7 @@ package io.rutile.verify.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
+import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
@@ -54,10 +55,10 @@ class ClientHistoryTest {
   void historiesAreCorrectUnderLostMessagesSplitsFastClocksAndGc() throws Exception {
     String address = "127.0.0.1:" + FreePorts.next();
     try (FlakyProxy proxy = new FlakyProxy(address, seed);
-        ClientCluster cluster =
-            new ClientCluster(directory, proxy.storeSettings(), ClientCluster.PATIENT);
+        OneNode cluster =
+            OneNode.start(directory, proxy.storeSettings());
         ClientHistory history =
-            new ClientHistory(cluster.node.pd.clientUrl(), cluster.pd, true, seed)) {
+            new ClientHistory(cluster.pd.clientUrl(), cluster.pdClient(), true, seed)) {
       Set<String> splits = new HashSet<>();
       history.repeat(random -> {
         ClientHistory.pause(Duration.ofMillis(random.nextInt(1500)));
@@ -140,12 +141,12 @@ class ClientHistoryTest {
   }
 
   /** Reads as a program does that takes its timestamps from a fast clock. */
-  private static void readAhead(ClientCluster cluster, Random random) {
+  private static void readAhead(OneNode cluster, Random random) {
     long leadMillis = random.nextInt(8) == 0 ? 1500 : random.nextInt(200);
     GetRequest.Builder get =
         GetRequest.newBuilder()
             .setKey(ByteString.copyFromUtf8(TABLE_KEY))
-            .setVersion(cluster.db.timestamp() + TimeStamp.compose(leadMillis, 0));
+            .setVersion(cluster.db().timestamp() + TimeStamp.compose(leadMillis, 0));
     cluster.send(Bytes.of(TABLE_KEY), Rpc.GET, context -> get.setContext(context).build());
   }
 }

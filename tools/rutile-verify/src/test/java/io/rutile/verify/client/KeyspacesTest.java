@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.client.RawKv;
@@ -31,21 +32,19 @@ class KeyspacesTest {
   private static final Bytes VALUE = Bytes.of("v");
 
   @TempDir static Path directory;
-  private static ClientCluster cluster;
+  private static OneNode cluster;
   private static Rutile db;
 
   @BeforeAll
   static void start() {
     cluster =
-        new ClientCluster(
-            directory,
-            Map.of("storage.api-version", "2", "storage.enable-ttl", "true"),
-            ClientCluster.PATIENT.withKeyspace("DEFAULT"));
-    db = cluster.db;
+        OneNode.start(directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
+    db = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT"));
   }
 
   @AfterAll
   static void stop() {
+    db.close();
     cluster.close();
   }
 
@@ -54,10 +53,10 @@ class KeyspacesTest {
     SplittableRandom random = ScanChecks.random();
     db.raw().put(Bytes.of("outside"), VALUE);
     db.update(txn -> txn.put(Bytes.of("outside"), VALUE));
-    try (PdHttp pd = new PdHttp(cluster.node.pd.clientUrl(), null)) {
+    try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
-    try (Rutile shop = cluster.connect(ClientCluster.PATIENT.withKeyspace("shop"))) {
+    try (Rutile shop = cluster.connect(OneNode.PATIENT.withKeyspace("shop"))) {
       NavigableMap<Bytes, Bytes> raw = ScanChecks.entries(Bytes.EMPTY, random, 60);
       NavigableMap<Bytes, Bytes> transactional = ScanChecks.entries(Bytes.EMPTY, random, 60);
       shop.raw().putAll(raw);
@@ -101,10 +100,10 @@ class KeyspacesTest {
 
   @Test
   void aMissingKeyspaceIsNamed() {
-    assertThatThrownBy(() -> cluster.connect(ClientCluster.PATIENT.withKeyspace("shpo")))
+    assertThatThrownBy(() -> cluster.connect(OneNode.PATIENT.withKeyspace("shpo")))
         .isInstanceOf(RejectedException.class)
         .hasMessageContaining("\"shpo\"");
-    try (Rutile without = cluster.connect(ClientCluster.PATIENT)) {
+    try (Rutile without = cluster.connect(OneNode.PATIENT)) {
       assertThatThrownBy(() -> without.raw().put(VALUE, VALUE))
           .isInstanceOf(RejectedException.class)
           .hasMessageContaining("keyspace");

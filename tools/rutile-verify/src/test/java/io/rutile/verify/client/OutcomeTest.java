@@ -3,13 +3,14 @@ package io.rutile.verify.client;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.client.TransactionOptions.SERIALIZABLE;
-import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
+import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.cli.pdctl.PdHttp;
@@ -62,12 +63,12 @@ import org.junit.jupiter.params.provider.ValueSource;
 @Timeout(180)
 class OutcomeTest {
   private static final String KEYSPACE = "x\0\0\0";
-  private static final ClientOptions OPTIONS = ClientCluster.PATIENT.withKeyspace("DEFAULT");
+  private static final ClientOptions OPTIONS = OneNode.PATIENT.withKeyspace("DEFAULT");
   private static final CommitFaults FAULTS = new CommitFaults();
 
   @TempDir static Path directory;
   private static FlakyProxy proxy;
-  private static ClientCluster cluster;
+  private static OneNode cluster;
   private static Gateway gateway;
   private static Rutile db;
   private static Rutile remote;
@@ -82,10 +83,10 @@ class OutcomeTest {
   static void start() throws IOException {
     String address = "127.0.0.1:" + FreePorts.next();
     proxy = new FlakyProxy(address, 0, FAULTS);
-    cluster = new ClientCluster(directory, proxy.storeSettings(), OPTIONS);
+    cluster = OneNode.start(directory, proxy.storeSettings());
     cluster.split(KEYSPACE + "m", false);
-    db = cluster.db;
-    List<String> pd = List.of(cluster.node.pd.clientUrl());
+    db = cluster.connect(OPTIONS);
+    List<String> pd = List.of(cluster.pd.clientUrl());
     gateway = Gateway.start(new Gateway.Config(new HostPort("127.0.0.1", 0), null, pd, null));
     remote = Rutile.connect("127.0.0.1:" + gateway.port(), OPTIONS);
   }
@@ -100,6 +101,7 @@ class OutcomeTest {
   static void stop() {
     remote.close();
     gateway.close();
+    db.close();
     cluster.close();
     proxy.close();
   }
@@ -250,7 +252,7 @@ class OutcomeTest {
   @ValueSource(booleans = {true, false})
   void belowTheSafePointOnlyACommitRecordCounts(boolean delivered) {
     String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, delivered);
-    cluster.pd.updateGcSafePoint(CommitFaults.startTs(FAULTS.struck()) + 1).join();
+    cluster.pdClient().updateGcSafePoint(CommitFaults.startTs(FAULTS.struck()) + 1).join();
 
     if (delivered) {
       assertThat(db.outcome(token)).isPresent();
@@ -262,10 +264,10 @@ class OutcomeTest {
   @Test
   void aTokenIsRefusedElsewhereOrAltered() {
     String token = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
-    try (PdHttp pd = new PdHttp(cluster.node.pd.clientUrl(), null)) {
+    try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
       pd.post("/pd/api/v2/keyspaces", Map.of("name", "shop"));
     }
-    for (ClientOptions other : List.of(ClientCluster.PATIENT, OPTIONS.withKeyspace("shop"))) {
+    for (ClientOptions other : List.of(OneNode.PATIENT, OPTIONS.withKeyspace("shop"))) {
       try (Rutile elsewhere = cluster.connect(other)) {
         assertThatIllegalArgumentException()
             .isThrownBy(() -> elsewhere.outcome(token))

@@ -1,15 +1,16 @@
 package io.rutile.verify.client;
 
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.client.TransactionOptions.SERIALIZABLE;
-import static io.rutile.verify.client.ClientCluster.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ConflictException;
 import io.rutile.client.Range;
@@ -46,7 +47,7 @@ class SerializableTest {
   private static final Bytes VALUE = Bytes.of("value");
 
   @TempDir static Path directory;
-  private static ClientCluster cluster;
+  private static OneNode cluster;
   private static Rutile db;
   private static int prefixes;
 
@@ -54,8 +55,8 @@ class SerializableTest {
 
   @BeforeAll
   static void start() {
-    cluster = new ClientCluster(directory, Map.of(), ClientCluster.PATIENT);
-    db = cluster.db;
+    cluster = OneNode.start(directory, Map.of());
+    db = cluster.db();
     cluster.split("m", false);
   }
 

@@ -2,7 +2,7 @@ package io.rutile.verify.client;
 
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
-import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -10,6 +10,7 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.Bytes;
@@ -76,7 +77,7 @@ class TransactionsTest {
   private static final TransactionOptions LASTING = PESSIMISTIC.withLockTtl(PATIENCE);
 
   @TempDir static Path directory;
-  private static ClientCluster cluster;
+  private static OneNode cluster;
   private static Rutile db;
   private static int tests;
 
@@ -87,8 +88,8 @@ class TransactionsTest {
 
   @BeforeAll
   static void start() {
-    cluster = new ClientCluster(directory, Map.of(), ClientCluster.PATIENT);
-    db = cluster.db;
+    cluster = OneNode.start(directory, Map.of());
+    db = cluster.db();
     cluster.split("m", false);
   }
 
@@ -251,26 +252,26 @@ class TransactionsTest {
 
   @Test
   void aCommitFallsBackToTwoPhasesAfterAReadFarAheadOfTheTso(@TempDir Path own) {
-    try (ClientCluster skewed = new ClientCluster(own, Map.of(), ClientCluster.PATIENT)) {
+    try (OneNode skewed = OneNode.start(own, Map.of())) {
       skewed.split("m", false);
       readAhead(skewed, Duration.ofSeconds(50));
       for (List<Bytes> keys : List.of(List.of(left), List.of(left, right))) {
-        Transaction txn = skewed.db.begin();
+        Transaction txn = skewed.db().begin();
         keys.forEach(key -> txn.put(key, ONE));
         long commitTs = txn.commit();
 
         assertThat(commitTs).isLessThan(txn.startTimestamp() + TimeStamp.compose(40_000, 0));
-        assertThat(skewed.db.snapshot().getAll(keys)).hasSameSizeAs(keys);
+        assertThat(skewed.db().snapshot().getAll(keys)).hasSameSizeAs(keys);
       }
     }
   }
 
   /** Reads as a program does that takes its timestamps from a fast clock. */
-  private void readAhead(ClientCluster target, Duration lead) {
+  private void readAhead(OneNode target, Duration lead) {
     GetRequest.Builder get =
         GetRequest.newBuilder()
             .setKey(wire(left))
-            .setVersion(target.db.timestamp() + TimeStamp.compose(lead.toMillis(), 0));
+            .setVersion(target.db().timestamp() + TimeStamp.compose(lead.toMillis(), 0));
     assertThat(target.send(left, Rpc.GET, c -> get.setContext(c).build()).hasError()).isFalse();
   }
 
@@ -334,7 +335,7 @@ class TransactionsTest {
 
   @Test
   void theLocksOfAClosedClientExpire() {
-    try (Rutile other = cluster.connect(ClientCluster.PATIENT)) {
+    try (Rutile other = cluster.connect(OneNode.PATIENT)) {
       other.begin(PESSIMISTIC.withLockTtl(Duration.ofMillis(100))).getAll(List.of(left, right));
     }
 
@@ -475,7 +476,7 @@ class TransactionsTest {
   @ValueSource(booleans = {true, false})
   void manyCallersQueueOnOneKey(boolean adds) throws IOException {
     Recorder recorder = new Recorder();
-    try (Rutile client = cluster.connect(ClientCluster.PATIENT.withListener(recorder));
+    try (Rutile client = cluster.connect(OneNode.PATIENT.withListener(recorder));
         ExecutorService callers = Executors.newVirtualThreadPerTaskExecutor()) {
       Runnable call =
           adds
@@ -496,7 +497,7 @@ class TransactionsTest {
   }
 
   private static long lockRequests() throws IOException {
-    URI metrics = URI.create("http://" + cluster.node.store.statusAddress() + "/metrics");
+    URI metrics = URI.create("http://" + cluster.store.statusAddress() + "/metrics");
     try (InputStream in = metrics.toURL().openStream()) {
       return new String(in.readAllBytes(), UTF_8)
           .lines()
@@ -664,7 +665,7 @@ class TransactionsTest {
   void theListenerHearsOfRetriesAndCannotFailATransaction() {
     Recorder recorder = new Recorder();
     AtomicInteger attempts = new AtomicInteger();
-    try (Rutile client = cluster.connect(ClientCluster.PATIENT.withListener(recorder))) {
+    try (Rutile client = cluster.connect(OneNode.PATIENT.withListener(recorder))) {
       client.update(txn -> {
         txn.put(left, ONE);
         if (attempts.incrementAndGet() == 1) {
@@ -717,7 +718,7 @@ class TransactionsTest {
     first.put(left, ONE);
     long commitTs = first.commit();
     db.update(txn -> txn.put(left, TWO));
-    cluster.pd.updateGcSafePoint(collected + 1).join();
+    cluster.pdClient().updateGcSafePoint(collected + 1).join();
 
     assertThat(db.snapshot(commitTs).get(left)).contains(ONE);
     assertThat(db.snapshot(commitTs - 1).get(left)).isEmpty();
@@ -748,7 +749,7 @@ class TransactionsTest {
 
   @Test
   void aClosedClientRefusesRequests() {
-    Rutile closed = cluster.connect(ClientCluster.PATIENT);
+    Rutile closed = cluster.connect(OneNode.PATIENT);
     closed.raw().get(left);
     closed.close();
     closed.close();

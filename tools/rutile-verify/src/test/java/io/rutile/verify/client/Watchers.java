@@ -1,6 +1,6 @@
 package io.rutile.verify.client;
 
-import static io.rutile.verify.client.ClientCluster.PATIENCE;
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 

@@ -2,12 +2,12 @@ package io.rutile.verify.compatibility;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Scan;
 import io.rutile.verify.compatibility.ReleaseData.Round;
-import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.nio.ByteBuffer;

@@ -9,6 +9,7 @@ import io.grpc.stub.StreamObserver;
 import io.rutile.base.codec.ByteReader;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.proto.coprocessor.KeyRange;
 import io.rutile.proto.coprocessor.Request;

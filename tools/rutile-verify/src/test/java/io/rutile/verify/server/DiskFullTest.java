@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.grpc.stub.StreamObserver;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.proto.importsstpb.ImportSSTGrpc;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.importsstpb.WriteRequest;

@@ -13,6 +13,7 @@ import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageOpener;
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;

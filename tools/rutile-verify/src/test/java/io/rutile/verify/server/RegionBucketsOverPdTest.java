@@ -3,6 +3,7 @@ package io.rutile.verify.server;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.proto.coprocessor.KeyRange;

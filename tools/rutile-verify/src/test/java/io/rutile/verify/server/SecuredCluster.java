@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 import io.grpc.Channel;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.cli.pdctl.PdCtlCommand;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.meta.MemberIds;
 import io.rutile.pd.PdServer;
 import io.rutile.pd.PdServerConfig;

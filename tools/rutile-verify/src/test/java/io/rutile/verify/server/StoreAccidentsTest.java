@@ -6,6 +6,7 @@ import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.MetricRegistry;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.RawKv;
 import io.rutile.client.Rutile;

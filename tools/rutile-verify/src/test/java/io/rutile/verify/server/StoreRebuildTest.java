@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.file.Directories;
 import io.rutile.base.testing.FreePorts;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.PdClient;
 import io.rutile.pd.PdServer;

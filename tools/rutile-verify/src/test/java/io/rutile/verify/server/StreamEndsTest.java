@@ -11,6 +11,7 @@ import com.google.protobuf.ByteString;
 import com.google.protobuf.Descriptors.MethodDescriptor;
 import com.google.protobuf.DynamicMessage;
 import io.grpc.Status;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.proto.etcdserverpb.KVGrpc;
 import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.WatchCreateRequest;

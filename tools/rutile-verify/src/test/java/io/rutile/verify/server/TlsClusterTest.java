@@ -9,6 +9,7 @@ import io.grpc.StatusRuntimeException;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.pd.GrpcPdClient;
 import io.rutile.client.pd.RegionInfo;
 import io.rutile.meta.MemberIds;

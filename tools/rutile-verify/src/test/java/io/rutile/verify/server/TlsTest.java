@@ -10,6 +10,7 @@ import io.grpc.StatusRuntimeException;
 import io.netty.handler.ssl.JdkSslContext;
 import io.rutile.base.tls.TlsFiles;
 import io.rutile.cli.pdctl.PdCtlCommand;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.PermissionDeniedException;

@@ -3,10 +3,10 @@ package io.rutile.verify.swarm;
 import static io.rutile.verify.workload.Connections.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
 import io.rutile.rpc.channel.ChannelOptions;
-import io.rutile.verify.server.OneNode;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.time.Duration;
