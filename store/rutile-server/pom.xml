@@ -77,11 +77,6 @@
       <artifactId>jackson-databind</artifactId>
     </dependency>
     <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-base</artifactId>
       <type>test-jar</type>

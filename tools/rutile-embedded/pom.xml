@@ -39,11 +39,6 @@
       <optional>true</optional>
     </dependency>
     <dependency>
-      <groupId>org.awaitility</groupId>
-      <artifactId>awaitility</artifactId>
-      <scope>test</scope>
-    </dependency>
-    <dependency>
       <groupId>org.tikv</groupId>
       <artifactId>tikv-client-java</artifactId>
       <version>${tikvclient.version}</version>
