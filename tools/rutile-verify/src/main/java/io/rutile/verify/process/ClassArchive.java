@@ -33,8 +33,11 @@ final class ClassArchive {
             distribution.resolveSibling("classes.lock"),
             StandardOpenOption.CREATE,
             StandardOpenOption.WRITE)) {
-      channel.lock(); // until the channel is closed
       if (isOlder(archive, distribution.resolve("lib"))) {
+        // The lock lasts until the channel is closed.
+        if (channel.tryLock() == null) {
+          return ""; // Another JVM is writing it, which takes longer than a start without it.
+        }
         make(archive);
       }
     } catch (IOException e) {

@@ -1,40 +1,36 @@
 package io.rutile.verify.process;
 
-import io.rutile.base.testing.FreePorts;
 import java.io.IOException;
 import java.io.UncheckedIOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
-import java.util.Objects;
+import java.util.Optional;
+import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.TimeUnit;
 import java.util.concurrent.locks.LockSupport;
 import java.util.function.BooleanSupplier;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
-import org.jspecify.annotations.Nullable;
+import java.util.stream.Stream;
 
 /**
- * One {@code pd-server} or several, and {@code tikv-server} processes, with a proxy before each, so
- * that a test can kill, pause and cut off any of them. Ports and data outlive a kill. Used by one
- * test thread.
+ * PD members and stores as processes, which a test can kill, pause and cut off. Owned by: the test
+ * thread.
  *
- * <p>Elections are ten times as fast as in production, so that a test sees many of them: an
- * election timeout is {@link #ELECTION_MILLIS}, a lease a little shorter.
+ * <p>By default, each server is behind a proxy, and elections are ten times as fast as in
+ * production: the election timeout is {@link #ELECTION_MILLIS}, and a lease is a little shorter.
  */
 public final class ClusterProcesses implements AutoCloseable {
-  /** The least time without a leader's word after which a peer stands for election. */
   public static final long ELECTION_MILLIS = 1_000;
 
   private static final Duration START_MAX = Duration.ofMinutes(5);
   private static final String PD = "pd";
   private static final Pattern NAME = Pattern.compile("\"name\"\\s*:\\s*\"([^\"]+)\"");
-  private static final Map<String, String> ENVIRONMENT =
-      Map.of("RUTILE_HEAP", "256m", "RUTILE_JAVA_OPTS", "-XX:+UseSerialGC");
+  private static final ServerJvm JVM =
+      new ServerJvm("256m", "-XX:+UseSerialGC" + RutileProcess.compiler());
   private static final String CONFIG =
       """
       [storage]
@@ -47,65 +43,28 @@ public final class ClusterProcesses implements AutoCloseable {
       pd-store-heartbeat-tick-interval = "1s"
       """;
 
-  /**
-   * One server: what it listens on, and the proxy that others see. PD has no status port: there it
-   * is that for other members.
-   */
-  private static final class Server {
-    final String name;
-    final int port = FreePorts.next();
-    final int statusPort = FreePorts.next();
-    final int proxyPort = FreePorts.next();
-
-    /** Launched when all names and ports are known; null when it could not be. */
-    private @Nullable RutileProcess process;
-
-    Server(String name) {
-      this.name = name;
-    }
-
-    void launched(RutileProcess started) {
-      process = started;
-    }
-
-    RutileProcess process() {
-      return Objects.requireNonNull(process, () -> name + " was never started");
-    }
-
-    void close() {
-      if (process != null) {
-        process.close();
-      }
-    }
-  }
-
   private final Path directory;
+  private final ServerJvm jvm;
+  private final boolean proxied;
   private final Loopback http = new Loopback();
   private final Links links = new Links();
-  private final List<ChaosProxy> proxies = new ArrayList<>();
-  private final List<Server> stores = new ArrayList<>();
-  private final List<Server> pds = new ArrayList<>();
+  private final List<ServerProcess> stores = new CopyOnWriteArrayList<>();
+  private final List<ServerProcess> pds = new ArrayList<>();
 
-  /** The launcher of another release; null for this build. */
-  private @Nullable Path release;
+  /** The launcher of another release; empty for this build. */
+  private Optional<Path> release = Optional.empty();
 
-  private ClusterProcesses(Path directory, String storeConfig) {
+  private ClusterProcesses(
+      Path directory, String storeConfig, String pdConfig, ServerJvm jvm, boolean proxied) {
     this.directory = directory;
+    this.jvm = jvm;
+    this.proxied = proxied;
     try {
       Files.createDirectories(directory);
       Files.writeString(directory.resolve("tikv.toml"), storeConfig);
+      Files.writeString(directory.resolve("pd.toml"), pdConfig);
     } catch (IOException e) {
       throw new UncheckedIOException(e);
-    }
-  }
-
-  private void launchPds(int members) {
-    for (int i = 0; i < members; i++) {
-      pds.add(new Server(i == 0 ? PD : PD + "-" + i));
-    }
-    for (Server member : pds) {
-      member.launched(launchPd(member));
-      proxy(member);
     }
   }
 
@@ -126,35 +85,51 @@ public final class ClusterProcesses implements AutoCloseable {
    *     configuration file
    */
   public static ClusterProcesses start(Path directory, int stores, int pds, String storeConfig) {
-    return launchAll(new ClusterProcesses(directory, CONFIG + storeConfig), stores, pds);
+    return new ClusterProcesses(directory, CONFIG + storeConfig, "", JVM, true).launch(stores, pds);
+  }
+
+  /** Starts PD members without stores or proxies. */
+  public static ClusterProcesses startPds(Path directory, int pds) {
+    return new ClusterProcesses(directory, "", "", JVM, false).launch(0, pds);
+  }
+
+  /** Starts three stores and one PD without proxies, and with exactly these configuration files. */
+  public static ClusterProcesses startDirect(
+      Path directory, String storeConfig, String pdConfig, ServerJvm jvm) {
+    return new ClusterProcesses(directory, storeConfig, pdConfig, jvm, false).launch(3, 1);
   }
 
   /** Starts three stores and one PD of another release, with production timers. */
   public static ClusterProcesses startRelease(Path directory, Path launcher) {
     ClusterProcesses cluster =
-        new ClusterProcesses(directory, "[storage]\nreserve-space = \"0MB\"\n");
-    cluster.release = launcher;
-    return launchAll(cluster, 3, 1);
+        new ClusterProcesses(directory, "[storage]\nreserve-space = \"0MB\"\n", "", JVM, true);
+    cluster.release = Optional.of(launcher);
+    return cluster.launch(3, 1);
   }
 
   /** Servers that start from now on run this build. */
   public void upgrade() {
-    release = null;
+    release = Optional.empty();
   }
 
-  private static ClusterProcesses launchAll(ClusterProcesses cluster, int stores, int pds) {
+  private ClusterProcesses launch(int storeCount, int pdCount) {
     try {
-      cluster.launchPds(pds);
-      cluster.await("PD serves", () -> cluster.answers(cluster.pdEndpoint(), "/pd/api/v1/leader"));
-      for (int i = 0; i < stores; i++) {
-        cluster.launchNext();
+      for (int i = 0; i < pdCount; i++) {
+        pds.add(create(i == 0 ? PD : PD + "-" + i, true));
       }
-      cluster.awaitServing();
+      for (int i = 0; i < pdCount; i++) {
+        restartPd(i);
+      }
+      await("PD serves", () -> answers(pdEndpoint(), "/pd/api/v1/leader"));
+      for (int i = 0; i < storeCount; i++) {
+        launchNext();
+      }
+      awaitServing();
     } catch (RuntimeException e) {
-      cluster.close();
+      close();
       throw e;
     }
-    return cluster;
+    return this;
   }
 
   /** Starts one more store and waits until it serves. Returns its index. */
@@ -165,101 +140,52 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   private void launchNext() {
-    Server store = new Server("store-" + stores.size());
-    store.launched(launchStore(store));
-    stores.add(store);
-    proxy(store);
+    stores.add(create("store-" + stores.size(), false));
+    restart(stores.size() - 1);
   }
 
-  private void proxy(Server server) {
-    proxies.add(
-        new ChaosProxy(server.proxyPort, server.name, server.port, links, this::ownerOfPort));
-  }
-
-  private String ownerOfPort(int port) {
-    Map<String, Long> pids = new HashMap<>();
-    List.copyOf(stores).forEach(store -> pids.put(store.name, store.process().pid()));
-    return SocketOwners.ownerOf(port, pids);
-  }
-
-  private RutileProcess launchPd(Server server, String... flags) {
-    List<String> founders = new ArrayList<>();
-    for (Server member : pds) {
-      founders.add(member.name + "=http://127.0.0.1:" + member.statusPort);
+  private ServerProcess create(String name, boolean isPd) {
+    ServerProcess server =
+        new ServerProcess(
+            name, isPd, directory.resolve(name), directory.resolve(name + ".out"), jvm);
+    if (proxied) {
+      server.addProxy(links, port -> ServerProcess.ownerOf(port, stores));
     }
-    List<String> arguments =
-        new ArrayList<>(
-            List.of(
-                "pd-server",
-                "--name",
-                server.name,
-                "--data-dir",
-                directory.resolve(server.name).toString(),
-                "--client-urls",
-                "http://127.0.0.1:" + server.port,
-                "--advertise-client-urls",
-                "http://127.0.0.1:" + server.proxyPort,
-                "--peer-urls",
-                "http://127.0.0.1:" + server.statusPort,
-                "--initial-cluster",
-                String.join(",", founders),
-                "--log-file",
-                directory.resolve(server.name + ".log").toString()));
+    return server;
+  }
+
+  private void restart(ServerProcess server, List<String> command, String... flags) {
+    List<String> arguments = new ArrayList<>(command);
+    arguments.add("--log-file=" + directory.resolve(server.name + ".log"));
     arguments.addAll(List.of(flags));
-    return launch(server, arguments);
-  }
-
-  private RutileProcess launchStore(Server server) {
-    return launch(
-        server,
-        List.of(
-            "tikv-server",
-            "--config",
-            directory.resolve("tikv.toml").toString(),
-            "--pd",
-            String.join(",", pdEndpoints()),
-            "--addr",
-            "127.0.0.1:" + server.port,
-            "--advertise-addr",
-            "127.0.0.1:" + server.proxyPort,
-            "--status-addr",
-            "127.0.0.1:" + server.statusPort,
-            "--data-dir",
-            directory.resolve(server.name).toString(),
-            "--log-file",
-            directory.resolve(server.name + ".log").toString()));
-  }
-
-  private RutileProcess launch(Server server, List<String> arguments) {
-    Path output = directory.resolve(server.name + ".out");
-    return release == null
-        ? RutileProcess.start(output, arguments, ENVIRONMENT)
-        : RutileProcess.launch(release, output, arguments, ENVIRONMENT);
+    server.kill();
+    server.launcher = release;
+    server.start(arguments);
   }
 
   // What a test does to it.
 
   public void kill(int store) {
-    stores.get(store).process().kill();
+    stores.get(store).kill();
   }
 
   /** Ends a store in good order (SIGTERM). */
   public void stop(int store) {
-    stores.get(store).process().stop();
+    stores.get(store).stop();
   }
 
   /** Starts a store that ended, on the same data and ports; does not wait. */
   public void restart(int store) {
-    Server server = stores.get(store);
-    server.launched(launchStore(server));
+    ServerProcess server = stores.get(store);
+    restart(server, server.storeCommand(directory.resolve("tikv.toml"), pdEndpoints()));
   }
 
   public void pause(int store) {
-    stores.get(store).process().pause();
+    stores.get(store).setPaused(true);
   }
 
   public void resume(int store) {
-    stores.get(store).process().resume();
+    stores.get(store).setPaused(false);
   }
 
   public void killPd() {
@@ -271,15 +197,16 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   public void killPd(int member) {
-    pds.get(member).process().kill();
+    pds.get(member).kill();
   }
 
   /**
    * @param flags besides the usual ones
    */
   public void restartPd(int member, String... flags) {
-    Server server = pds.get(member);
-    server.launched(launchPd(server, flags));
+    ServerProcess server = pds.get(member);
+    Path config = directory.resolve("pd.toml");
+    restart(server, server.pdCommand(config, pds, port -> "http://127.0.0.1:" + port), flags);
   }
 
   public void link(int from, int to, Links.State state) {
@@ -297,12 +224,21 @@ public final class ClusterProcesses implements AutoCloseable {
 
   // What a test sees of it.
 
+  public ServerProcess pd(int member) {
+    return pds.get(member);
+  }
+
+  /** The PD members, and then the stores. */
+  public List<ServerProcess> servers() {
+    return Stream.concat(pds.stream(), stores.stream()).toList();
+  }
+
   public int size() {
     return stores.size();
   }
 
   public boolean alive(int store) {
-    return stores.get(store).process().alive();
+    return stores.get(store).isAlive();
   }
 
   /** A PD member's data directory. Its log and its output lie beside it, as .log and .out. */
@@ -316,7 +252,7 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   public List<String> pdEndpoints() {
-    return pds.stream().map(member -> "127.0.0.1:" + member.proxyPort).toList();
+    return pds.stream().map(ServerProcess::address).toList();
   }
 
   /** The index of the PD member that leads, as another tells that lives. */
@@ -325,11 +261,11 @@ public final class ClusterProcesses implements AutoCloseable {
     await(
         "PD has a leader",
         () -> {
-          for (Server member : pds) {
+          for (ServerProcess member : pds) {
             Matcher name = NAME.matcher(page(member, "/pd/api/v1/leader"));
             if (name.find()) {
               found[0] = pds.stream().map(each -> each.name).toList().indexOf(name.group(1));
-              return pds.get(found[0]).process().alive();
+              return pds.get(found[0]).isAlive();
             }
           }
           return false;
@@ -337,9 +273,9 @@ public final class ClusterProcesses implements AutoCloseable {
     return found[0];
   }
 
-  private String page(Server member, String path) {
+  private String page(ServerProcess member, String path) {
     try {
-      return http.fetch("GET", "127.0.0.1:" + member.port, path).body();
+      return http.fetch("GET", member.httpAddress(), path).body();
     } catch (IOException e) {
       return "";
     }
@@ -347,11 +283,11 @@ public final class ClusterProcesses implements AutoCloseable {
 
   /** The address under which others know a store. */
   public String address(int store) {
-    return "127.0.0.1:" + stores.get(store).proxyPort;
+    return stores.get(store).address();
   }
 
   public String statusAddress(int store) {
-    return "127.0.0.1:" + stores.get(store).statusPort;
+    return stores.get(store).httpAddress();
   }
 
   /** Of PD's first member. */
@@ -362,7 +298,7 @@ public final class ClusterProcesses implements AutoCloseable {
   /** A store's own page about a region, on one line; why there is none otherwise. */
   public String regionPage(int store, long regionId) {
     try {
-      return http.fetch("GET", "127.0.0.1:" + stores.get(store).statusPort, "/region/" + regionId)
+      return http.fetch("GET", stores.get(store).httpAddress(), "/region/" + regionId)
           .body()
           .replaceAll("\\s+", " ");
     } catch (IOException e) {
@@ -373,7 +309,7 @@ public final class ClusterProcesses implements AutoCloseable {
   /** The answer of a store's status port; empty if there is none. */
   public String statusPage(int store, String method, String path) {
     try {
-      return http.fetch(method, "127.0.0.1:" + stores.get(store).statusPort, path).body();
+      return http.fetch(method, stores.get(store).httpAddress(), path).body();
     } catch (IOException e) {
       return "";
     }
@@ -408,14 +344,14 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   private void awaitServing(int index) {
-    Server store = stores.get(index);
+    ServerProcess store = stores.get(index);
     await(
         store.name + " serves",
         () -> {
-          if (!store.process().alive()) {
-            throw new IllegalStateException(store.name + " ended:\n" + store.process().output());
+          if (!store.isAlive()) {
+            throw new IllegalStateException(store + " has exited; see its log in " + directory);
           }
-          return StoreProbe.isServing(http, "127.0.0.1:" + store.statusPort);
+          return StoreProbe.isServing(http, store.httpAddress());
         });
   }
 
@@ -437,7 +373,8 @@ public final class ClusterProcesses implements AutoCloseable {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("in vain: " + what + "; logs in " + directory);
+        throw new IllegalStateException(
+            "timed out waiting until: " + what + "; logs in " + directory);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }
@@ -445,9 +382,8 @@ public final class ClusterProcesses implements AutoCloseable {
 
   @Override
   public void close() {
-    stores.forEach(Server::close);
-    pds.forEach(Server::close);
-    proxies.forEach(ChaosProxy::close);
+    stores.forEach(ServerProcess::close);
+    pds.forEach(ServerProcess::close);
     http.close();
   }
 }

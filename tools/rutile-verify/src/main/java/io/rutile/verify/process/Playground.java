@@ -117,7 +117,8 @@ public final class Playground implements AutoCloseable {
         throw new IllegalStateException("playground ended:\n" + process.output());
       }
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("in vain: " + what + "\n" + process.output());
+        throw new IllegalStateException(
+            "timed out waiting until: " + what + "\n" + process.output());
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

@@ -16,8 +16,7 @@ import java.util.stream.Collectors;
  * One {@code rutile} command that runs as a process of its own, its output in a file. Used by one
  * test thread.
  *
- * <p>The distribution that {@code ./mvnw package} assembles is what runs, by the script that users
- * run.
+ * <p>It runs the {@link Distribution} through the launcher, as users do.
  */
 public final class RutileProcess implements AutoCloseable {
   static final String JAVA_OPTIONS = "RUTILE_JAVA_OPTS";
@@ -32,20 +31,16 @@ public final class RutileProcess implements AutoCloseable {
     this.log = log;
   }
 
-  /**
-   * Starts {@code rutile} with {@code arguments}; its output is appended to {@code log}.
-   *
-   * @throws UncheckedIOException when the distribution is not built
-   */
+  /** Starts {@code rutile} with {@code arguments}; its output is appended to {@code log}. */
   public static RutileProcess start(Path log, List<String> arguments) {
-    return start(log, arguments, Map.of());
+    return start(log, arguments, Map.of(JAVA_OPTIONS, compiler()));
   }
 
-  /** As above, with variables of the environment besides those of this process. */
+  /** As above, with more environment variables, and with the compilers that they choose. */
   public static RutileProcess start(
       Path log, List<String> arguments, Map<String, String> environment) {
     Map<String, String> all = new HashMap<>(environment);
-    all.merge(JAVA_OPTIONS, ClassArchive.options(distribution()) + compiler(), RutileProcess::join);
+    all.merge(JAVA_OPTIONS, ClassArchive.options(Distribution.home()), RutileProcess::join);
     return launch(log, arguments, all);
   }
 
@@ -76,7 +71,7 @@ public final class RutileProcess implements AutoCloseable {
    * A server compiles its code as the test's JVM does. In CI's brief nightly run it lives for
    * seconds, in which C2 would take much of its CPU.
    */
-  private static String compiler() {
+  static String compiler() {
     if (Long.getLong("rutile.night.seconds", 1) == 0) {
       return " -XX:TieredStopAtLevel=1";
     }
@@ -92,19 +87,7 @@ public final class RutileProcess implements AutoCloseable {
 
   /** The launcher of the assembled distribution. */
   static Path launcher() {
-    return distribution().resolve("bin/rutile");
-  }
-
-  /** The assembled distribution, found from the directory of whichever module runs the test. */
-  private static Path distribution() {
-    Path directory = Path.of("").toAbsolutePath();
-    while (directory != null && !Files.exists(directory.resolve("mvnw"))) {
-      directory = directory.getParent();
-    }
-    if (directory == null) {
-      throw new IllegalStateException("not within a checkout: " + Path.of("").toAbsolutePath());
-    }
-    return directory.resolve("tools/rutile-cli/target/rutile");
+    return Distribution.home().resolve("bin/rutile");
   }
 
   public long pid() {

@@ -1,7 +1,7 @@
 package io.rutile.verify.soak;
 
 import io.rutile.verify.process.Loopback;
-import io.rutile.verify.soak.SoakCluster.Server;
+import io.rutile.verify.process.ServerProcess;
 import java.io.File;
 import java.io.IOException;
 import java.nio.file.Files;
@@ -14,7 +14,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /** Measures one server from outside, on Linux. */
-record ServerProbe(Server server, Loopback http, Samples samples) {
+record ServerProbe(ServerProcess server, Loopback http, Samples samples) {
   static final String CPU = "CPU ms";
   static final String DISK = "disk MiB";
   private static final String HEAP = "live heap MiB";
@@ -39,10 +39,9 @@ record ServerProbe(Server server, Loopback http, Samples samples) {
   private static final double MIB = 1 << 20;
 
   void sample() throws IOException {
-    long pid = server.process().pid();
-    String status = Files.readString(Path.of("/proc/" + pid + "/status"));
+    long pid = server.pid().orElseThrow();
     add(CPU, cpuMillis(ProcessHandle.of(pid).orElseThrow()));
-    add(NATIVE, (sum(status, "RssAnon:") * 1024 - SoakCluster.HEAP_BYTES) / MIB);
+    add(NATIVE, nativeBytes(pid) / MIB);
     add(DISK, size(server.data().toFile()) / MIB);
     try (var files = Files.list(Path.of("/proc/" + pid + "/fd"))) {
       add(FILES, (double) files.count());
@@ -54,8 +53,8 @@ record ServerProbe(Server server, Loopback http, Samples samples) {
    * drift.
    */
   void inspect(Path directory) throws IOException, InterruptedException {
-    String name = "%s-%05d".formatted(server.name(), samples.elapsed().toSeconds());
-    String metrics = http.get(server.statusAddress(), "/metrics");
+    String name = "%s-%05d".formatted(server.name, samples.elapsed().toSeconds());
+    String metrics = http.get(server.httpAddress(), "/metrics");
     Files.writeString(directory.resolve(name + ".metrics"), metrics);
     for (var cycle : CYCLES.entrySet()) {
       add(cycle.getKey(), sum(metrics, cycle.getValue()));
@@ -64,7 +63,7 @@ record ServerProbe(Server server, Loopback http, Samples samples) {
     Process jcmd =
         new ProcessBuilder(
                 Path.of(System.getProperty("java.home"), "bin", "jcmd").toString(),
-                Long.toString(server.process().pid()),
+                Long.toString(server.pid().orElseThrow()),
                 "GC.class_histogram\nVM.native_memory")
             .redirectErrorStream(true)
             .redirectOutput(memory.toFile())
@@ -76,12 +75,25 @@ record ServerProbe(Server server, Loopback http, Samples samples) {
     add(HEAP, sum(Files.readString(memory), "Total +\\d+") / MIB);
   }
 
+  /**
+   * Resident anonymous memory outside the heap. The JVM maps a small heap below 4 GiB, and all else
+   * above.
+   */
+  private static double nativeBytes(long pid) throws IOException {
+    String mappings = Files.readString(Path.of("/proc/" + pid + "/smaps"));
+    Matcher above = Pattern.compile("(?m)^\\p{XDigit}{9,}-").matcher(mappings);
+    if (!above.find() || above.start() == 0) {
+      throw new IllegalStateException("process " + pid + " has no heap below 4 GiB");
+    }
+    return sum(mappings.substring(above.start()), "Anonymous:") * 1024;
+  }
+
   static double cpuMillis(ProcessHandle process) {
     return (double) process.info().totalCpuDuration().orElseThrow().toMillis();
   }
 
   private void add(String measure, double value) throws IOException {
-    samples.add(server.name(), measure, value);
+    samples.add(server.name, measure, value);
   }
 
   /** Adds up the numbers that follow a pattern at the start of a line. */

@@ -6,8 +6,10 @@ import static org.awaitility.Awaitility.await;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.pd.PdException;
 import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.verify.process.ClusterProcesses;
 import io.rutile.verify.process.Loopback;
-import io.rutile.verify.soak.SoakCluster.Server;
+import io.rutile.verify.process.ServerJvm;
+import io.rutile.verify.process.ServerProcess;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -26,7 +28,7 @@ import org.junit.jupiter.api.Timeout;
  * use over 20% more of any resource than in the second. Samples and logs stay in {@code
  * target/soak-*}.
  *
- * <p>The name does not end in "Test", so only {@code -Dtest=Soak} selects it.
+ * <p>The name does not end in "Test", so only {@code bin/test Soak} selects it.
  */
 class Soak {
   private static final Duration DURATION =
@@ -41,6 +43,44 @@ class Soak {
    */
   private static final double MAX_PD_DISK_MIB = 16;
 
+  private static final ServerJvm JVM =
+      ServerJvm.shipped("256m").with("-XX:NativeMemoryTracking=summary");
+
+  // Sizes and timers are so small that all background work cycles within minutes.
+  private static final String PD_CONFIG =
+      """
+      gc.retention = "1m"
+      schedule.split-merge-interval = "30s"
+      schedule.max-merge-region-size = 1
+      """;
+
+  private static final String STORE_CONFIG =
+      """
+      storage.api-version = 2
+      storage.enable-ttl = true
+      storage.ttl-check-poll-interval = "1m"
+      storage.reserve-space = "0MB"
+      storage.block-cache.capacity = "8MB"
+      coprocessor.region-split-size = "2MB"
+      gc.auto-compaction.redundant-rows-threshold = 2000
+      gc.auto-compaction.redundant-bytes-threshold = "512KB"
+      raft-engine.target-file-size = "1MB"
+      raft-engine.purge-threshold = "16MB"
+      raftstore.capacity = "10GB"
+      raftstore.pd-heartbeat-tick-interval = "10s"
+      raftstore.split-region-check-tick-interval = "5s"
+      raftstore.scrub-interval = "10m"
+      rocksdb.max-total-wal-size = "8MB"
+      rocksdb.defaultcf.write-buffer-size = "2MB"
+      rocksdb.defaultcf.target-file-size-base = "1MB"
+      rocksdb.defaultcf.max-bytes-for-level-base = "8MB"
+      rocksdb.writecf.write-buffer-size = "1MB"
+      rocksdb.writecf.target-file-size-base = "512KB"
+      rocksdb.writecf.max-bytes-for-level-base = "2MB"
+      rocksdb.lockcf.write-buffer-size = "1MB"
+      rocksdb.raftcf.write-buffer-size = "1MB"
+      """;
+
   private static final String DRIVER = "driver";
   private static final String OPERATIONS = "operations";
   private static final String REGIONS = "regions";
@@ -52,8 +92,8 @@ class Soak {
   void resourceUseDoesNotGrow() throws Exception {
     Path directory = Files.createTempDirectory(Path.of("target").toAbsolutePath(), "soak-");
     System.out.println("soak: samples and logs are in " + directory);
-    try (SoakCluster cluster = new SoakCluster(directory)) {
-      cluster.start();
+    try (ClusterProcesses cluster =
+        ClusterProcesses.startDirect(directory, STORE_CONFIG, PD_CONFIG, JVM)) {
       try (Connections connections = connect(cluster);
           SteadyLoad load = new SteadyLoad(connections)) {
         load.start();
@@ -68,16 +108,13 @@ class Soak {
     verdict.assertAll();
   }
 
-  private static Connections connect(SoakCluster cluster) {
+  private static Connections connect(ClusterProcesses cluster) {
     try (Loopback http = new Loopback()) {
-      for (Server store : cluster.servers().stream().skip(1).toList()) {
+      for (ServerProcess store : cluster.servers().stream().skip(1).toList()) {
         await()
             .atMost(Duration.ofMinutes(5))
-            .failFast(cluster::checkAlive)
             .ignoreExceptions()
-            .untilAsserted(() ->
-                assertThat(http.fetch("GET", store.statusAddress(), "/ready").statusCode())
-                    .isEqualTo(200));
+            .until(() -> http.fetch("GET", store.httpAddress(), "/ready").statusCode() == 200);
       }
     }
     return new Connections(
@@ -87,21 +124,21 @@ class Soak {
   }
 
   private static Samples watch(
-      Path directory, SoakCluster cluster, Connections connections, SteadyLoad load)
+      Path directory, ClusterProcesses cluster, Connections connections, SteadyLoad load)
       throws IOException, InterruptedException {
     Samples samples = new Samples(directory.resolve("samples.tsv"), DURATION);
     Path details = Files.createDirectory(directory.resolve("details"));
     long inspected = 0;
     try (Loopback http = new Loopback()) {
       while (samples.elapsed().compareTo(DURATION) < 0) {
-        cluster.checkAlive();
+        assertThat(cluster.servers()).as("logs in %s", directory).allMatch(ServerProcess::isAlive);
         load.check();
         long due = samples.elapsed().dividedBy(INSPECTION_INTERVAL);
         samples.add(DRIVER, OPERATIONS, (double) load.operations());
         samples.add(DRIVER, ServerProbe.CPU, ServerProbe.cpuMillis(ProcessHandle.current()));
         try {
           samples.add("pd", REGIONS, connections.regions().size());
-          for (Server server : cluster.servers()) {
+          for (ServerProcess server : cluster.servers()) {
             ServerProbe probe = new ServerProbe(server, http, samples);
             probe.sample();
             if (due > inspected) {
@@ -118,7 +155,7 @@ class Soak {
     return samples;
   }
 
-  private void judge(Samples samples, List<Server> servers) {
+  private void judge(Samples samples, List<ServerProcess> servers) {
     IntToDoubleFunction rate = quarter -> samples.rate(DRIVER, OPERATIONS, quarter);
     verdict
         .assertThat(report("operations per second", rate))
@@ -131,8 +168,8 @@ class Soak {
             quarter ->
                 samples.rate(DRIVER, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
     limit(REGIONS, quarter -> samples.mean("pd", REGIONS, quarter));
-    for (Server server : servers) {
-      String name = server.name();
+    for (ServerProcess server : servers) {
+      String name = server.name;
       limit(
           name + " CPU ms per operation",
           quarter -> samples.rate(name, ServerProbe.CPU, quarter) / rate.applyAsDouble(quarter));
@@ -140,7 +177,7 @@ class Soak {
         limit(name + " " + gauge, quarter -> samples.mean(name, gauge, quarter));
       }
     }
-    List<String> stores = servers.stream().skip(1).map(Server::name).toList();
+    List<String> stores = servers.stream().skip(1).map(server -> server.name).toList();
     for (String store : stores) {
       limit(
           store + " " + ServerProbe.DISK,

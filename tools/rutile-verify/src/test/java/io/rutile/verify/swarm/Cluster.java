@@ -4,20 +4,17 @@ import static org.assertj.core.api.Assertions.assertThat;
 
 import io.grpc.Channel;
 import io.rutile.rpc.channel.ChannelPool;
-import io.rutile.verify.process.ChaosProxy;
 import io.rutile.verify.process.Links;
-import io.rutile.verify.process.SocketOwners;
+import io.rutile.verify.process.ServerJvm;
+import io.rutile.verify.process.ServerProcess;
 import io.rutile.verify.workload.Connections;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.ArrayList;
-import java.util.HashMap;
 import java.util.List;
-import java.util.Map;
 import java.util.Optional;
 import java.util.concurrent.CopyOnWriteArrayList;
-import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
@@ -62,16 +59,15 @@ final class Cluster implements AutoCloseable {
         directory.resolve("pd.toml"),
         "schedule.max-merge-region-size = 0\nschedule.patrol-region-interval = \"100ms\"\n"
             + security.config("cacert-path"));
-    Map<String, String> variables = Setting.environment(plan.settings());
+    ServerJvm jvm = Setting.jvm(plan.settings());
     long joining = plan.events().filter(event -> event.kind().addsPd()).count();
     for (int i = 0; i < plan.pds() + joining; i++) {
-      pds.add(new Server(directory.resolve("pd-" + i), true, this::pdArguments, variables));
+      pds.add(new Server(directory.resolve("pd-" + i), true, this::pdArguments, jvm));
       pds.getLast().member = i < plan.pds();
     }
     long added = plan.events().filter(event -> event.kind() == Plan.Kind.SCALE_OUT).count();
     for (int i = 0; i < plan.stores() + added; i++) {
-      stores.add(
-          new Server(directory.resolve("store-" + i), false, this::storeArguments, variables));
+      stores.add(new Server(directory.resolve("store-" + i), false, this::storeArguments, jvm));
       stores.getLast().member = i < plan.stores();
     }
     for (Server server : all()) {
@@ -80,12 +76,9 @@ final class Cluster implements AutoCloseable {
               .previous()
               .filter(_ -> server.member && plan.has(Plan.Kind.UPGRADE))
               .or(environment::launcher);
-      server.proxies.add(
-          new ChaosProxy(server.advertisedPort, server.name, server.port, links, this::ownerOf));
+      server.addProxy(links, this::ownerOf);
       if (server.isPd) {
-        server.proxies.add(
-            new ChaosProxy(
-                server.advertisedPeerPort, server.name, server.secondPort, links, this::ownerOf));
+        server.addPeerProxy(links, this::ownerOf);
       }
       if (plan.events()
           .filter(event -> environment.substitute(event.kind()).needsLoopDisk())
@@ -99,44 +92,17 @@ final class Cluster implements AutoCloseable {
   }
 
   private List<String> pdArguments(Server server) {
-    List<Server> founders = pds.subList(0, plan.pds());
-    return List.of(
-        "pd-server",
-        "--name=" + server.name,
-        "--config=" + directory.resolve("pd.toml"),
-        "--data-dir=" + server.data(),
-        "--client-urls=" + security.url(server.port),
-        "--advertise-client-urls=" + security.url(server.advertisedPort),
-        "--peer-urls=" + security.url(server.secondPort),
-        "--advertise-peer-urls=" + security.url(server.advertisedPeerPort),
-        founders.contains(server)
-            ? founders.stream()
-                .map(pd -> pd.name + "=" + security.url(pd.advertisedPeerPort))
-                .collect(Collectors.joining(",", "--initial-cluster=", ""))
-            : founders.stream()
-                .map(pd -> security.url(pd.advertisedPort))
-                .collect(Collectors.joining(",", "--join=", "")));
+    return server.pdCommand(
+        directory.resolve("pd.toml"), pds.subList(0, plan.pds()), security::url);
   }
 
   private List<String> storeArguments(Server server) {
-    return List.of(
-        "tikv-server",
-        "--config=" + directory.resolve("tikv.toml"),
-        "--data-dir=" + server.data(),
-        "--pd=" + String.join(",", pdEndpoints()),
-        "--addr=127.0.0.1:" + server.port,
-        "--advertise-addr=" + server.address(),
-        "--status-addr=127.0.0.1:" + server.secondPort);
+    return server.storeCommand(directory.resolve("tikv.toml"), pdEndpoints());
   }
 
   /** Only partitions need this, and it costs tens of milliseconds for each connection. */
   private String ownerOf(int port) {
-    if (!plan.has(Plan.Kind.PARTITION)) {
-      return "";
-    }
-    Map<String, Long> pids = new HashMap<>();
-    all().forEach(server -> server.pid().ifPresent(pid -> pids.put(server.name, pid)));
-    return SocketOwners.ownerOf(port, pids);
+    return plan.has(Plan.Kind.PARTITION) ? ServerProcess.ownerOf(port, all()) : "";
   }
 
   List<String> pdEndpoints() {
@@ -190,7 +156,6 @@ final class Cluster implements AutoCloseable {
       } catch (IOException e) {
         failures.add(e);
       }
-      server.proxies.forEach(ChaosProxy::close);
     }
     assertThat(failures).as("failures to release loop disks").isEmpty();
   }

@@ -60,7 +60,7 @@ record Environment(
   }
 
   String replayCommand(long seed) {
-    return "./mvnw -Pnight -pl :rutile-verify -am verify -Dtest=SwarmTest -Drutile.seed="
+    return "bin/test SwarmTest -Drutile.seed="
         + seed
         + launcher.map(path -> " -Drutile.launcher=" + path).orElse("")
         + previous.map(path -> " -Drutile.previous=" + path).orElse("")

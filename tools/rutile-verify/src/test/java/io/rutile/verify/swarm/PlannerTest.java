@@ -30,6 +30,12 @@ class PlannerTest {
   }
 
   @Test
+  void mostSeedsRunTheJvmThatShips() {
+    assertThat(PLANS.stream().filter(plan -> plan.settings().contains(Setting.CHEAP_JVM)))
+        .hasSizeLessThan(PLANS.size() / 2);
+  }
+
+  @Test
   void everyRoundOverlapsTwoOrThreeFaults() {
     for (Plan plan : PLANS) {
       for (List<Plan.Step> round : plan.rounds()) {

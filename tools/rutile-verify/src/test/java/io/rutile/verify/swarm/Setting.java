@@ -1,7 +1,7 @@
 package io.rutile.verify.swarm;
 
+import io.rutile.verify.process.ServerJvm;
 import java.nio.file.Path;
-import java.util.Map;
 import java.util.Set;
 import java.util.stream.Collectors;
 
@@ -74,7 +74,9 @@ enum Setting {
   NO_EARLY_APPLY("raftstore.max-apply-unpersisted-log-limit = 0"),
   NO_COMMAND_BATCHING("raftstore.cmd-batch = false"),
   NO_HIBERNATION("raftstore.hibernate-regions = false"),
-  NO_PACING("storage.background-min-bytes-per-sec = \"0KB\"");
+  NO_PACING("storage.background-min-bytes-per-sec = \"0KB\""),
+  /** Serial GC and C1 in place of the launcher's options, which leaves more CPU for the load. */
+  CHEAP_JVM(35, "");
 
   /** Short timers, so that a minute sees what takes an hour in production. */
   private static final String ALWAYS =
@@ -118,12 +120,9 @@ enum Setting {
             .replace("MASTER_KEY", masterKey.toString());
   }
 
-  static Map<String, String> environment(Set<Setting> drawn) {
-    return Map.of(
-        "RUTILE_HEAP",
-        drawn.contains(SMALL_HEAP) ? "160m" : "384m",
-        "RUTILE_JAVA_OPTS",
-        "-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:ActiveProcessorCount="
-            + (drawn.contains(MANY_CORES) ? 32 : 2));
+  static ServerJvm jvm(Set<Setting> drawn) {
+    String heap = drawn.contains(SMALL_HEAP) ? "160m" : "384m";
+    return (drawn.contains(CHEAP_JVM) ? ServerJvm.cheap(heap) : ServerJvm.shipped(heap))
+        .with("-XX:ActiveProcessorCount=" + (drawn.contains(MANY_CORES) ? 32 : 2));
   }
 }

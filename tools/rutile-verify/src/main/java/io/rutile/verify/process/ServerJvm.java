@@ -1,0 +1,29 @@
+package io.rutile.verify.process;
+
+import java.util.Map;
+
+/**
+ * How the JVM of a server under test is configured.
+ *
+ * @param heap as {@code RUTILE_HEAP}
+ * @param options added to those of the launcher
+ */
+public record ServerJvm(String heap, String options) {
+  /** The launcher's own options: tuned G1 and both compilers. */
+  public static ServerJvm shipped(String heap) {
+    return new ServerJvm(heap, "");
+  }
+
+  /** Serial GC and C1, which take the least CPU in a server that lives for seconds. */
+  public static ServerJvm cheap(String heap) {
+    return new ServerJvm(heap, "-XX:+UseSerialGC -XX:TieredStopAtLevel=1");
+  }
+
+  public ServerJvm with(String more) {
+    return new ServerJvm(heap, options + " " + more);
+  }
+
+  Map<String, String> environment() {
+    return Map.of("RUTILE_HEAP", heap, RutileProcess.JAVA_OPTIONS, options);
+  }
+}

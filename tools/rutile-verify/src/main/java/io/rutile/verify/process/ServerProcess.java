@@ -1,0 +1,215 @@
+package io.rutile.verify.process;
+
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static java.util.stream.Collectors.joining;
+
+import io.rutile.base.testing.FreePorts;
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.function.IntFunction;
+
+/**
+ * A {@code tikv-server} or {@code pd-server} under test. Its ports and files outlive its processes.
+ * The test thread changes it; any thread may read it.
+ */
+public class ServerProcess {
+  public final String name;
+  public final boolean isPd;
+  public final int port = FreePorts.next();
+
+  /** A store's status port, or a PD member's peer port. */
+  public final int secondPort = FreePorts.next();
+
+  /** In front of {@link #port}, and then of a PD member's peer port. */
+  public final List<ChaosProxy> proxies = new ArrayList<>();
+
+  /** The launcher of another release; empty for this build. */
+  public Optional<Path> launcher = Optional.empty();
+
+  private final Path data;
+  private final Path output;
+  private final ServerJvm jvm;
+  private int advertisedPort = port;
+  private int advertisedPeerPort = secondPort;
+  private volatile Optional<RutileProcess> process = Optional.empty();
+  private long outputStart;
+  private long endedNanos;
+  private boolean closed;
+
+  /**
+   * @param output receives what its processes print, which includes the log unless a flag moves it
+   */
+  public ServerProcess(String name, boolean isPd, Path data, Path output, ServerJvm jvm) {
+    this.name = name;
+    this.isPd = isPd;
+    this.data = data;
+    this.output = output;
+    this.jvm = jvm;
+  }
+
+  /**
+   * Makes it advertise a proxy, so that {@code links} can cut it off. Call this before the start.
+   *
+   * @param ownerOf names the server that opened a connection from a port
+   */
+  public void addProxy(Links links, IntFunction<String> ownerOf) {
+    advertisedPort = FreePorts.next();
+    proxies.add(new ChaosProxy(advertisedPort, name, port, links, ownerOf));
+  }
+
+  /** The same for a PD member's peer port. */
+  public void addPeerProxy(Links links, IntFunction<String> ownerOf) {
+    advertisedPeerPort = FreePorts.next();
+    proxies.add(new ChaosProxy(advertisedPeerPort, name, secondPort, links, ownerOf));
+  }
+
+  /** The name of the server that opened a connection from {@code port}. */
+  public static String ownerOf(int port, List<? extends ServerProcess> servers) {
+    Map<String, Long> pids = new HashMap<>();
+    servers.forEach(server -> server.pid().ifPresent(pid -> pids.put(server.name, pid)));
+    return SocketOwners.ownerOf(port, pids);
+  }
+
+  /**
+   * The command of a PD member, which joins the founders unless it is one of them.
+   *
+   * @param url turns a port into a URL
+   */
+  public List<String> pdCommand(
+      Path config, List<? extends ServerProcess> founders, IntFunction<String> url) {
+    return List.of(
+        "pd-server",
+        "--name=" + name,
+        "--config=" + config,
+        "--data-dir=" + data,
+        "--client-urls=" + url.apply(port),
+        "--advertise-client-urls=" + url.apply(advertisedPort),
+        "--peer-urls=" + url.apply(secondPort),
+        "--advertise-peer-urls=" + url.apply(advertisedPeerPort),
+        founders.contains(this)
+            ? founders.stream()
+                .map((ServerProcess pd) -> pd.name + "=" + url.apply(pd.advertisedPeerPort))
+                .collect(joining(",", "--initial-cluster=", ""))
+            : founders.stream()
+                .map((ServerProcess pd) -> url.apply(pd.advertisedPort))
+                .collect(joining(",", "--join=", "")));
+  }
+
+  public List<String> storeCommand(Path config, List<String> pdEndpoints) {
+    return List.of(
+        "tikv-server",
+        "--config=" + config,
+        "--data-dir=" + data,
+        "--pd=" + String.join(",", pdEndpoints),
+        "--addr=127.0.0.1:" + port,
+        "--advertise-addr=" + address(),
+        "--status-addr=" + httpAddress());
+  }
+
+  /** Starts a process unless there is one, and does not wait for it. */
+  public synchronized void start(List<String> command) {
+    if (!isStarted() && !closed) {
+      outputStart = output.toFile().length();
+      process =
+          Optional.of(
+              launcher
+                  .map(other -> RutileProcess.launch(other, output, command, jvm.environment()))
+                  .orElseGet(() -> RutileProcess.start(output, command, jvm.environment())));
+    }
+  }
+
+  public Path data() {
+    return data;
+  }
+
+  /** The address under which others know it. */
+  public String address() {
+    return "127.0.0.1:" + advertisedPort;
+  }
+
+  /** Where it serves HTTP, without a proxy. */
+  public String httpAddress() {
+    return "127.0.0.1:" + (isPd ? port : secondPort);
+  }
+
+  /** True from {@link #start} until {@link #kill} or {@link #stop}, even if it has exited. */
+  public boolean isStarted() {
+    return process.isPresent();
+  }
+
+  public boolean isAlive() {
+    return process.filter(RutileProcess::alive).isPresent();
+  }
+
+  public Duration downtime() {
+    return isStarted() ? Duration.ZERO : Duration.ofNanos(System.nanoTime() - endedNanos);
+  }
+
+  public Optional<Long> pid() {
+    return process.map(RutileProcess::pid);
+  }
+
+  /** Sends SIGKILL or SIGTERM. Does not wait. */
+  public void signal(boolean kill) {
+    pid()
+        .flatMap(ProcessHandle::of)
+        .ifPresent(kill ? ProcessHandle::destroyForcibly : ProcessHandle::destroy);
+  }
+
+  /** Sends SIGTERM, and waits for the exit. */
+  public void stop() {
+    process.ifPresent(RutileProcess::stop);
+    kill();
+  }
+
+  /** Sends SIGKILL, and waits for the exit. */
+  public void kill() {
+    process.ifPresent(RutileProcess::close);
+    process = Optional.empty();
+    endedNanos = System.nanoTime();
+  }
+
+  /** Kills it for good. A shutdown hook may call this while the test thread still runs. */
+  public synchronized void close() {
+    closed = true;
+    kill();
+    proxies.forEach(ChaosProxy::close);
+  }
+
+  public void setPaused(boolean paused) {
+    process.ifPresent(paused ? RutileProcess::pause : RutileProcess::resume);
+  }
+
+  /** New connections to this server's addresses reach {@code target}. */
+  public void resolveTo(ServerProcess target) {
+    proxies.getFirst().redirect(target.port);
+    if (isPd) {
+      proxies.getLast().redirect(target.secondPort);
+    }
+  }
+
+  /** What the latest process has printed. */
+  public String log() throws IOException {
+    return logFrom(outputStart);
+  }
+
+  public String logFrom(long offset) throws IOException {
+    try (InputStream in = Files.newInputStream(output)) {
+      in.skipNBytes(offset);
+      return new String(in.readAllBytes(), UTF_8);
+    }
+  }
+
+  @Override
+  public String toString() {
+    return name;
+  }
+}
