@@ -3,12 +3,13 @@ package io.rutile.verify.client;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
-import io.rutile.verify.process.Playground;
+import io.rutile.cli.testing.OneNode;
 import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.Iterator;
 import java.util.List;
+import java.util.Map;
 import java.util.TreeMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.atomic.AtomicInteger;
@@ -32,9 +33,8 @@ import org.tikv.txn.KVClient;
 import org.tikv.txn.TwoPhaseCommitter;
 
 /**
- * The official Java client's transactional API, unmodified, over the wire to a real process, in
- * both API versions; and what it does about the locks of a client that died at each step of its
- * commit.
+ * The official Java client's transactional API, unmodified, in both API versions; and what it does
+ * about the locks of a client that died at each step of its commit.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class JavaClientTxnCases {
@@ -45,7 +45,7 @@ abstract class JavaClientTxnCases {
 
   private final ApiVersion apiVersion;
   private final AtomicInteger tests = new AtomicInteger();
-  private Playground playground;
+  private OneNode node;
   private TiSession session;
   private KVClient client;
 
@@ -55,12 +55,14 @@ abstract class JavaClientTxnCases {
 
   @BeforeAll
   void start(@TempDir Path directory) {
-    playground =
-        apiVersion == ApiVersion.V2
-            ? Playground.start(directory, 1, "--api-version", "2")
-            : Playground.start(directory, 1);
+    node =
+        OneNode.start(
+            directory,
+            apiVersion == ApiVersion.V2
+                ? Map.of("storage.api-version", "2", "storage.enable-ttl", "true")
+                : Map.of());
     TiConfiguration configuration =
-        JavaClients.patient(TiConfiguration.createDefault(playground.pdEndpoint()));
+        JavaClients.patient(TiConfiguration.createDefault(node.endpoint()));
     configuration.setApiVersion(apiVersion);
     session = TiSession.create(configuration);
     client = session.createKVClient();
@@ -70,7 +72,7 @@ abstract class JavaClientTxnCases {
   void stop() throws Exception {
     client.close();
     session.close();
-    playground.close();
+    node.close();
   }
 
   @Test
