@@ -2,6 +2,7 @@
 # Runs Maven with the version this project needs, on a JDK that can build it.
 # The distribution named in .mvn/wrapper/maven-wrapper.properties is fetched once and kept below ~/.m2/wrapper.
 # MVNW_REPOURL names another Maven repository to fetch it from.
+# A build prints only progress, problems and totals; MVNW_VERBOSE=true shows Maven's own output instead.
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$(readlink -f -- "$0")")" && pwd)
 JAVA_HOME=$("$root/bin/find-jdk")
@@ -42,12 +43,22 @@ case " $* " in
 esac
 
 selection=
+builds=false
+verbose=${MVNW_VERBOSE:-false}
 for argument in "$@"; do
-  case $argument in -Dtest=*) selection=${argument#-Dtest=} ;; esac
+  case $argument in
+    -Dtest=*) selection=${argument#-Dtest=} ;;
+    compile | test-compile | test | package | verify | install) builds=true ;;
+    -X | --debug | -q | --quiet | -l | --log-file | -f | --file*) verbose=true ;;
+  esac
 done
-[ -n "$selection" ] || exec "$home/bin/mvn" "$@"
+set -- "$home/bin/mvn" "$@"
+if $builds && [ "$verbose" != true ]; then
+  set -- "$root/bin/testing/report-build" "$@"
+fi
+[ -n "$selection" ] || exec "$@"
 
 started=$(mktemp)
 trap 'rm -f "$started"' EXIT
-"$home/bin/mvn" "$@"
-"$root/bin/check-selection" "$selection" "$started"
+"$@"
+"$root/bin/testing/check-selection" "$selection" "$started"

@@ -133,6 +133,9 @@
     <!-- When the libraries for applications are shaded, bundled and documented. No other build pays for that. -->
     <libraries.phase>install</libraries.phase>
 
+    <!-- What a test class prints goes to target/surefire-reports, and is shown if it fails. -->
+    <maven.test.redirectTestOutputToFile>true</maven.test.redirectTestOutputToFile>
+
     <!-- One test class can be named for a build of several modules. -->
     <surefire.failIfNoSpecifiedTests>false</surefire.failIfNoSpecifiedTests>
 
@@ -150,7 +153,7 @@
     <test.forks>1</test.forks>
     <!-- The same for the last modules of the build, which run alone and whose tests often wait for servers. -->
     <test.serverForks>3</test.serverForks>
-    <test.jvmArgs>-XX:+UseSerialGC -Xmx1g --enable-native-access=ALL-UNNAMED -XX:+EnableDynamicAgentLoading</test.jvmArgs>
+    <test.jvmArgs>-XX:+UseSerialGC -Xmx1g -XX:MetaspaceSize=256m -XX:ReservedCodeCacheSize=240m --enable-native-access=ALL-UNNAMED --sun-misc-unsafe-memory-access=allow -XX:+EnableDynamicAgentLoading</test.jvmArgs>
   </properties>
 
   <dependencyManagement>
@@ -841,6 +844,7 @@
           <systemPropertyVariables>
             <junit.jupiter.execution.timeout.default>${test.timeout}</junit.jupiter.execution.timeout.default>
             <junit.jupiter.execution.timeout.mode>disabled_on_debug</junit.jupiter.execution.timeout.mode>
+            <junit.jupiter.tempdir.cleanup.mode.default>on_success</junit.jupiter.tempdir.cleanup.mode.default>
             <logback.configurationFile>${maven.multiModuleProjectDirectory}/tools/rutile-verify/src/test/resources/logback-test.xml</logback.configurationFile>
             <java.io.tmpdir>${project.build.directory}</java.io.tmpdir>
             <maven.home>${maven.home}</maven.home>

@@ -230,8 +230,7 @@ class ReferencePagesTest {
     }
     assertThat(Files.readAllLines(page))
         .as(
-            "%s differs from the code; if that is intended, run ./mvnw -pl :rutile-verify -am test"
-                + " -Dtest=ReferencePagesTest -Drewrite=true",
+            "%s differs from the code; if that is intended, run bin/test ReferencePagesTest -Drewrite=true",
             page)
         .containsExactlyElementsOf(expected.lines().toList());
   }

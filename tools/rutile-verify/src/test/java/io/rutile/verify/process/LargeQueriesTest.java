@@ -20,9 +20,11 @@ import io.rutile.proto.tipb.SelectResponse;
 import java.nio.ByteOrder;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Coprocessor requests over large rows and wide tables. */
+@Tag("night")
 class LargeQueriesTest extends LargeRequestsFixture {
   private static final int DAG = 103;
   private static final int ANALYZE = 104;

@@ -15,7 +15,6 @@ import java.util.stream.IntStream;
 import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
-import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
@@ -23,7 +22,6 @@ import org.junit.jupiter.api.io.TempDir;
  * Every kind of request, at ten times its usual size or more, gets an answer or a clear refusal
  * from a store with a 512 MB heap, which then still serves. The store exits on OutOfMemoryError.
  */
-@Tag("night")
 @Timeout(600)
 abstract class LargeRequestsFixture {
   static final String QUOTA = "server.grpc-memory-pool-quota";

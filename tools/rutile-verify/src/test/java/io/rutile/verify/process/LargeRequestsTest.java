@@ -30,9 +30,11 @@ import java.util.List;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /** Large key-value requests and region lookups. */
+@Tag("night")
 class LargeRequestsTest extends LargeRequestsFixture {
   @BeforeAll
   static void load() {

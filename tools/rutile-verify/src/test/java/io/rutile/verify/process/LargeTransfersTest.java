@@ -29,10 +29,12 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** Debug scans, CDC, backup and import of large rows and many versions. */
+@Tag("night")
 class LargeTransfersTest extends LargeRequestsFixture {
   private static final int VERSIONS = 260;
 
