@@ -29,7 +29,6 @@ import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.StoreSafeTSRequest;
-import io.rutile.cli.testing.OneNode;
 import io.rutile.verify.workload.Connections;
 import java.nio.file.Path;
 import java.time.Duration;

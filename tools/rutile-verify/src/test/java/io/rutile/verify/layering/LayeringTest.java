@@ -10,6 +10,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
+import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
@@ -148,6 +149,13 @@ class LayeringTest {
   /** Who may: the seams, and programs that measure the real world. */
   private static final List<String> MAY_BE_NONDETERMINISTIC =
       List.of("io.rutile.base.clock", "io.rutile.bench", "io.rutile.verify");
+
+  // These are nested so that one JVM runs all rules, and imports the product once.
+  @Nested
+  class PackageOrder extends PackageOrderRules {}
+
+  @Nested
+  class DiscardedFutures extends DiscardedFuturesRules {}
 
   @Test
   void everyModuleIsInTheTable() {

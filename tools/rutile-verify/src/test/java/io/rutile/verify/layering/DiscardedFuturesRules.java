@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 import org.slf4j.LoggerFactory;
 
 /** A discarded stage loses its callback's exception, so chains must end in {@link Async}. */
-class DiscardedFuturesTest {
+abstract class DiscardedFuturesRules {
   @Test
   void noCallbackStageIsDiscarded() throws IOException {
     List<String> violations = new ArrayList<>();

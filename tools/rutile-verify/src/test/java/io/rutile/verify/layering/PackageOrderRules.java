@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
  * The order of packages inside the modules: each can be read with those below it and without those
  * above.
  */
-class PackageOrderTest {
+abstract class PackageOrderRules {
   private static final String STORE = "io.rutile.store";
 
   /** Packages of the store; each may use those of the levels before its own. */
