@@ -1,6 +1,6 @@
 package io.rutile.cli.backup;
 
-import static io.rutile.cli.backup.SmallCluster.patiently;
+import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -10,6 +10,7 @@ import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
 import io.rutile.cli.CommandRun;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
@@ -38,20 +39,20 @@ class KeyspaceRestoreTest {
 
   @TempDir Path directory;
 
-  private static CommandRun run(SmallCluster cluster, Object... words) {
+  private static CommandRun run(OneNode cluster, Object... words) {
     return CommandRun.of(
         Stream.concat(Stream.of(words), Stream.of("--pd", cluster.endpoint()))
             .map(Object::toString)
             .toArray(String[]::new));
   }
 
-  private static String succeeds(SmallCluster cluster, Object... words) {
+  private static String succeeds(OneNode cluster, Object... words) {
     CommandRun run = run(cluster, words);
     assertThat(run.exitCode()).as(run.err()).isZero();
     return run.out();
   }
 
-  private static CommandRun create(SmallCluster cluster, String... words) {
+  private static CommandRun create(OneNode cluster, String... words) {
     return CommandRun.of(
         Stream.concat(
                 Stream.of("pd-ctl", "-u", cluster.endpoint(), "keyspace", "create"),
@@ -59,13 +60,13 @@ class KeyspaceRestoreTest {
             .toArray(String[]::new));
   }
 
-  private static Rutile connect(SmallCluster cluster, String keyspace) {
+  private static Rutile connect(OneNode cluster, String keyspace) {
     ClientOptions options =
         ClientOptions.DEFAULT.withKeyspace(keyspace).withConnectTimeout(Duration.ofMinutes(2));
     return Rutile.connect(cluster.endpoint(), options);
   }
 
-  private static void writeOwner(SmallCluster cluster, String keyspace) {
+  private static void writeOwner(OneNode cluster, String keyspace) {
     try (Rutile db = connect(cluster, keyspace)) {
       long unused =
           patiently(() -> {
@@ -76,7 +77,7 @@ class KeyspaceRestoreTest {
     }
   }
 
-  private static void populate(SmallCluster cluster, String... keyspaces) {
+  private static void populate(OneNode cluster, String... keyspaces) {
     for (String keyspace : keyspaces) {
       assertThat(create(cluster, keyspace).exitCode()).isZero();
     }
@@ -85,8 +86,8 @@ class KeyspaceRestoreTest {
     }
   }
 
-  private static List<String> keyspaces(SmallCluster cluster) {
-    return patiently(() -> new PdTaskBoard(cluster.pd()).keyspaces()).stream()
+  private static List<String> keyspaces(OneNode cluster) {
+    return patiently(() -> new PdTaskBoard(cluster.pdClient()).keyspaces()).stream()
         .map(keyspace -> keyspace.getId() + " " + keyspace.getName())
         .toList();
   }
@@ -98,7 +99,7 @@ class KeyspaceRestoreTest {
     Path billing = directory.resolve("billing");
     Path clashing = directory.resolve("clashing");
     Path rest = directory.resolve("rest");
-    try (SmallCluster source = new SmallCluster(directory.resolve("source"), V2)) {
+    try (OneNode source = OneNode.start(directory.resolve("source"), V2)) {
       populate(source, "shop", "billing", "mail");
       succeeds(source, "log-backup", "start", log);
       assertThat(succeeds(source, "backup", shop, "--keyspace", "shop"))
@@ -110,7 +111,7 @@ class KeyspaceRestoreTest {
           .contains("does not exist");
       assertThat(create(source, "late", "--id=9").exitCode()).isZero();
       writeOwner(source, "late");
-      long last = patiently(() -> PdClient.await(source.pd().tso()));
+      long last = patiently(() -> PdClient.await(source.pdClient().tso()));
       try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
         await()
             .atMost(Duration.ofMinutes(5))
@@ -119,7 +120,7 @@ class KeyspaceRestoreTest {
     }
     Files.delete(billing.resolve("rutile/keyspaces")); // as releases up to 0.5.0 wrote it
 
-    try (SmallCluster target = new SmallCluster(directory.resolve("target"), V2)) {
+    try (OneNode target = OneNode.start(directory.resolve("target"), V2)) {
       assertThat(succeeds(target, "restore", billing)).contains("keyspace create NAME --id=2");
       assertThat(create(target, "new").exitCode()).isZero();
       assertThat(create(target, "billing", "--id=3").exitCode()).isOne();

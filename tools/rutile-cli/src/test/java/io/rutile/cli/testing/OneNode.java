@@ -6,11 +6,9 @@ import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import com.google.protobuf.MessageLite;
-import io.grpc.Channel;
 import io.grpc.CallOptions;
+import io.grpc.Channel;
 import io.grpc.stub.ClientCalls;
-import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
-import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.error.ErrorCategory;
@@ -45,6 +43,8 @@ import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import io.rutile.proto.kvrpcpb.SplitRegionRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeRequest;
+import io.rutile.proto.kvrpcpb.UnsafeDestroyRangeResponse;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.ChannelOptions;
@@ -171,15 +171,21 @@ public final class OneNode implements AutoCloseable {
     return new Client(options);
   }
 
+  /** Routes transactional keys of API V1. */
+  public Router router() {
+    return new Router(shared().cluster, Keyspace.TXN_V1);
+  }
+
   /** Sends a transactional request to the region of {@code key}, and retries region errors. */
   public <Q extends MessageLite, A> A send(Bytes key, Rpc<Q, A> rpc, Function<Context, Q> request) {
-    Router router = new Router(shared().cluster, Keyspace.TXN_V1);
+    Router router = router();
     return router.send(key.toByteArray(), rpc, request, router.backoff(PATIENCE)).join();
   }
 
   /** Delivers a request with the context that it already has, as a late message arrives. */
   public <Q extends MessageLite, A> A resend(Rpc<Q, A> rpc, Q request) {
-    A response = ClientCalls.blockingUnaryCall(channel(), rpc.method(), CallOptions.DEFAULT, request);
+    A response =
+        ClientCalls.blockingUnaryCall(channel(), rpc.method(), CallOptions.DEFAULT, request);
     assertThat(rpc.regionError(response)).isNull();
     return response;
   }

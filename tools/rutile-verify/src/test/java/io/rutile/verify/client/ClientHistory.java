@@ -4,8 +4,8 @@ import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.cli.testing.OneNode;
 import io.rutile.base.clock.Clock;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Change;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;

@@ -2,12 +2,12 @@ package io.rutile.verify.client;
 
 import static java.nio.charset.StandardCharsets.UTF_8;
 
-import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.base.testing.FreePorts;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.GetRequest;
@@ -55,8 +55,7 @@ class ClientHistoryTest {
   void historiesAreCorrectUnderLostMessagesSplitsFastClocksAndGc() throws Exception {
     String address = "127.0.0.1:" + FreePorts.next();
     try (FlakyProxy proxy = new FlakyProxy(address, seed);
-        OneNode cluster =
-            OneNode.start(directory, proxy.storeSettings());
+        OneNode cluster = OneNode.start(directory, proxy.storeSettings());
         ClientHistory history =
             new ClientHistory(cluster.pd.clientUrl(), cluster.pdClient(), true, seed)) {
       Set<String> splits = new HashSet<>();

@@ -1,19 +1,19 @@
 package io.rutile.verify.client;
 
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
 import static io.rutile.client.TransactionOptions.SERIALIZABLE;
-import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
 
-import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.testing.FreePorts;
 import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.Range;

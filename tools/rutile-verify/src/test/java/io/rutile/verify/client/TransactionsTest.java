@@ -1,8 +1,8 @@
 package io.rutile.verify.client;
 
+import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static io.rutile.client.TransactionOptions.OPTIMISTIC;
 import static io.rutile.client.TransactionOptions.PESSIMISTIC;
-import static io.rutile.cli.testing.OneNode.PATIENCE;
 import static java.nio.charset.StandardCharsets.UTF_8;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
@@ -10,9 +10,9 @@ import static org.assertj.core.api.Assertions.assertThatIllegalStateException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
-import io.rutile.cli.testing.OneNode;
 import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
+import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ConflictException;
 import io.rutile.client.KeyExistsException;
