@@ -130,7 +130,7 @@ final class MembershipChanges {
    * a process that joins with an empty directory at its peer URL replaces it.
    */
   void promote() {
-    if (node.confState().getLearnersCount() == 0 || node.hasPendingConf()) {
+    if (node.status().confState().getLearnersCount() == 0 || node.replication().hasPendingConf()) {
       return;
     }
     for (PeerProgress member : node.status().progress()) {
@@ -188,7 +188,7 @@ final class MembershipChanges {
     if (!node.leaseRevoked()) {
       leaselessTicks = 0;
     } else if (node.leaderTransferee() == 0 && ++leaselessTicks >= LEASELESS_TICKS) {
-      node.stepDown();
+      node.elections().stepDown();
     }
   }
 

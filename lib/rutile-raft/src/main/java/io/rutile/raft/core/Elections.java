@@ -6,8 +6,13 @@ import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.raft.log.RaftInvariantException;
+import io.rutile.raft.quorum.Majority;
+import io.rutile.raft.quorum.Vote;
+import io.rutile.raft.quorum.VoteResult;
 import io.rutile.raft.quorum.VoteTally;
+import java.util.Collection;
 import java.util.List;
+import java.util.function.LongPredicate;
 
 /**
  * Changes of role and term: timeouts, campaigns, votes (paper 5.2, 5.4.1; thesis 4.2.3, 9.6).
@@ -17,7 +22,7 @@ import java.util.List;
  * never collect answers to a request that it does not remember, nor lead in a term that it may
  * enter a second time.
  */
-final class Elections {
+public final class Elections {
   /** Marks the campaign of a peer that was asked to take over. Peers of TiKV use the same bytes. */
   static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
@@ -30,6 +35,9 @@ final class Elections {
   /** So long before votes are free pre-votes are asked for, when the leader is out of reach. */
   private static final int EARLY_TICKS = 2;
 
+  /** A recovery skips the terms that lost voters may have led without this peer's knowledge. */
+  private static final long RECOVERY_TERM_GAP = 1000;
+
   private final PeerState peer;
   private final Replication replication;
 
@@ -37,6 +45,68 @@ final class Elections {
     this.peer = peer;
     this.replication = replication;
     restartElectionTimeout();
+  }
+
+  /** A leader becomes a follower in its term. */
+  public void stepDown() {
+    peer.wake();
+    if (peer.role instanceof Leader) {
+      becomeFollower(peer.term(), 0);
+    }
+  }
+
+  /** While campaigns are held this peer votes, but stands in no election. */
+  public void holdCampaigns(boolean held) {
+    peer.campaignsHeld = held;
+  }
+
+  /** The ticks for which this follower will withhold its vote if it hears no more from a leader. */
+  public int embargoTicks() {
+    return peer.voteWithheldTicks;
+  }
+
+  /** Whether this peer's log or priority is a reason to refuse that request for a vote. */
+  public boolean outranks(Message request) {
+    return !preferableTo(request);
+  }
+
+  /** Whether the given voters decide, in both halves of a joint configuration. */
+  public boolean isQuorum(LongPredicate voters) {
+    return peer.quorum().vote(id -> voters.test(id) ? Vote.YES : Vote.NO) == VoteResult.WON;
+  }
+
+  /** Whether this peer alone decides: it is the one voter, and no joint phase is under way. */
+  public boolean isOnlyVoter() {
+    return peer.isOnlyVoter();
+  }
+
+  /** Whether this peer is a voter that can campaign. */
+  public boolean promotable() {
+    return peer.promotable();
+  }
+
+  /**
+   * Gives voters up for lost: elections and commits are decided by a majority of the others, until
+   * this is called again with none. A leader steps down, so that nothing that it knows of one
+   * quorum counts with the other. Meanwhile this peer may lead even as a learner.
+   *
+   * <p>This breaks what Raft promises: entries that only the lost voters had are gone, and if one
+   * of them lives on, it may have committed otherwise. It is for a region whose majority is
+   * destroyed, at a person's word. While voters are given up the leader has no lease.
+   */
+  public void giveUp(Collection<Long> voters) {
+    peer.wake();
+    peer.lost = Majority.of(voters.stream().mapToLong(Long::longValue).toArray());
+    if (!voters.isEmpty()) {
+      becomeFollower(peer.term() + RECOVERY_TERM_GAP, 0);
+    } else if (peer.role.kind() != RaftRole.FOLLOWER) {
+      becomeFollower(peer.term(), 0);
+    }
+  }
+
+  /** Whether {@link #giveUp} has excluded voters from the quorum. */
+  public boolean hasLostVoters() {
+    return !peer.lost.isEmpty();
   }
 
   void tick() {
@@ -62,7 +132,8 @@ final class Elections {
   }
 
   /** No lease relies on this peer any more, so it may vote and campaign at once. */
-  void forgetLeader() {
+  public void forgetLeader() {
+    peer.wake();
     if (peer.role instanceof Role.Follower follower) {
       follower.leaderId = 0;
     }
@@ -289,7 +360,7 @@ final class Elections {
    * Whether the candidate may win as far as this peer is concerned. One of lower priority may when
    * it has more to offer, or when a leader chose it.
    */
-  boolean preferableTo(Message request) {
+  private boolean preferableTo(Message request) {
     long theirs =
         request.getPriority() != 0 ? request.getPriority() : request.getDeprecatedPriority();
     return peer.log.isUpToDate(request.getIndex(), request.getLogTerm())

@@ -121,7 +121,7 @@ public final class LeaderLease {
       revoked = false;
       ignoreBefore(nowNanos);
     }
-    if (node.isOnlyVoter()) {
+    if (node.elections().isOnlyVoter()) {
       alone = true;
       expiryNanos = nowNanos + UNLIMITED;
     } else if (alone) {

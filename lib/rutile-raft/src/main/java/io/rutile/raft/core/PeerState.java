@@ -124,9 +124,32 @@ final class PeerState {
     return role instanceof Leader ? id : 0;
   }
 
+  /** Ends quiescence. A leader also sends heartbeats, which wake its followers. */
+  void wake() {
+    if (quiesced && role instanceof Leader leader) {
+      leader.heartbeatOwed = true;
+    }
+    resume();
+  }
+
+  /** Ends quiescence without sending anything. */
+  void resume() {
+    if (quiesced) {
+      quiesced = false;
+      electionElapsed = 0;
+      if (role instanceof Leader leader) {
+        leader.ticksSinceQuorumCheck = 0;
+      }
+    }
+  }
+
   /** Whether a leader has heard of the peer within the last election timeout. */
   boolean isActive(Progress progress) {
     return progress.isActive(now, config.electionTicks());
+  }
+
+  @Nullable Progress progressOf(long peerId) {
+    return role instanceof Leader leader ? leader.progress.get(peerId) : null;
   }
 
   /** Whose votes and acknowledgements decide: the voters, but for those given up for lost. */

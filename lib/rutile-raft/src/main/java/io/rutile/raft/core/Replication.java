@@ -9,6 +9,7 @@ import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.raft.log.CompactedException;
 import io.rutile.raft.log.RaftInvariantException;
 import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
+import io.rutile.raft.quorum.CommitGroups;
 import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.Progress.Owed;
 import io.rutile.raft.tracker.ProgressState;
@@ -23,13 +24,117 @@ import org.jspecify.annotations.Nullable;
  * driver has reported that. Appends are owed when something changes and sent when the driver takes
  * a Ready, so the work for a peer does not grow with the number of proposals in between.
  */
-final class Replication {
+public final class Replication {
   private final PeerState peer;
   private final Reads reads;
 
   Replication(PeerState peer, Reads reads) {
     this.peer = peer;
     this.reads = reads;
+  }
+
+  /** Changes how large an append may be and how many may be on their way to one peer. */
+  public void setAppendLimits(long sizePerMessage, int inflightMessages, long inflightBytes) {
+    peer.config = peer.config.withAppends(sizePerMessage, inflightMessages, inflightBytes);
+    if (peer.role instanceof Leader leader) {
+      for (int i = 0; i < leader.progress.size(); i++) {
+        leader.progress.at(i).inflights().setLimits(inflightMessages, inflightBytes);
+      }
+    }
+  }
+
+  /** Entries that {@link RaftStorage#prefetch} was asked for can be read now. */
+  public void onEntriesFetched() {
+    if (peer.role instanceof Leader leader) {
+      leader.oweAll(Owed.ENTRIES);
+    }
+  }
+
+  /** Restarts the heartbeat interval, for a driver whose appends have done a heartbeat's work. */
+  public void postponeHeartbeat() {
+    if (peer.role instanceof Leader leader) {
+      leader.ticksSinceHeartbeat = 0;
+    }
+  }
+
+  /** Whether the entry that was proposed at this index in this term is committed. */
+  public boolean isCommitted(long index, long term) {
+    return index <= peer.log.committed() && peer.log.matches(index, term);
+  }
+
+  /** Last index whose durability has been reported. */
+  public long persistedIndex() {
+    return peer.log.persisted();
+  }
+
+  public long lastTerm() {
+    return peer.log.lastTerm();
+  }
+
+  /**
+   * Whether an entry of the current term is committed. Until then a leader must not serve reads.
+   */
+  public boolean commitToCurrentTerm() {
+    return peer.commitToCurrentTerm();
+  }
+
+  /**
+   * The last index that every member is known to hold durably; on a peer that does not lead, and so
+   * knows of nobody else, its own last durable index.
+   */
+  public long replicatedIndex() {
+    long lowest = peer.log.persisted();
+    if (peer.role instanceof Leader leader) {
+      for (int i = 0; i < leader.progress.size(); i++) {
+        lowest = Math.min(lowest, leader.progress.at(i).match());
+      }
+    }
+    return lowest;
+  }
+
+  /** Whether this peer leads, and has neither entries nor a snapshot left to send to that one. */
+  public boolean isCaughtUp(long peerId) {
+    Progress progress = peer.progressOf(peerId);
+    return progress != null && progress.isCaughtUp(peer.log.lastIndex());
+  }
+
+  /**
+   * Whether no more than one peer's log decides what is committed, so that a leader may commit as
+   * soon as its own is durable, without a word from anybody.
+   */
+  public boolean decidesAlone() {
+    return peer.quorum().isOfOne();
+  }
+
+  /**
+   * From now on a commit has to be in two of these groups, and not on a majority alone. Elections
+   * and reads are decided by a majority as ever. Every member should be told the same, since any of
+   * them may lead next.
+   */
+  public void setCommitGroups(CommitGroups groups) {
+    peer.groups = groups;
+    if (peer.role instanceof Leader leader) {
+      advanceCommit(leader);
+    }
+  }
+
+  /**
+   * Whether this is a leader that has applied an entry of its term, and all that it committed is in
+   * two of these groups.
+   *
+   * @param missingEntries so many of the last ones may be missing in the second group
+   */
+  public boolean isCommittedIn(CommitGroups groups, long missingEntries) {
+    return peer.role instanceof Leader leader
+        && peer.log.termAt(peer.log.applied()) == peer.term()
+        && peer.quorum().spans(groups)
+        && peer.quorum().committed(leader.progress.matches(), groups) + missingEntries
+            >= peer.log.committed();
+  }
+
+  /** Whether this peer leads, and its log may hold a conf change that is not applied yet. */
+  public boolean hasPendingConf() {
+    return peer.role instanceof Leader leader && hasPendingConf(leader);
   }
 
   /** Takes up leadership of the current term. */

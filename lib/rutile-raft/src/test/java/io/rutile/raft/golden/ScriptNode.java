@@ -41,7 +41,9 @@ final class ScriptNode {
   /** Whether this leader may read on its own, by a clock that stands still between its ticks. */
   boolean inLease() {
     keepLease();
-    return raft.isLeader() && raft.commitToCurrentTerm() && lease.validAt(ticks * TICK);
+    return raft.isLeader()
+        && raft.replication().commitToCurrentTerm()
+        && lease.validAt(ticks * TICK);
   }
 
   private void keepLease() {
@@ -108,7 +110,7 @@ final class ScriptNode {
     List<String> lines = new ArrayList<>();
     while (!toApply.isEmpty()) {
       Entry entry = toApply.remove();
-      ConfState state = raft.confState();
+      ConfState state = raft.status().confState();
       if (entry.getEntryType() != EntryType.EntryNormal) {
         state = raft.applyConfChange(Trace.changeOf(entry));
         lines.add("members " + Trace.describe(state));

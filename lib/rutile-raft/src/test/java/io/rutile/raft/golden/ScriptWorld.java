@@ -59,12 +59,14 @@ final class ScriptWorld {
       case "read" -> node(args).raft.readIndex(ByteString.copyFromUtf8(args.get(1)));
       case "ping" -> node(args).raft.ping();
       case "resign-if-unheard" -> node(args).raft.resignIfUnheard();
-      case "forget-leader" -> node(args).raft.forgetLeader();
+      case "forget-leader" -> node(args).raft.elections().forgetLeader();
       case "quiesce" -> node(args).raft.quiesce();
       case "wake" -> node(args).raft.wake();
-      case "groups" -> node(args).raft.setCommitGroups(groups(args));
+      case "groups" -> node(args).raft.replication().setCommitGroups(groups(args));
       case "in-groups" ->
-          trace.add("committed in two groups: " + node(args).raft.isCommittedIn(groups(args), 0));
+          trace.add(
+              "committed in two groups: "
+                  + node(args).raft.replication().isCommittedIn(groups(args), 0));
       case "unreachable" -> node(args).raft.reportUnreachable(number(args, 1));
       case "report-snapshot" ->
           node(args).raft.reportSnapshot(number(args, 1), args.get(2).equals("ok"));

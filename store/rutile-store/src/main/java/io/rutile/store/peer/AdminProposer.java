@@ -58,7 +58,7 @@ final class AdminProposer {
       ByteString data = AdminQueue.encode(replica.image(), node.term(), command, 0);
       long index = node.propose(ByteString.EMPTY, data);
       if (command.getCmdType() != AdminCmdType.CompactLog) {
-        node.markBarrier();
+        node.applyControl().markBarrier();
       }
       admin.onProposed(index, node.term(), rule, done);
       replica.store().metrics().adminCommand(command.getCmdType());

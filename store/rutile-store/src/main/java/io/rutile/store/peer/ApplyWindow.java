@@ -44,7 +44,7 @@ final class ApplyWindow {
     }
     if (inFlightBytes >= bytes(replica.store().config().log())) {
       full = true;
-      replica.node().pauseApply(true);
+      replica.node().applyControl().pauseApply(true);
     }
   }
 
@@ -64,7 +64,7 @@ final class ApplyWindow {
           new ApplyCommand.Probe(
               regionId, () -> host.post(regionId, new PeerCommand.ApplyDrained(regionId))));
     }
-    replica.node().pauseApply(isFull());
+    replica.node().applyControl().pauseApply(isFull());
   }
 
   void onWorkerDrained() {

@@ -68,7 +68,7 @@ final class EntryFetcher {
     if (current && failure != null && fetched.firstRead() >= storage.firstIndex()) {
       throw failure; // not explained by a truncation in the meantime
     }
-    replica.node().onEntriesFetched();
+    replica.node().replication().onEntriesFetched();
     storage.withPage(current ? fetched.entries() : List.of(), drive);
   }
 }

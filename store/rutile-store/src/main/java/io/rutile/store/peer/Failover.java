@@ -79,7 +79,7 @@ public final class Failover {
         replica.store().liveness().watch(member.getStoreId());
       }
     }
-    node.holdCampaigns(view().isStandingDown());
+    node.elections().holdCampaigns(view().isStandingDown());
   }
 
   /**
@@ -87,7 +87,7 @@ public final class Failover {
    * notice.
    */
   void beforeRaftTick() {
-    if (node.embargoTicks() == replica.store().config().election().noticeTicks() + 1
+    if (node.elections().embargoTicks() == replica.store().config().election().noticeTicks() + 1
         || replica.isRecovering()) {
       giveNotice();
     }
@@ -120,7 +120,7 @@ public final class Failover {
   private void stepVoteRequest(Message request) {
     boolean free = releaseVote();
     node.step(request);
-    if (!node.outranks(request)) {
+    if (!node.elections().outranks(request)) {
       waitFor(turnNanos());
     } else if (free && !isWaiting()) {
       campaign();
@@ -157,7 +157,8 @@ public final class Failover {
     LivenessView view = view();
     return view.isUnfit(stamp.storeId())
         || (isAbandoned(view)
-            && (view.canVote(stamp.storeId()) || node.isQuorum(id -> !vouches(id, view))));
+            && (view.canVote(stamp.storeId())
+                || node.elections().isQuorum(id -> !vouches(id, view))));
   }
 
   private boolean vouches(long peerId, LivenessView view) {
@@ -187,7 +188,7 @@ public final class Failover {
    * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
    */
   public long schedule() {
-    node.holdCampaigns(view().isStandingDown());
+    node.elections().holdCampaigns(view().isStandingDown());
     if (leadership.leading()) {
       leadership.refreshSupport();
       if (!node.isQuiesced()) {
@@ -238,7 +239,7 @@ public final class Failover {
   private boolean releaseVote() {
     boolean free = isAbandoned(view()) && !owesRestartEmbargo();
     if (free) {
-      node.forgetLeader();
+      node.elections().forgetLeader();
       replica.wake();
     }
     return free;
@@ -279,7 +280,7 @@ public final class Failover {
         ready.add(member.getId());
       }
     }
-    if (!ready.contains(replica.peerId()) || !node.isQuorum(ready::contains)) {
+    if (!ready.contains(replica.peerId()) || !node.elections().isQuorum(ready::contains)) {
       return -1;
     }
     int first = Math.floorMod(Hashing.hash(replica.regionId()), ready.size());
@@ -289,13 +290,16 @@ public final class Failover {
   /** The leader stepped down, or a candidate failed in mid-election. */
   private boolean isLeaderless(LivenessView view) {
     return node.leaderId() == 0
-        && !node.withholdsVote()
+        && node.elections().embargoTicks() == 0
         && replica.image().region().getPeersList().stream()
             .noneMatch(member -> view.state(member.getStoreId()) == State.LEGACY);
   }
 
   private boolean mayCampaign(LivenessView view) {
-    return node.promotable() && !view.isStandingDown() && !replica.isFrozen() && !closed;
+    return node.elections().promotable()
+        && !view.isStandingDown()
+        && !replica.isFrozen()
+        && !closed;
   }
 
   private boolean isWaiting() {

@@ -236,7 +236,7 @@ final class ForcedLeadership {
   }
 
   private void standForElection(Set<Long> withoutVoters) {
-    replica.node().giveUp(withoutVoters);
+    replica.node().elections().giveUp(withoutVoters);
     replica.node().campaign();
     replica.markDirty();
   }

@@ -87,7 +87,7 @@ final class GroupCommit {
   }
 
   private void apply() {
-    replica.node().setCommitGroups(waits() ? groups() : CommitGroups.NONE);
+    replica.node().replication().setCommitGroups(waits() ? groups() : CommitGroups.NONE);
     reporter.onReplication(
         RegionReplicationStatus.newBuilder()
             .setStateId(view.stateId())
@@ -109,10 +109,10 @@ final class GroupCommit {
       return;
     }
     if (waits()) {
-      complete = node.isCommittedIn(groups(), 0);
+      complete = node.replication().isCommittedIn(groups(), 0);
       behind = !complete && needsSnapshot();
     } else {
-      behind = !node.isCommittedIn(groups(), NEAR_ENTRIES);
+      behind = !node.replication().isCommittedIn(groups(), NEAR_ENTRIES);
     }
     apply();
     if (complete) {

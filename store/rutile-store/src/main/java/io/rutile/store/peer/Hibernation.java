@@ -91,8 +91,8 @@ final class Hibernation {
     if (appended
         && reads.isEmpty()
         && support.isUnanimous()
-        && node.replicatedIndex() == node.lastIndex()) {
-      node.postponeHeartbeat();
+        && node.replication().replicatedIndex() == node.lastIndex()) {
+      node.replication().postponeHeartbeat();
     }
     seenIndex = node.lastIndex();
     idleTicks = !appended && isIdle() && reads.isEmpty() ? idleTicks + 1 : 0;
@@ -163,7 +163,7 @@ final class Hibernation {
     for (int i = 0; i < members.size(); i++) {
       long id = members.get(i).getId();
       if (isAsked(id)) {
-        if (i >= Long.SIZE || !node.isCaughtUp(id)) {
+        if (i >= Long.SIZE || !node.replication().isCaughtUp(id)) {
           return false;
         }
         needed |= 1L << i;

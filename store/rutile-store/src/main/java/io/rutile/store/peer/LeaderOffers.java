@@ -88,7 +88,7 @@ final class LeaderOffers {
     return fit
         && offer.getFrom() == replica.node().leaderId()
         && offer.getLogTerm() == replica.node().term()
-        && replica.node().promotable()
+        && replica.node().elections().promotable()
         && !replica.isDataMissing()
         && !replica.isInstalling()
         && !replica.isFrozen();

@@ -87,7 +87,7 @@ final class LeaderSupport {
     view = current;
     image = replica.image();
     if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
-      node.stepDown();
+      node.elections().stepDown();
       return;
     }
     covered = takesPart() && hasQuorum();
@@ -120,11 +120,16 @@ final class LeaderSupport {
   }
 
   private boolean takesPart() {
-    return !replica.node().isOnlyVoter() && !hasMember(State.LEGACY) && !hasMember(State.PENDING);
+    return !replica.node().elections().isOnlyVoter()
+        && !hasMember(State.LEGACY)
+        && !hasMember(State.PENDING);
   }
 
   private boolean hasQuorum() {
-    return replica.node().isQuorum(id -> id == replica.peerId() || supports(image.peer(id)));
+    return replica
+        .node()
+        .elections()
+        .isQuorum(id -> id == replica.peerId() || supports(image.peer(id)));
   }
 
   private boolean supports(@Nullable Peer member) {

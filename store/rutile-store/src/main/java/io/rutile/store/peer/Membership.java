@@ -117,7 +117,7 @@ final class Membership {
   private boolean needsNoProbe(ChangePeerRequest change) {
     return !replica.image().isMember(change.getPeer().getId())
         && (change.getChangeType() == ConfChangeType.AddLearnerNode
-            || replica.node().isOnlyVoter());
+            || replica.node().elections().isOnlyVoter());
   }
 
   private void startProbe(List<ChangePeerRequest> changes) {

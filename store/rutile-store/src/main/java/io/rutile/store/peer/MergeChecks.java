@@ -48,7 +48,9 @@ final class MergeChecks {
     if (replica.state() != PeerState.Normal || admin.epochChanging()) {
       return "another admin command is pending";
     }
-    if (node.hasPendingConf() || PeerChanges.isJoint(region) || region.getIsInFlashback()) {
+    if (node.replication().hasPendingConf()
+        || PeerChanges.isJoint(region)
+        || region.getIsInFlashback()) {
       return "a conf change or a flashback is in progress";
     }
     if (!MergePlan.areNeighbours(region, target)) {

@@ -435,7 +435,7 @@ public final class Peer {
   }
 
   public boolean isLoneVoter() {
-    return node.isOnlyVoter();
+    return node.elections().isOnlyVoter();
   }
 
   /** Proposes what has gathered in this turn and does what the node wants done. */
@@ -448,13 +448,13 @@ public final class Peer {
     leadership.refreshSupport();
     if (replica.isAwaited()) {
       requests.release();
-      writes.release(node, replica.image(), host);
+      writes.release(node, replica.image(), host, appliedIndex());
       reads.ask(node, host.turnNanos());
     }
     while (!destroyed && node.hasReady()) {
       readies.handle(node.ready());
       if (replica.isAwaited()) {
-        writes.release(node, replica.image(), host);
+        writes.release(node, replica.image(), host, appliedIndex());
       }
     }
     if (leadership.leading()) {

@@ -50,7 +50,9 @@ final class PeerDescription {
                 .setLastIndex(status.lastIndex())
                 .setHardState(
                     HardState.newBuilder()
-                        .setTerm(Math.max(replica.node().lastTerm(), replica.appliedTerm()))
+                        .setTerm(
+                            Math.max(
+                                replica.node().replication().lastTerm(), replica.appliedTerm()))
                         .setCommit(status.commit())))
         .setRegionState(
             RegionLocalState.newBuilder()

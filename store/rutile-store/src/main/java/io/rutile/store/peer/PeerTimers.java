@@ -116,10 +116,11 @@ public final class PeerTimers {
     if (followed != replica.store().config()) {
       followed = replica.store().config();
       long messageBytes = followed.log().maxSizePerMessageBytes();
-      node.setAppendLimits(
-          messageBytes,
-          followed.log().maxInflightMessages(),
-          PeerStart.INFLIGHT_MESSAGES * messageBytes);
+      node.replication()
+          .setAppendLimits(
+              messageBytes,
+              followed.log().maxInflightMessages(),
+              PeerStart.INFLIGHT_MESSAGES * messageBytes);
       parts.leadership.lease().setLength(followed.election().leaseNanos());
     }
   }

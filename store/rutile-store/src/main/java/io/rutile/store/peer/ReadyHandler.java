@@ -138,8 +138,8 @@ final class ReadyHandler {
     // Entries stay in memory until they are durable, so a hung disk must stop the writes in the
     // end.
     long limit = replica.store().config().log().maxApplyUnpersistedLogLimit();
-    replica.node().setApplyAheadLimit(isBacklogged() ? 0 : limit);
-    if (replica.node().isLeader() && replica.node().decidesAlone()) {
+    replica.node().applyControl().setApplyAheadLimit(isBacklogged() ? 0 : limit);
+    if (replica.node().isLeader() && replica.node().replication().decidesAlone()) {
       append.await();
     }
     if (newest == null) {
@@ -233,7 +233,7 @@ final class ReadyHandler {
       leadership.onCommitted(replica.node(), newestWrite.term(), newestWrite.proposedNanos());
       StoreContext store = replica.store();
       long nanos = store.clock().monotonicNanos() - newestWrite.proposedNanos();
-      boolean durable = newestWrite.index() <= replica.node().persistedIndex();
+      boolean durable = newestWrite.index() <= replica.node().replication().persistedIndex();
       store.metrics().commitLog(nanos, durable);
       FlightEvents.raftCommit(replica.regionId(), nanos);
     }
@@ -245,7 +245,7 @@ final class ReadyHandler {
                 committed,
                 settled,
                 replica.host().turnNanos(),
-                replica.node().persistedIndex()));
+                replica.node().replication().persistedIndex()));
   }
 
   /** The apply worker tells of a step. The node is to hear of it after the outcomes. */
@@ -270,7 +270,8 @@ final class ReadyHandler {
     writes.onApplied(index);
     replica
         .storage()
-        .evictCacheBelow(isCacheFull() ? index + 1 : Math.min(index, node.replicatedIndex()));
+        .evictCacheBelow(
+            isCacheFull() ? index + 1 : Math.min(index, node.replication().replicatedIndex()));
   }
 
   void onApplyDrained() {
@@ -289,7 +290,8 @@ final class ReadyHandler {
    */
   void follow(boolean awaited) {
     boolean forApplied = awaited || window.isFull();
-    if (oldest != null && replica.node().commitIndex() > replica.node().persistedIndex()) {
+    if (oldest != null
+        && replica.node().commitIndex() > replica.node().replication().persistedIndex()) {
       awaitLog();
     }
     if (following != forApplied) {

@@ -59,13 +59,13 @@ final class WriteQueue {
    * way until they are applied, not just committed: who was told of them often writes again at
    * once, and those writes then join what has waited.
    */
-  void release(RaftNode node, RegionImage image, PeerHost host) {
+  void release(RaftNode node, RegionImage image, PeerHost host, long appliedIndex) {
     if (waiting.isEmpty()) {
       return;
     }
     if (!node.isLeader()) {
       failWaiting(RequestChecks.notLeader(image, node.leaderId()));
-    } else if (!host.isCrowded() || node.appliedIndex() == node.lastIndex()) {
+    } else if (!host.isCrowded() || appliedIndex == node.lastIndex()) {
       propose(node, image, host.turnNanos());
     }
   }
@@ -136,9 +136,10 @@ final class WriteQueue {
     try {
       long index = node.propose(ByteString.EMPTY, data);
       if (batch.getFirst().alone()) {
-        node.markBarrier(); // an ingest, which may be refused when it is applied
+        node.applyControl().markBarrier(); // an ingest, which may be refused when it is applied
       }
-      boolean unconditional = !node.hasPendingBarrier() && !image.region().getIsInFlashback();
+      boolean unconditional =
+          !node.applyControl().hasPendingBarrier() && !image.region().getIsInFlashback();
       inFlight.add(
           new PendingWrite(
               node.term(),
@@ -260,7 +261,7 @@ final class WriteQueue {
   void acknowledgeCommitted(RaftNode node) {
     for (ArrayDeque<PendingWrite> writes : List.of(applying, inFlight)) {
       for (PendingWrite write : writes) {
-        if (write.unconditional() && node.isCommitted(write.index(), write.term())) {
+        if (write.unconditional() && node.replication().isCommitted(write.index(), write.term())) {
           write.succeed(0);
         }
       }

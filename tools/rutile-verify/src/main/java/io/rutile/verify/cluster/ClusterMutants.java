@@ -214,7 +214,7 @@ public final class ClusterMutants {
     return List.of(
         new Mutant(
             "commits never wait for the second data centre",
-            "io.rutile.raft.core.RaftNode",
+            "io.rutile.raft.core.Replication",
             "setCommitGroups",
             doNothing()));
   }

@@ -169,7 +169,8 @@ public final class RaftSim {
   @Nullable SimNode leader() {
     SimNode best = null;
     for (SimNode node : nodes) {
-      boolean leads = node.isUp() && node.raft().isLeader() && node.raft().commitToCurrentTerm();
+      boolean leads =
+          node.isUp() && node.raft().isLeader() && node.raft().replication().commitToCurrentTerm();
       if (leads && (best == null || best.raft().term() < node.raft().term())) {
         best = node;
       }
@@ -195,7 +196,7 @@ public final class RaftSim {
     if (leader == null || leader.machine().index() < checker.highestCommit()) {
       return false;
     }
-    ConfState members = leader.raft().confState();
+    ConfState members = leader.raft().status().confState();
     for (SimNode node : nodes) {
       boolean member =
           members.getVotersList().contains(node.id) || members.getLearnersList().contains(node.id);
@@ -282,7 +283,7 @@ public final class RaftSim {
   private void fetch(SimNode node) {
     if (node.disk.isFetching()) {
       node.disk.finishFetches();
-      node.raft().onEntriesFetched();
+      node.raft().replication().onEntriesFetched();
       pump(node);
     }
   }

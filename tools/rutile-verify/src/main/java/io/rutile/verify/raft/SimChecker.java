@@ -106,7 +106,7 @@ final class SimChecker {
   }
 
   private void checkElected(SimNode leader) {
-    ConfState members = leader.raft().confState();
+    ConfState members = leader.raft().status().confState();
     long term = leader.raft().term();
     require(
         leader.disk.hardState().getTerm() == term && leader.disk.hardState().getVote() == leader.id,
@@ -160,7 +160,7 @@ final class SimChecker {
   }
 
   private void checkDurableOnQuorum(RaftNode raft, long leader, long index) {
-    ConfState members = raft.confState();
+    ConfState members = raft.status().confState();
     TermLog log = logOf(leader);
     int slot = (int) (index - log.start());
     require(slot < log.terms().size(), "committed unseen", leader, index);

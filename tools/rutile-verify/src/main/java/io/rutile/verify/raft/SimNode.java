@@ -106,7 +106,7 @@ final class SimNode {
   }
 
   Ready takeReady(long now) {
-    raft().setApplyAheadLimit(options.applyAhead());
+    raft().applyControl().setApplyAheadLimit(options.applyAhead());
     Ready ready = raft().ready();
     if (ready.heartbeatRound() != 0) {
       lease.onRoundSent(ready.heartbeatRound(), localTime(now));
@@ -151,7 +151,7 @@ final class SimNode {
     return options.lease()
         && isUp()
         && raft().isLeader()
-        && raft().commitToCurrentTerm()
+        && raft().replication().commitToCurrentTerm()
         && lease.term() == raft().term()
         && lease.validAt(localTime(now));
   }

@@ -183,7 +183,7 @@ final class SimTrouble {
     }
     RaftNode raft = node.raft();
     ConfChangeV2.Builder change = ConfChangeV2.newBuilder();
-    if (raft.confState().getVotersOutgoingCount() == 0) {
+    if (raft.status().confState().getVotersOutgoingCount() == 0) {
       int count = 1 + random.nextInt(3);
       for (int i = 0; i < count; i++) {
         change.addChanges(randomChange());
@@ -225,7 +225,7 @@ final class SimTrouble {
     for (SimNode node : sim.nodes) {
       if (works(node)) {
         node.disk.flush(node.machine());
-        long last = Math.min(node.machine().index(), node.raft().persistedIndex());
+        long last = Math.min(node.machine().index(), node.raft().replication().persistedIndex());
         node.disk.compactTo(last - random.nextInt(5));
       }
     }
