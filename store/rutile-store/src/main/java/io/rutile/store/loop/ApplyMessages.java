@@ -4,8 +4,8 @@ import io.rutile.proto.eraftpb.Entry;
 import io.rutile.store.apply.ApplyListener;
 import io.rutile.store.apply.RegionHash;
 import io.rutile.store.heal.Quarantine;
-import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.StoreCommand;
 import java.util.List;
 import java.util.function.Consumer;
 

@@ -1,7 +1,7 @@
 package io.rutile.store.loop;
 
-import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
 import java.util.HashMap;

@@ -4,7 +4,7 @@ import com.google.protobuf.CodedOutputStream;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.engine.api.RaftLogBatch;
 import io.rutile.proto.eraftpb.Entry;
-import io.rutile.store.peer.LogAppend;
+import io.rutile.store.peer.api.LogAppend;
 import java.io.IOException;
 import java.util.ArrayList;
 import java.util.List;
@@ -53,7 +53,7 @@ public record EncodedAppends(
               + APPEND_OVERHEAD_BYTES
               + (long) ENTRY_OVERHEAD_BYTES * append.entries().size();
       bytes += size;
-      leaderBytes += append.owner().isLeader() ? size : 0;
+      leaderBytes += append.isFromLeader() ? size : 0;
     }
     RaftLogBatch changes = log.newBatch();
     changes.reserve(bytes);

@@ -2,8 +2,8 @@ package io.rutile.store.loop;
 
 import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.StoreContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Collection;

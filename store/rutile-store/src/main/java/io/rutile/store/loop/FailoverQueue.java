@@ -1,7 +1,7 @@
 package io.rutile.store.loop;
 
-import io.rutile.store.peer.Failover;
 import io.rutile.store.peer.Peer;
+import io.rutile.store.peer.leadership.Failover;
 import java.util.ArrayList;
 import java.util.Comparator;
 import java.util.List;
@@ -17,7 +17,7 @@ final class FailoverQueue {
   /** Enough to share log syncs and frames, few enough to finish in milliseconds. */
   private static final int ELECTIONS_MAX = 128;
 
-  private record Attempt(long dueNanos, Failover failover) {}
+  private record Attempt(long dueNanos, Peer peer) {}
 
   private final PriorityQueue<Attempt> waiting =
       new PriorityQueue<>(Comparator.comparingLong(Attempt::dueNanos));
@@ -26,9 +26,9 @@ final class FailoverQueue {
   private final List<Attempt> electing = new ArrayList<>();
 
   void onLivenessChanged(Peer peer) {
-    long due = peer.failover().schedule();
+    long due = peer.scheduleFailover();
     if (due != Failover.NEVER) {
-      waiting.add(new Attempt(due, peer.failover()));
+      waiting.add(new Attempt(due, peer));
     }
   }
 
@@ -37,16 +37,15 @@ final class FailoverQueue {
     if (waiting.isEmpty() && electing.isEmpty()) {
       return;
     }
-    electing.removeIf(
-        attempt -> attempt.dueNanos() <= nowNanos || !attempt.failover().isElecting());
+    electing.removeIf(attempt -> attempt.dueNanos() <= nowNanos || !attempt.peer().isElecting());
     while (electing.size() < ELECTIONS_MAX
         && !waiting.isEmpty()
         && waiting.element().dueNanos() <= nowNanos) {
-      Failover failover = waiting.remove().failover();
-      Attempt retry = new Attempt(failover.attempt(), failover);
+      Peer peer = waiting.remove().peer();
+      Attempt retry = new Attempt(peer.attemptFailover(), peer);
       if (retry.dueNanos() != Failover.NEVER) {
         waiting.add(retry);
-        if (failover.isElecting()) {
+        if (peer.isElecting()) {
           electing.add(retry);
         }
       }

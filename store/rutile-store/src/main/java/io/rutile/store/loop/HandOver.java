@@ -1,7 +1,7 @@
 package io.rutile.store.loop;
 
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.PeerCommand;
+import io.rutile.store.peer.api.PeerCommand;
 import java.util.HashSet;
 import java.util.Set;
 import org.jspecify.annotations.Nullable;

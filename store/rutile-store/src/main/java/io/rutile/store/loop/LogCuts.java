@@ -3,7 +3,7 @@ package io.rutile.store.loop;
 import io.rutile.engine.api.EngineException;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.disk.StoreDisk;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.function.LongConsumer;

@@ -2,7 +2,7 @@ package io.rutile.store.loop;
 
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.ApplyCommand;
-import io.rutile.store.peer.StoreCommand;
+import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.region.RegionSpread;
 import io.rutile.store.transport.RaftTransport;
 import java.util.List;

@@ -10,7 +10,7 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.proto.raftserverpb.Remnant;
 import io.rutile.store.apply.LogTail;
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.ReadView;

@@ -10,7 +10,7 @@ import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.peer.PeerStart;
+import io.rutile.store.peer.api.PeerStart;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionDirectory;

@@ -2,9 +2,9 @@ package io.rutile.store.loop;
 
 import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.StoreCommand;
-import io.rutile.store.peer.StoreCommand.Backlog;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.api.StoreCommand.Backlog;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.settings.ElectionConfig;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.time.Duration;
@@ -73,7 +73,7 @@ final class PeerVisits {
     List<Peer> due = ticks.takeDue(backlogged ? nowNanos - backlogDelayNanos() : nowNanos);
     if (!due.isEmpty()) {
       long began = store.clock().monotonicNanos();
-      due.forEach(peer -> enter.accept(peer, each -> each.timers().tick()));
+      due.forEach(peer -> enter.accept(peer, Peer::tick));
       store.metrics().ticked(store.clock().monotonicNanos() - began);
     }
     boolean swept = sweeps.run(nowNanos);
@@ -104,7 +104,7 @@ final class PeerVisits {
     if (++ticksSincePatrol >= period) {
       ticksSincePatrol = 0;
       long pause = period * tick.toNanos() / batches();
-      sweeps.start("patrol", pause * 9 / 10, peer -> peer.timers().patrol());
+      sweeps.start("patrol", pause * 9 / 10, Peer::patrol);
     }
   }
 
@@ -131,7 +131,7 @@ final class PeerVisits {
         "failover",
         0,
         peer -> {
-          if (!peer.failover().isIdleLeader()) {
+          if (!peer.isIdleLeader()) {
             failovers.onLivenessChanged(peer);
           }
         });

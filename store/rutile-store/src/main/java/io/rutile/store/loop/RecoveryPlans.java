@@ -19,9 +19,9 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.StoreCommand;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.DataKeys;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -162,7 +162,7 @@ final class RecoveryPlans {
     List<Long> uninitialized = new ArrayList<>();
     for (Peer peer : peers) {
       if (query.resign()) {
-        peer.resignForced();
+        peer.exitForceLeader();
       }
       if (peer.image().initialized()) {
         peer.awaken();

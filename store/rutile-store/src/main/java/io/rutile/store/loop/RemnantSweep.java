@@ -9,7 +9,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 import io.rutile.proto.raftserverpb.Remnant;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.Remnants;

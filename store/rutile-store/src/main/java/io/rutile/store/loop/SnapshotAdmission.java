@@ -6,7 +6,7 @@ import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.pd.Admission;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 

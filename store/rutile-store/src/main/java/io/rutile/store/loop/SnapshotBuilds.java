@@ -2,8 +2,8 @@ package io.rutile.store.loop;
 
 import io.rutile.engine.api.EngineException;
 import io.rutile.proto.eraftpb.Snapshot;
-import io.rutile.store.peer.PeerStart;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.log.PeerStorage;
 import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotPace;
@@ -39,7 +39,7 @@ final class SnapshotBuilds {
           bytes -> pace.throttle(bytes, store.config().snapshots().ioMaxBytesPerSecond()),
           store.snapshotRegistry().directory(),
           regionId,
-          PeerStart::confStateOf);
+          PeerStorage::confStateOf);
     } catch (EngineException e) {
       if (!store.quarantine().onReadFailure(regionId, e)) {
         throw e;

@@ -11,14 +11,15 @@ import io.rutile.store.agent.Agent;
 import io.rutile.store.agent.Mailbox;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.apply.ApplyResult;
-import io.rutile.store.peer.LogAppend;
 import io.rutile.store.peer.Peer;
-import io.rutile.store.peer.PeerCommand;
-import io.rutile.store.peer.PeerHost;
-import io.rutile.store.peer.PeerStart;
-import io.rutile.store.peer.SplitParts;
-import io.rutile.store.peer.StoreCommand;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.admin.Splits;
+import io.rutile.store.peer.api.LogAppend;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.PeerSlot;
+import io.rutile.store.peer.api.PeerStart;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
 import io.rutile.store.snapshot.SnapshotFiles;
@@ -100,11 +101,17 @@ public final class StoreLoop implements Agent, PeerHost {
 
   /** Takes on a peer that was here before the store started. Before the first turn. */
   public void load(PeerStart start) {
-    Peer peer = new Peer(store, this, start);
+    Peer peer = newPeer(start);
     peers.put(peer.regionId(), peer);
     if (peer.isLoneVoter()) {
       peer.campaign();
     }
+  }
+
+  private Peer newPeer(PeerStart start) {
+    Peer peer = new Slot(start).peer;
+    peer.start(start);
+    return peer;
   }
 
   /** An invariant that breaks is told with the peer in which it did. */
@@ -362,7 +369,7 @@ public final class StoreLoop implements Agent, PeerHost {
     if (start == null) {
       return null;
     }
-    Peer peer = new Peer(store, this, start);
+    Peer peer = newPeer(start);
     peers.put(peer.regionId(), peer);
     return peer;
   }
@@ -373,8 +380,9 @@ public final class StoreLoop implements Agent, PeerHost {
         outbound.add(promise);
       }
       if (append.awaitedByOwner()) {
-        current = append.owner();
-        current.onPersisted();
+        Peer owner = peers.get(append.regionId()); // a destroyed peer awaits nothing
+        current = owner;
+        owner.onPersisted();
       }
     }
   }
@@ -386,7 +394,7 @@ public final class StoreLoop implements Agent, PeerHost {
         current = peer;
         peer.onApplied(result);
       } else {
-        SplitParts.foundOrphans(store, this, result);
+        Splits.foundOrphans(store, this, result);
       }
     }
   }
@@ -406,9 +414,9 @@ public final class StoreLoop implements Agent, PeerHost {
       early.destroy();
     }
     PeerStart start = links.starts().founded(region, index);
-    Peer peer = new Peer(store, this, start);
+    Peer peer = newPeer(start);
     if (early != null && early.peerId() == peer.peerId()) {
-      peer.failover().succeed(early.failover());
+      peer.inheritPromises(early);
     }
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());
@@ -472,20 +480,7 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public void markDirty(Peer peer) {
-    if (peer.markDirty()) {
-      dirty.add(peer);
-    }
-  }
-
-  @Override
-  public void requestTick(Peer peer) {
-    visits.requestTick(peer);
-  }
-
-  @Override
-  public void buildSnapshot(Peer peer) {
-    long regionId = peer.regionId();
+  public void buildSnapshot(long regionId) {
     long wished = store.clock().monotonicNanos();
     store
         .workers()
@@ -500,33 +495,11 @@ public final class StoreLoop implements Agent, PeerHost {
     links.transport().sendSnapshot(head, source, done);
   }
 
-  @Override
-  public void destroy(Peer peer) {
-    destroy(peer, !peer.image().isMember(peer.peerId()));
-  }
-
   private void destroy(Peer peer, boolean sameRange) {
     if (!peer.putOffRemoval()) {
       PeerBurial.Rows rows = PeerBurial.rowsOf(store, peer, sameRange);
       forget(peer, PeerBurial.prepare(store, peer.image(), rows));
     }
-  }
-
-  @Override
-  public void salvage(Peer peer) {
-    if (!peer.putOffRemoval()) {
-      Runnable bury = PeerBurial.prepare(store, peer.image(), PeerBurial.Rows.KEEP_WITH_LOG);
-      // The burial reads the log, which must not change under it.
-      LogCommand barrier = new LogCommand.Barrier(inBackground(peer, bury));
-      log.forget(peer.regionId());
-      stop(peer, () -> links.logWriter().offer(barrier));
-    }
-  }
-
-  /** The log goes only when the write that gave the data to another region is on disk. */
-  @Override
-  public void retire(Peer peer) {
-    forget(peer, store.engine()::sync);
   }
 
   /**
@@ -557,12 +530,6 @@ public final class StoreLoop implements Agent, PeerHost {
                 regionId, () -> links.loopOf(regionId).offer(new StoreCommand.Removed(regionId))));
   }
 
-  @Override
-  public void giveWay(Peer peer, Runnable done) {
-    store.directory().beginDeparture(peer.image());
-    stop(peer, done);
-  }
-
   private void stop(Peer peer, Runnable done) {
     long regionId = peer.regionId();
     RegionImage image = peer.image();
@@ -587,6 +554,52 @@ public final class StoreLoop implements Agent, PeerHost {
         forPeer.refuse(RegionErrors.closing());
       }
       command = mailbox.poll();
+    }
+  }
+
+  private final class Slot extends PeerSlot {
+    private final Peer peer;
+
+    Slot(PeerStart start) {
+      this.peer = new Peer(store, StoreLoop.this, this, start);
+    }
+
+    @Override
+    protected void enqueue() {
+      dirty.add(peer);
+    }
+
+    @Override
+    public void requestTick() {
+      visits.requestTick(peer);
+    }
+
+    @Override
+    public void destroy() {
+      StoreLoop.this.destroy(peer, !peer.image().isMember(peer.peerId()));
+    }
+
+    @Override
+    public void salvage() {
+      if (!peer.putOffRemoval()) {
+        Runnable bury = PeerBurial.prepare(store, peer.image(), PeerBurial.Rows.KEEP_WITH_LOG);
+        // The removal reads the log, which must not change under it.
+        LogCommand barrier = new LogCommand.Barrier(inBackground(peer, bury));
+        log.forget(peer.regionId());
+        stop(peer, () -> links.logWriter().offer(barrier));
+      }
+    }
+
+    /** The log is deleted only once the write that gave the data to the target is synced. */
+    @Override
+    public void retire() {
+      forget(peer, store.engine()::sync);
+    }
+
+    @Override
+    public void giveWay(Runnable done) {
+      store.directory().beginDeparture(peer.image());
+      stop(peer, done);
     }
   }
 }

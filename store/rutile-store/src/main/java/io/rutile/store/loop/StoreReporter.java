@@ -12,7 +12,7 @@ import io.rutile.store.disk.DiskSpace.Usage;
 import io.rutile.store.disk.StoreHealth.Condition;
 import io.rutile.store.pd.Admission;
 import io.rutile.store.pd.LoadReport;
-import io.rutile.store.peer.StoreContext;
+import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionBuckets;
 import io.rutile.store.region.RegionHandle;

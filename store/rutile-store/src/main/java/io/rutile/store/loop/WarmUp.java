@@ -1,6 +1,6 @@
 package io.rutile.store.loop;
 
-import io.rutile.store.peer.StoreCommand.Backlog;
+import io.rutile.store.peer.api.StoreCommand.Backlog;
 import java.time.Duration;
 import java.util.concurrent.TimeUnit;
 

@@ -8,9 +8,13 @@ import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.raft.core.RaftNode;
+import io.rutile.store.peer.admin.Membership;
+import io.rutile.store.peer.leadership.LeaderSupport;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.peer.request.PeerRequests;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
-import java.util.function.BooleanSupplier;
 
 /**
  * Lets an idle region hibernate: its peers stop Raft's ticks and heartbeats. Owned by: store loop.
@@ -41,9 +45,9 @@ final class Hibernation {
   private final Replica replica;
   private final RaftNode node;
   private final LeaderSupport support;
-  private final PeerLinks links;
-  private final ReadQueue reads;
-  private final BooleanSupplier quiet;
+  private final Leadership leadership;
+  private final PeerRequests requests;
+  private final Membership membership;
 
   private long idleTicks;
   private long seenIndex;
@@ -67,21 +71,14 @@ final class Hibernation {
   private long askedBy;
   private long askedByIndex;
 
-  /**
-   * @param quiet whether the peer has nothing in flight, other than reads
-   */
   Hibernation(
-      Replica replica,
-      LeaderSupport support,
-      PeerLinks links,
-      ReadQueue reads,
-      BooleanSupplier quiet) {
+      Replica replica, Leadership leadership, PeerRequests requests, Membership membership) {
     this.replica = replica;
     this.node = replica.node();
-    this.support = support;
-    this.links = links;
-    this.reads = reads;
-    this.quiet = quiet;
+    this.support = leadership.lease();
+    this.leadership = leadership;
+    this.requests = requests;
+    this.membership = membership;
     this.seenReadsNanos = replica.host().turnNanos();
   }
 
@@ -89,16 +86,16 @@ final class Hibernation {
   void tick() {
     boolean appended = node.lastIndex() != seenIndex;
     if (appended
-        && reads.isEmpty()
+        && !requests.hasReads()
         && support.isUnanimous()
         && node.replication().replicatedIndex() == node.lastIndex()) {
       node.replication().postponeHeartbeat();
     }
     seenIndex = node.lastIndex();
-    idleTicks = !appended && isIdle() && reads.isEmpty() ? idleTicks + 1 : 0;
+    idleTicks = !appended && isIdle() && !requests.hasReads() ? idleTicks + 1 : 0;
     if (idleTicks >= replica.store().config().election().electionTicks()) {
       requestDue = true;
-      replica.await();
+      replica.slot().await();
     }
   }
 
@@ -109,7 +106,12 @@ final class Hibernation {
         && node.leaderTransferee() == 0
         && replica.state() == PeerState.Normal
         && replica.store().config().election().hibernateRegions()
-        && quiet.getAsBoolean();
+        && !leadership.groupCommit().catchesUp()
+        && !replica.isRecovering()
+        && !membership.isWaiting()
+        && leadership.maxTsSynced()
+        && !requests.hasQueuedWrites()
+        && !replica.adminQueue().hasInFlight();
   }
 
   /** Whether an outgoing message carries the flag. */
@@ -208,7 +210,7 @@ final class Hibernation {
             && !replica.isDataMissing()
             && !replica.isRestoring()
             && !replica.isRecovering()
-            && reads.isEmpty();
+            && !requests.hasReads();
     if (agrees) {
       node.quiesce();
     }
@@ -219,7 +221,7 @@ final class Hibernation {
   void onRequest(long leader, long index) {
     askedBy = leader;
     askedByIndex = index;
-    replica.await();
+    replica.slot().await();
   }
 
   /** A follower hibernates with a log that ends at {@code index}. */
@@ -227,7 +229,7 @@ final class Hibernation {
     if (askedIndex != 0 && index == askedIndex) {
       agreed |= bitOf(follower);
       if (allAgree()) {
-        replica.await();
+        replica.slot().await();
       }
     }
   }
@@ -246,7 +248,7 @@ final class Hibernation {
   void afterDrive() {
     if (requestDue && tryAsk()) {
       idleTicks = 0;
-      links.others().stream()
+      replica.links().others().stream()
           .filter(member -> isAsked(member.getId()))
           .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, askedIndex));
     }
@@ -256,7 +258,7 @@ final class Hibernation {
       send(asker, ExtraMessageType.MsgHibernateResponse, askedByIndex);
     }
     askedBy = 0;
-    if (allAgree() && askedIndex == node.lastIndex() && isIdle() && reads.isEmpty()) {
+    if (allAgree() && askedIndex == node.lastIndex() && isIdle() && !requests.hasReads()) {
       hibernated = true;
       idleTicks = 0;
       node.quiesce();
@@ -268,6 +270,6 @@ final class Hibernation {
   }
 
   private void send(Peer to, ExtraMessageType type, long index) {
-    links.sendExtra(to, ExtraMessage.newBuilder().setType(type).setIndex(index).build());
+    replica.links().sendExtra(to, ExtraMessage.newBuilder().setType(type).setIndex(index).build());
   }
 }

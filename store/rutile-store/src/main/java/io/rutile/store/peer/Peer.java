@@ -1,229 +1,89 @@
 package io.rutile.store.peer;
 
+import io.rutile.base.text.Texts;
+import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.MessageType;
 import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.PeerReport;
-import io.rutile.proto.pdpb.TransferLeader;
-import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.RaftMessage;
-import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.raft.core.RaftNode;
-import io.rutile.region.RegionErrorException;
+import io.rutile.raft.core.RaftStatus;
+import io.rutile.raft.core.ReadState;
+import io.rutile.raft.core.Ready;
+import io.rutile.raft.log.RaftInvariantException;
 import io.rutile.region.RegionErrors;
-import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyResult;
-import io.rutile.store.pd.RegionReporter;
+import io.rutile.store.peer.admin.AdminCommands;
+import io.rutile.store.peer.api.LogAppend;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.PeerSlot;
+import io.rutile.store.peer.api.PeerStart;
+import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.leadership.Failover;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.peer.repair.Repair;
+import io.rutile.store.peer.request.PeerRequests;
 import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
-import io.rutile.store.snapshot.SnapshotInstaller;
+import io.rutile.store.settings.RaftstoreConfig;
 import java.util.List;
 
 /**
- * One peer of one region on this store: drives its Raft node and lets each concern do its part.
- * Owned by: the store loop of its region.
+ * One replica of one region: routes commands, messages and ticks to its five parts, and drives its
+ * Raft node. See {@code docs/internals/peer.md}. Owned by: the store loop of its region.
  *
- * <p>Input comes by {@link #on}, {@link #onMessage} and the like, which only change state and mark
- * the peer dirty. At the end of the loop's turn {@link #drive} proposes what has gathered and
- * carries out what the node wants done: messages that promise nothing go out at once, entries and
- * votes go to the log writer, messages that promise something wait for its report, committed
- * entries go to the apply worker.
+ * <p>Inputs only change state and mark the peer dirty. At the end of the loop iteration, {@link
+ * #drive} proposes the queued requests and handles the node's Readys.
  *
- * <p>Its parts share a {@link Replica}, the region with its Raft node and log. Besides that each
- * takes the parts that it needs when it is made, so the constructor shows who uses whom. Where a
- * circle would arise, the earlier part is given one method of the later one.
+ * <p>Each part may call only those declared before it. Events that go the other way, such as a role
+ * change or a restored snapshot, are passed on here.
  */
 public final class Peer {
-  private final PeerHost host;
+  private final ReadyHandler log;
+  private final Leadership leadership;
+  private final PeerRequests requests;
+  private final AdminCommands admin;
+  private final Repair repair;
+
   private final Replica replica;
   private final RaftNode node;
-
-  // Who leads, and who is told of it.
-  private final Leadership leadership;
-  private final ReaderView view;
-  private final RegionReports reports;
-  private final RoleChange roleChange;
-  private final MaxTsSync maxTs;
-  private final LeaderOffers offers;
-  private final LeaderHandover handover;
-
-  // What clients want.
-  private final WriteQueue writes;
-  private final ReadQueue reads;
-  private final PeerRequests requests;
-
-  // Raft's messages, log and snapshots.
-  private final PeerLinks links;
-  private final PeerDisks disks;
-  private final PeerSnapshots snapshots;
-  private final EntryFetcher fetcher;
-  private final ReadyHandler readies;
-  private final PeerMessages messages;
-  private final GroupCommit groupCommit;
-
-  // Changes of the region.
-  private final AdminQueue admin = new AdminQueue();
-  private final AppliedWaits appliedWaits;
-  private final Membership membership;
-  private final Splits splits;
-  private final PeerMerge merge;
-  private final MergeTarget mergeTarget;
-  private final Flashbacks flashbacks;
-  private final PeerOrders orders;
-  private final AdminOutcomes outcomes;
-
-  // What keeps it sound.
-  private final LogGc logGc;
-  private final PeerTimers timers;
-  private final LifeCheck lifeCheck;
-  private final LeaderWatch leaderWatch;
-  private final Failover failover;
+  private final PeerSlot slot;
   private final Hibernation hibernation;
-  private final Consistency consistency;
-  private final ForcedLeadership forced;
-  private final Maintenance maintenance;
-
-  private boolean dirty;
+  private final Periods periods;
+  private RaftstoreConfig config;
+  private boolean tickRequested;
   private boolean destroyed;
 
-  public Peer(StoreContext store, PeerHost host, PeerStart start) {
-    this.host = host;
-    PeerStorage storage = start.openStorage(store, new BackgroundReads());
-    this.replica = new Replica(store, host, this, start, storage);
+  public Peer(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
+    this.log = new ReadyHandler(store, host, slot, start);
+    this.replica = log.replica();
+    this.leadership = new Leadership(log, start.mayOweLease(store));
+    this.requests = new PeerRequests(replica, leadership);
+    this.admin = new AdminCommands(log, leadership, requests, start.state());
+    this.repair = new Repair(log, leadership, admin);
     this.node = replica.node();
-    this.leadership = new Leadership(replica);
-    this.view = new ReaderView(replica, leadership, admin);
-    RegionReporter reporter =
-        new RegionReporter(
-            store.pd()::regionHeartbeat,
-            replica.handle(),
-            store.config().election().baseTick(),
-            () -> store.config().peers().maxPeerDown(),
-            storeId -> store.liveness().view().downFor(storeId, host.turnNanos()));
-    this.reports = new RegionReports(replica, leadership, reporter);
-    this.maxTs = new MaxTsSync(replica, leadership);
-    this.roleChange =
-        new RoleChange(replica, leadership, view, maxTs, reports, this::refuseAsFollower);
-    this.writes = new WriteQueue(store);
-    this.reads =
-        new ReadQueue(
-            replica.peerId(),
-            store.config().election().readIndexRetryTicks(),
-            store.clock().wallMillis() << 20,
-            store.hooks()::blocked);
-    this.links = new PeerLinks(replica, leadership.support(), this::flagsHibernation);
-    this.groupCommit = new GroupCommit(replica, reporter, reports);
-    this.snapshots = new PeerSnapshots(replica, links, this::restart);
-    this.fetcher = new EntryFetcher(replica);
-    this.readies =
-        new ReadyHandler(
-            this, replica, leadership, links, snapshots, reads, writes, roleChange::onRole);
-    this.disks = new PeerDisks(replica, this::handOver);
-    this.offers = new LeaderOffers(replica, links, readies);
-    this.handover = new LeaderHandover(replica, admin, disks, links);
-    this.membership = new Membership(replica, admin, links, groupCommit, reports, disks);
-    this.appliedWaits = new AppliedWaits(replica, writes);
-    AdminProposer proposer = new AdminProposer(replica, admin, writes, view);
-    BucketKeeper buckets = new BucketKeeper(replica, leadership);
-    this.splits = new Splits(replica, leadership, proposer, reporter, reports, buckets);
-    this.merge =
-        new PeerMerge(replica, start.state(), admin, proposer, links, reports, this::askWhatBecame);
-    this.mergeTarget = new MergeTarget(replica, proposer, maxTs, splits, reports);
-    this.flashbacks = new Flashbacks(replica, proposer);
-    this.orders = new PeerOrders(replica, membership, handover, merge, splits);
-    this.logGc = new LogGc(replica, admin, proposer, readies, disks);
-    PeriodicWork periodic = new PeriodicWork(replica, reports, logGc, snapshots, buckets, splits);
-    this.leaderWatch = new LeaderWatch(replica, links, merge);
-    this.failover = new Failover(replica, leadership, writes, start.mayOweLease(store));
-    this.hibernation = new Hibernation(replica, leadership.support(), links, reads, this::isQuiet);
-    this.lifeCheck = new LifeCheck(replica, links, failover);
-    HashVotes votes = new HashVotes(replica, links);
-    this.messages =
-        new PeerMessages(replica, merge, leaderWatch, hibernation, lifeCheck, snapshots, votes);
-    this.requests =
-        new PeerRequests(replica, leadership, admin, writes, reads, disks, this::onTakenForLeader);
-    this.consistency = new Consistency(replica, proposer, votes);
-    this.outcomes =
-        new AdminOutcomes(
-            replica, logGc, consistency, offers, membership, splits, merge, mergeTarget);
-    this.forced = new ForcedLeadership(replica, admin, membership);
-    this.maintenance =
-        new Maintenance(
-            replica,
-            handover,
-            consistency,
-            forced,
-            new LoadSplitter(replica, leadership, splits),
-            new Resupply(replica, handover, merge));
-    this.timers =
-        new PeerTimers(
-            replica,
-            new PeerTimers.Parts(
-                leadership,
-                readies,
-                merge,
-                hibernation,
-                lifeCheck,
-                failover,
-                leaderWatch,
-                maintenance,
-                groupCommit,
-                reads,
-                periodic,
-                maxTs));
-    timers.arm();
-    replica.handle().publishApplied(replica.appliedIndex(), replica.appliedIndex());
-    if (replica.image().initialized()) {
-      register(start.state(), start.applyState().getTruncatedState());
-      view.publish();
-    }
+    this.slot = slot;
+    this.hibernation = new Hibernation(replica, leadership, requests, admin.membership());
+    this.periods = new Periods(replica.regionId(), host.turnNanos());
+    this.config = store.config();
   }
 
-  // What earlier parts are given of later ones.
-
-  private final class BackgroundReads implements PeerStorage.Background {
-    @Override
-    public Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
-      return snapshots.provide(requestIndex, truncatedIndex, to);
-    }
-
-    @Override
-    public void fetch(long low, long high, long maxBytes) {
-      fetcher.fetch(low, high, maxBytes);
-    }
+  /** Starts the ticks, and makes the peer known to its apply worker and to readers. */
+  public void start(PeerStart start) {
+    requestTick();
+    log.start(start);
+    leadership.publishView();
   }
-
-  private void handOver(TransferLeader order) {
-    handover.onTransferLeader(order);
-  }
-
-  private void onTakenForLeader() {
-    failover.onTakenForLeader();
-    lifeCheck.onTakenForLeader();
-  }
-
-  private boolean flagsHibernation(Message message) {
-    return hibernation.flags(message);
-  }
-
-  private void askWhatBecame() {
-    leaderWatch.askAll();
-  }
-
-  private void register(RegionLocalState state, RaftTruncatedState truncated) {
-    host.apply(
-        new ApplyCommand.Register(
-            replica.handle(),
-            replica.image(),
-            state,
-            replica.appliedIndex(),
-            replica.appliedTerm(),
-            truncated));
-  }
-
-  // What the loop sees.
 
   public RegionImage image() {
     return replica.image();
@@ -231,18 +91,6 @@ public final class Peer {
 
   public RegionHandle handle() {
     return replica.handle();
-  }
-
-  public Failover failover() {
-    return failover;
-  }
-
-  public PeerTimers timers() {
-    return timers;
-  }
-
-  public boolean isDestroyed() {
-    return destroyed;
   }
 
   public long regionId() {
@@ -253,153 +101,399 @@ public final class Peer {
     return replica.peerId();
   }
 
-  public long appliedIndex() {
-    return replica.appliedIndex();
+  public long applyLag() {
+    return replica.applyLag();
   }
 
   public boolean isLeader() {
     return leadership.leading();
   }
 
-  public long applyLag() {
-    return replica.applyLag();
+  public boolean isLoneVoter() {
+    return node.elections().isOnlyVoter();
+  }
+
+  public boolean isDestroyed() {
+    return destroyed;
+  }
+
+  /** Whether an accepted snapshot has yet to become durable in the engine or the log. */
+  public boolean isRestoring() {
+    return replica.isRestoring();
   }
 
   public boolean isFrozen() {
-    return replica.isFrozen();
+    return slot.isFrozen();
   }
 
   public void freeze(boolean on) {
-    replica.freeze(on);
+    slot.freeze(on);
   }
 
-  /** The region that takes this one in needs it complete up to its end. */
-  public void catchUp(StoreCommand.CatchUp request) {
-    readies.settle();
-    merge.onCatchUp(request);
-    replica.await();
-  }
+  // Commands and messages.
 
-  /** The snapshot that comes next takes over the data of these regions, which are gone. */
-  public void takeOver(List<RegionLocalState> gone) {
-    snapshots.takeOver(gone);
-  }
-
-  /** Another store says that the region was merged into {@code target}. */
-  public void onMergedElsewhere(Region target) {
-    merge.onMergedElsewhere(target);
-    timers.arm();
-  }
-
-  /** Returns whether the peer was not marked before. */
-  public boolean markDirty() {
-    boolean fresh = !dirty;
-    dirty = true;
-    return fresh;
-  }
-
-  /** Does what a command asks; whoever waits for an answer gets it later. */
   public void on(PeerCommand command) {
-    readies.settle();
+    settle();
     switch (command) {
       case PeerCommand.Write write -> requests.write(write.request());
       case PeerCommand.Read read -> requests.read(read.request());
-      case PeerCommand.Order order -> orders.on(order.order());
-      case PeerCommand.ForceLogCut cut -> logGc.force();
-      case PeerCommand.MaxTsSynced synced -> {
-        leadership.onMaxTsSynced(synced.round());
-        view.publish();
+      case PeerCommand.AwaitApplied request -> requests.awaitApplied(request);
+      case PeerCommand.EntriesFetched fetched -> log.onFetched(fetched, this::drive);
+      case PeerCommand.ForLog forLog -> log.on(forLog);
+      case PeerCommand.ForLeadership forLeadership -> leadership.on(forLeadership);
+      case PeerCommand.ForAdmin forAdmin -> admin.on(forAdmin);
+      case PeerCommand.ForRepair forRepair -> repair.on(forRepair);
+      case PeerCommand.Evacuate _ -> {
+        if (node.isLeader()) {
+          leadership.handover().evacuate();
+        } else {
+          requests.releaseStalled();
+        }
       }
-      case PeerCommand.Split split -> splits.onSplit(split);
-      case PeerCommand.AwaitApplied request -> appliedWaits.add(request);
-      case PeerCommand.AskChanging request -> merge.tellChanging(request);
-      case PeerCommand.Flashback flashback -> flashbacks.on(flashback);
-      case PeerCommand.SplitIds ids -> splits.onSplitIds(ids);
-      case PeerCommand.SizeChecked checked -> splits.onSizeChecked(checked);
-      case PeerCommand.EntriesFetched fetched -> fetcher.onFetched(fetched, this::drive);
-      case PeerCommand.SnapshotBuilt built -> snapshots.onBuilt(built.snapshot());
-      case PeerCommand.SnapshotSent sent -> snapshots.onSent(sent);
-      case PeerCommand.SnapshotInstalled installed -> snapshots.onInstalled(installed);
-      case PeerCommand.CommitMerge commit -> mergeTarget.propose(commit);
-      case PeerCommand.RequestLeadership _ -> offers.request();
-      case PeerCommand.Thaw thaw -> merge.onAbandoned();
-      case PeerCommand.GiveWay request -> merge.onGiveWay(request);
-      case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
-      case PeerCommand.BlocksVote _ -> leaderWatch.onBlocksVote();
-      case PeerCommand.Absorbed absorbed -> host.retire(this);
-      case PeerCommand.DataProbed _ -> offers.onDataProbed();
-      case PeerCommand.LocksReplicated locks -> handover.transferWithLocks(locks.successorId());
-      case PeerCommand.ApplyDrained _ -> readies.onApplyDrained();
-      case PeerCommand.Evacuate _ -> evacuate();
-      case PeerCommand.Maintenance task -> maintenance.on(task);
     }
   }
 
-  private void evacuate() {
-    if (node.isLeader()) {
-      handover.evacuate();
-    } else {
-      requests.releaseStalled();
-    }
-  }
-
-  /** A message that {@code MessageFilter} has let through. */
-  public void onMessage(RaftMessage message) {
-    if (replica.isFrozen()) {
+  /** Handles a message that {@code MessageFilter} has let through. */
+  public void onMessage(RaftMessage envelope) {
+    if (slot.isFrozen()) {
       return;
     }
-    readies.settle();
-    disks.onMessage(message);
-    links.learn(message);
-    if (message.hasExtraMsg()) {
-      messages.on(message);
+    settle();
+    leadership.disks().onMessage(envelope);
+    replica.links().learn(envelope);
+    if (envelope.hasExtraMsg()) {
+      onExtraMessage(envelope);
       return;
     }
-    Message inner = message.getMessage();
-    if (inner.getMsgType() == MessageType.MsgReadIndex && isLeader()) {
-      inner = requests.onReadIndex(inner);
-      if (inner == null) {
+    Message message = envelope.getMessage();
+    if (message.getMsgType() == MessageType.MsgReadIndex && isLeader()) {
+      message = requests.onReadIndex(message);
+      if (message == null) {
         return;
       }
     }
-    if (inner.getMsgType() == MessageType.MsgTransferLeader) {
-      if (isLeader()) {
-        handover.onAccepted(inner);
-      } else {
-        offers.onOffer(inner);
-      }
-      return;
-    }
-    if (readies.overflows(inner)) {
+    if (message.getMsgType() == MessageType.MsgTransferLeader) {
+      leadership.onTransferMessage(message);
+    } else if (log.overflows(message)) {
       replica.store().metrics().loops().dropped("log_backlog");
-      return;
-    }
-    failover.step(message, inner);
-    if (message.getHibernate() && (isLeader() || failover.supportsLeader())) {
-      hibernation.onFlagged(inner);
-    } else if (inner.getMsgType() == MessageType.MsgHeartbeatResponse) {
-      hibernation.onAwake(inner.getFrom());
-    }
-    readies.awaitLog();
-    MessageType type = inner.getMsgType();
-    if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
-      leaderWatch.onHeard(inner.getFrom());
-      lifeCheck.onHeard(inner.getFrom());
-      replica.onLeaderCommit(inner.getCommit());
-    } else if (replica.isListening()) {
-      replica.setListening(reports.onHeard(inner.getFrom()));
-      membership.advance();
-    }
-    if (type != MessageType.MsgAppendResponse || node.hasReady()) {
-      host.markDirty(this);
+    } else {
+      step(envelope, message);
     }
   }
 
+  private void step(RaftMessage envelope, Message message) {
+    MessageType type = message.getMsgType();
+    try {
+      leadership.failover().step(envelope, message);
+    } catch (RaftInvariantException e) {
+      // A heartbeat carries no commit index above what the follower has acknowledged.
+      throw type == MessageType.MsgHeartbeat && message.getCommit() > node.lastIndex()
+          ? new OutdatedDataException(replica.store().storeId(), regionId(), e)
+          : e;
+    }
+    if (envelope.getHibernate() && (isLeader() || leadership.failover().supportsLeader())) {
+      hibernation.onFlagged(message);
+    } else if (type == MessageType.MsgHeartbeatResponse) {
+      hibernation.onAwake(message.getFrom());
+    }
+    log.awaitLog();
+    if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
+      repair.onLeaderMessage(message.getFrom());
+      leadership.lifeCheck().onHeard(message.getFrom());
+      log.onLeaderCommit(message.getCommit());
+    } else {
+      leadership.reports().onHeard(message.getFrom());
+      admin.membership().advance();
+    }
+    if (type != MessageType.MsgAppendResponse || node.hasReady()) {
+      slot.markDirty();
+    }
+  }
+
+  /** Handles a message that is not part of Raft. Any may be lost, and unknown types are ignored. */
+  private void onExtraMessage(RaftMessage envelope) {
+    ExtraMessage extra = envelope.getExtraMsg();
+    long from = envelope.getFromPeer().getId();
+    switch (extra.getType()) {
+      case MsgWantRollbackMerge ->
+          admin
+              .merge()
+              .onWantRollback(envelope.getFromPeer(), extra.getIndex(), !extra.getWaitData());
+      case MsgHibernateRequest -> hibernation.onRequest(from, extra.getIndex());
+      case MsgHibernateResponse -> hibernation.onResponse(from, extra.getIndex());
+      case MsgRegionWakeUp -> replica.wake();
+      case MsgSnapGenPrecheckResponse ->
+          log.onSnapshotPrecheck(from, extra.getSnapGenPrecheckPassed());
+      case MsgCheckStalePeerResponse -> {
+        leadership.lifeCheck().onHeard(from);
+        repair.onExtraMessage(envelope);
+      }
+      default -> repair.onExtraMessage(envelope);
+    }
+  }
+
+  // The Ready cycle.
+
+  /** Proposes the queued requests, handles the node's Readys, and answers what has been applied. */
+  public void drive() {
+    slot.clearDirty();
+    if (destroyed || slot.isFrozen()) {
+      return;
+    }
+    settle();
+    leadership.lease().refresh();
+    if (slot.isAwaited()) {
+      requests.submit();
+    }
+    while (!destroyed && node.hasReady()) {
+      handleReady(node.ready());
+      if (slot.isAwaited()) {
+        requests.submitWrites();
+      }
+    }
+    leadership.lease().onProgress();
+    if (leadership.viewHasOldLeader()) {
+      leadership.publishView();
+    }
+    if (slot.isAwaited()) {
+      requests.completeApplied();
+      hibernation.afterDrive();
+      admin.merge().advance();
+      slot.setAwaited(requests.isWaiting() || admin.merge().awaitsApplied());
+    }
+    log.follow(slot.isAwaited());
+    requestTick();
+  }
+
+  private void handleReady(Ready ready) {
+    replica.store().metrics().loops().handled(ready);
+    if (ready.heartbeatRound() > 0) {
+      leadership.lease().onRoundSent(ready.heartbeatRound());
+    }
+    if (ready.softState() != null || leadership.isNewlyElected()) {
+      onRoleChanged();
+    }
+    for (Message message : ready.messages()) {
+      RaftMessage.Builder envelope = replica.links().address(message);
+      if (envelope != null) {
+        leadership.lease().stamp(envelope);
+        log.send(envelope.setHibernate(hibernation.flags(message)).build());
+      }
+    }
+    log.persist(ready);
+    List<Entry> committed = ready.committedEntries();
+    if (!committed.isEmpty()) {
+      log.apply(committed, requests.onCommitted(committed));
+    }
+    for (ReadState read : ready.readStates()) {
+      requests.onReadState(read);
+    }
+  }
+
+  private void onRoleChanged() {
+    if (leadership.isDeposed()) {
+      leadership.becomeFollower();
+      requests.onStepDown();
+      leadership.notifyObservers();
+    }
+    if (leadership.isNewlyElected()) {
+      leadership.becomeLeader();
+    }
+    leadership.publishView();
+    requests.onLeaderChanged();
+  }
+
+  /**
+   * Catches up with the log writer and the apply worker. Most of their progress needs no reaction,
+   * so they notify only a peer that waits for it, and the peer polls whenever it has other work.
+   */
+  private void settle() {
+    for (LogAppend durable = log.pollDurable(); durable != null; durable = log.pollDurable()) {
+      Snapshot snapshot = durable.snapshot();
+      if (snapshot != null) {
+        log.restore(snapshot);
+        admin.merge().onRestored();
+        requests.abandonWrites();
+        leadership.publishView();
+        leadership.groupCommit().follow();
+      }
+      requests.onPersisted(durable);
+      log.onPersisted(durable);
+    }
+    if (log.pollApplied()) {
+      requests.onApplied();
+    }
+  }
+
+  /** Called when an append that the peer waits for is durable. */
+  public void onPersisted() {
+    settle();
+    if (node.hasReady()) {
+      slot.markDirty();
+    }
+  }
+
+  /** Called with an apply result that the peer waits for, or that needs its attention. */
+  public void onApplied(ApplyResult result) {
+    if (destroyed) {
+      return;
+    }
+    boolean ownTermReached =
+        replica.appliedTerm() != node.term() && result.appliedTerm() == node.term();
+    log.onResult(result);
+    boolean changed = false;
+    for (AdminOutcome outcome : result.outcomes()) {
+      RegionImage before = replica.image();
+      changed |= log.onOutcome(outcome);
+      if (outcome instanceof AdminOutcome.HashTold hash) {
+        repair.onVerifyHash(hash);
+      }
+      admin.onApplied(outcome, before);
+    }
+    if (destroyed) {
+      return;
+    }
+    log.applied(replica.appliedIndex());
+    requests.onApplied();
+    if (ownTermReached || changed || leadership.viewHasOldRange()) {
+      leadership.publishView();
+    }
+    if (slot.isAwaited() || node.hasReady()) {
+      slot.markDirty();
+    }
+  }
+
+  // Time.
+
+  /** Requests one tick, unless the peer hibernates with nothing pending. Follows any wakeup. */
+  private void requestTick() {
+    if (!tickRequested
+        && (!node.isQuiesced()
+            || replica.appliedIndex() < node.commitIndex()
+            || admin.merge().needsTicks()
+            || leadership.lifeCheck().isWaiting()
+            || admin.loadSplitter().isSampling())) {
+      tickRequested = true;
+      slot.requestTick();
+    }
+  }
+
+  public void tick() {
+    settle();
+    admin.merge().tick();
+    if (!slot.isFrozen()) {
+      leadership.lifeCheck().tick();
+      if (node.isQuiesced()) {
+        tickHibernated();
+      } else {
+        tickAwake();
+      }
+    }
+    tickRequested = false;
+    requestTick();
+  }
+
+  /** Runs the periodic work of a hibernated peer, which gets no ticks. */
+  public void patrol() {
+    requestTick();
+    if (!tickRequested && !slot.isFrozen()) {
+      tickHibernated();
+      requestTick();
+    }
+  }
+
+  private void tickAwake() {
+    beginTick();
+    hibernation.tick();
+    leadership.failover().beforeRaftTick();
+    node.tick();
+    repair.tick();
+    admin.loadSplitter().tick();
+    leadership.groupCommit().tick();
+    requests.tick();
+    sendHeartbeatIfDue();
+    admin.tick(periods);
+    log.tick(periods);
+    leadership.retryMaxTs();
+    if (node.isLeader() || node.hasReady() || slot.isAwaited()) {
+      slot.markDirty();
+    }
+  }
+
+  private void tickHibernated() {
+    beginTick();
+    sendHeartbeatIfDue();
+    log.tickHibernated();
+    admin.tickHibernated(periods);
+    if (node.isLeader() || admin.loadSplitter().isSampling()) {
+      admin.loadSplitter().tick();
+      hibernation.wakeIfBusy();
+    } else {
+      leadership.lifeCheck().review(periods.due(config.peers().staleCheck()));
+    }
+  }
+
+  /** Follows the clock, and changes of the settings and of the region's members. */
+  private void beginTick() {
+    periods.advanceTo(replica.host().turnNanos());
+    handle().publishHibernating(node.isQuiesced() && replica.appliedIndex() >= node.commitIndex());
+    leadership.failover().tick();
+    if (config != replica.store().config()) {
+      config = replica.store().config();
+      log.reloadConfig();
+      leadership.lease().reloadConfig();
+    }
+  }
+
+  private void sendHeartbeatIfDue() {
+    if (node.isLeader() && periods.due(config.heartbeat().region())) {
+      leadership.reports().report();
+    }
+  }
+
+  // Store-wide events.
+
+  /** Starts an election now: for a sole voter, or for a region that its leader has split off. */
+  public void campaign() {
+    node.campaign();
+    slot.markDirty();
+  }
+
+  /** Reacts to a change of store liveness. Returns when to {@link #attemptFailover}. */
+  public long scheduleFailover() {
+    return leadership.failover().schedule(requests.hasWritesInFlight());
+  }
+
+  /**
+   * Campaigns if the region still needs it. Returns when to try again, or {@link Failover#NEVER}.
+   */
+  public long attemptFailover() {
+    long next = leadership.failover().attempt();
+    if (next == Failover.NEVER
+        && requests.hasWritesInFlight()
+        && leadership.failover().isStranded()) {
+      requests.abandonWrites();
+    }
+    return next;
+  }
+
+  public boolean isElecting() {
+    return leadership.failover().isElecting();
+  }
+
+  /**
+   * Such a peer can learn of a liveness change later: no client waits, and its bounds end its
+   * lease.
+   */
+  public boolean isIdleLeader() {
+    return isLeader() && node.isQuiesced();
+  }
+
   public void onUnreachable(long storeId) {
-    io.rutile.proto.metapb.Peer peer = replica.image().peerOnStore(storeId);
-    if (peer != null) {
-      lifeCheck.onUnreachable(peer.getId());
-      node.reportUnreachable(peer.getId());
+    var member = replica.image().peerOnStore(storeId);
+    if (member != null) {
+      leadership.lifeCheck().onUnreachable(member.getId());
+      node.reportUnreachable(member.getId());
     }
   }
 
@@ -407,183 +501,90 @@ public final class Peer {
     replica.wake();
   }
 
-  /** The placement driver wants commits replicated otherwise. */
+  /** Follows a change of the DR auto-sync state. */
   public void onReplicationChanged() {
-    groupCommit.follow();
+    leadership.groupCommit().follow();
   }
 
-  /** The placement driver may have forgotten what it was told. */
+  /** Sends a region heartbeat now, since PD may have lost the last one. */
   public void reportAgain() {
-    reports.report();
+    leadership.reports().report();
   }
 
-  /** What a recovery has to know of the peer. */
+  /** Describes the peer to PD's unsafe recovery. */
   public PeerReport describe() {
-    readies.settle();
-    return PeerDescription.of(replica, forced.leads(), admin.epochChanging());
+    settle();
+    return repair.report();
   }
 
-  /** A recovery is over: a leader without a quorum gives up. */
-  public void resignForced() {
-    forced.resign();
+  public void exitForceLeader() {
+    repair.exitForceLeader();
   }
 
-  /** The first campaign after a start, for a region without other voters. */
-  public void campaign() {
-    node.campaign();
-    host.markDirty(this);
+  // Splits, merges and removal.
+
+  /** Takes over the vote embargo of the uninitialized peer that a split replaces with this one. */
+  public void inheritPromises(Peer uninitialized) {
+    leadership.failover().succeed(uninitialized.leadership.failover());
   }
 
-  public boolean isLoneVoter() {
-    return node.elections().isOnlyVoter();
+  /** Applies this merge source's whole log and then freezes it, at its target's request. */
+  public void catchUp(StoreCommand.CatchUp request) {
+    settle();
+    admin.merge().onCatchUp(request);
+    slot.await();
   }
 
-  /** Proposes what has gathered in this turn and does what the node wants done. */
-  public void drive() {
-    dirty = false;
-    if (destroyed || replica.isFrozen()) {
-      return;
-    }
-    readies.settle();
-    leadership.refreshSupport();
-    if (replica.isAwaited()) {
-      requests.release();
-      writes.release(node, replica.image(), host, appliedIndex());
-      reads.ask(node, host.turnNanos());
-    }
-    while (!destroyed && node.hasReady()) {
-      readies.handle(node.ready());
-      if (replica.isAwaited()) {
-        writes.release(node, replica.image(), host, appliedIndex());
-      }
-    }
-    if (leadership.leading()) {
-      leadership.onProgress(node, host.turnNanos());
-    }
-    if (view.hasOldLeader()) {
-      view.publish();
-    }
-    if (replica.isAwaited()) {
-      reads.release(appliedIndex(), requests::serve);
-      appliedWaits.release();
-      hibernation.afterDrive();
-      merge.advance();
-      replica.setAwaited(
-          writes.hasWaiting()
-              || !reads.isEmpty()
-              || !appliedWaits.isEmpty()
-              || admin.holdsBack()
-              || merge.awaitsApplied());
-    }
-    readies.follow(replica.isAwaited());
-    timers.arm();
+  /** Called when another store reports that the region was merged into {@code target}. */
+  public void onMergedElsewhere(Region target) {
+    admin.merge().onMergedElsewhere(target);
+    requestTick();
   }
 
-  /** The log holds what the peer waits for. */
-  public void onPersisted() {
-    readies.settle();
-    if (node.hasReady()) {
-      host.markDirty(this);
-    }
-  }
-
-  /** The apply worker has come this far, and there is something about it, or the peer waits. */
-  public void onApplied(ApplyResult result) {
-    if (destroyed) {
-      return;
-    }
-    boolean ownTermReached =
-        replica.appliedTerm() != node.term() && result.appliedTerm() == node.term();
-    readies.onResult(result);
-    boolean changed = false;
-    for (var outcome : result.outcomes()) {
-      changed |= outcomes.onApplied(outcome);
-      admin.onApplied(outcome);
-    }
-    if (destroyed) {
-      return;
-    }
-    readies.applied(appliedIndex());
-    if (ownTermReached || changed || view.hasOldRange()) {
-      view.publish();
-    }
-    if (replica.isAwaited() || node.hasReady()) {
-      host.markDirty(this);
-    }
-  }
-
-  /** A snapshot has replaced the region's data and the log begins after it: the peer goes on. */
-  private void restart(RegionImage restored, long index, long term) {
-    replica.restart(restored, index, term);
-    merge.onRestored();
-    writes.abandonInFlight(regionId());
-    view.publish();
-    groupCommit.follow();
-    register(
-        RegionLocalState.newBuilder()
-            .setState(PeerState.Normal)
-            .setRegion(restored.region())
-            .build(),
-        SnapshotInstaller.applyState(index, term).getTruncatedState());
-  }
-
-  /** What waits for this peer as leader is for another one now. */
-  private void refuseAsFollower(RegionErrorException notLeader) {
-    groupCommit.onStepDown();
-    admin.onStepDown(notLeader);
-    reads.failUnconfirmed(notLeader);
-  }
-
-  private boolean isQuiet() {
-    return !groupCommit.catchesUp()
-        && !replica.isRecovering()
-        && !membership.isWaiting()
-        && leadership.maxTsSynced()
-        && !writes.hasWaiting()
-        && !admin.hasInFlight();
-  }
-
-  /** Whether a received snapshot has yet to become durable in the engine or the log. */
-  public boolean isRestoring() {
-    return replica.isRestoring();
+  /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
+  public void takeOver(List<RegionLocalState> gone) {
+    log.takeOver(gone);
   }
 
   /** Whether the peer must stay for now, since it is being absorbed or is restoring a snapshot. */
   public boolean putOffRemoval() {
-    return merge.isHandedOver() || snapshots.putOffRemoval();
+    return admin.merge().isHandedOver() || log.putOffRemoval();
   }
 
-  /** Ends the peer's life in memory; nobody who waits is left waiting. */
+  /** Stops the peer and fails everything that waits in it. The loop deals with its data. */
   public void destroy() {
     destroyed = true;
-    replica.handle().publish(null);
-    roleChange.end();
-    writes.failWaiting(RegionErrors.regionNotFound(regionId()));
-    writes.abandonInFlight(regionId());
-    reads.failAll(RegionErrors.regionNotFound(regionId()));
-    admin.onStepDown(RegionErrors.regionNotFound(regionId()));
-    appliedWaits.failAll(RegionErrors.regionNotFound(regionId()));
-    readies.abandon();
-    snapshots.close();
-    merge.close();
-    maintenance.close();
-    failover.close();
-    replica.storage().close();
+    handle().publish(null);
+    if (isLeader()) {
+      leadership.resign();
+      leadership.notifyObservers();
+    }
+    requests.failAll(RegionErrors.regionNotFound(regionId()));
+    log.close();
+    admin.merge().close();
+    repair.close();
+    leadership.failover().close();
+  }
+
+  /** Fails all requests, since the store is closing. Proposed writes may still take effect. */
+  public void shutDown() {
+    handle().publish(null);
+    requests.failAll(RegionErrors.closing());
+    leadership.resign();
   }
 
   @Override
   public String toString() {
-    return PeerDescription.inWords(replica);
-  }
-
-  /** The store closes: all that waits fails, reads before writes, which may still take effect. */
-  public void shutDown() {
-    replica.handle().publish(null);
-    writes.failWaiting(RegionErrors.closing());
-    writes.abandonInFlight(regionId());
-    reads.failAll(RegionErrors.closing());
-    admin.onStepDown(RegionErrors.closing());
-    appliedWaits.failAll(RegionErrors.closing());
-    leadership.end();
+    RaftStatus status = node.status();
+    return Texts.format(
+        "%s, %s of term %d in state %s, last index %d, persisted %d, committed %d, applied %d",
+        replica.image(),
+        status.role(),
+        status.term(),
+        replica.state(),
+        status.lastIndex(),
+        status.persisted(),
+        status.commit(),
+        replica.appliedIndex());
   }
 }

@@ -45,7 +45,7 @@ public final class ClusterMutants {
             "lease never ends", "io.rutile.raft.core.LeaderLease", "validAt", returnBoolean(true)),
         new Mutant(
             "leader reads without lease",
-            STORE + "peer.PeerRequests",
+            STORE + "peer.request.PeerRequests",
             "leased",
             returnBoolean(true)),
         new Mutant(
@@ -55,7 +55,7 @@ public final class ClusterMutants {
             insteadOfCall("Region$Builder", "setStartKey", CodeBuilder::pop)),
         new Mutant(
             "merge without the entries that the source misses",
-            STORE + "peer.PeerMerge",
+            STORE + "peer.admin.PeerMerge",
             "advance",
             insteadOfCall("RaftNode", "commitIndex", code -> code.pop().ldc(Long.MAX_VALUE))),
         new Mutant(
@@ -93,7 +93,7 @@ public final class ClusterMutants {
             doNothing()),
         new Mutant(
             "log goes on while a snapshot is put in place",
-            STORE + "peer.PeerSnapshots",
+            STORE + "peer.log.SnapshotReceiver",
             "hold",
             returnBoolean(false)),
         new Mutant(
@@ -145,7 +145,7 @@ public final class ClusterMutants {
         new Mutant("reads do not raise max_ts", CONCURRENCY, "updateMaxTs", doNothing()),
         new Mutant(
             "reads of followers do not raise the leader's max_ts",
-            STORE + "peer.PeerRequests",
+            STORE + "peer.request.PeerRequests",
             "memoryLock",
             insteadOfCall("TxnHooks", "raiseMaxTs", code -> code.pop2().pop())),
         new Mutant(

@@ -93,15 +93,19 @@ class LivenessSimTest {
                             ConstantDescs.CD_long))),
         new Mutant(
             "a vote is granted while the support stands",
-            PEER + "Failover",
+            PEER + "leadership.Failover",
             "releaseVote",
             insteadOfCall("Failover", "isAbandoned", code -> code.pop2().iconst_1())),
         new Mutant(
             "an unstamped message leaves the old stamp in force",
-            PEER + "LeaderStamp",
+            PEER + "leadership.LeaderStamp",
             "onLeaderMessage",
             atStart(LivenessSimTest::returnIfUnstamped)),
-        new Mutant("a follower votes without notice", PEER + "Failover", "giveNotice", doNothing()),
+        new Mutant(
+            "a follower votes without notice",
+            PEER + "leadership.Failover",
+            "giveNotice",
+            doNothing()),
         new Mutant(
             "a doubt leaves old acknowledgments in force",
             RAFT + "LeaseBound",
@@ -109,7 +113,7 @@ class LivenessSimTest {
             returnBoolean(true)),
         new Mutant(
             "a restart ends the promises",
-            PEER + "PeerStart",
+            PEER + "api.PeerStart",
             "mayOweLease",
             returnBoolean(false)));
   }

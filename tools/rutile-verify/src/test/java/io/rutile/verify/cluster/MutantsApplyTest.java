@@ -41,7 +41,7 @@ class MutantsApplyTest {
     Mutant stale =
         new Mutant(
             "stale",
-            "io.rutile.store.peer.Leadership",
+            "io.rutile.store.peer.leadership.LeaderSupport",
             "onProgress",
             insteadOfCall("RaftNode", "noSuchMethod", code -> code.pop()));
 

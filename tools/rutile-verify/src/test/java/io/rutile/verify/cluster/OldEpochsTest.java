@@ -34,7 +34,7 @@ class OldEpochsTest {
                     returnBoolean(true)),
                 new Mutant(
                     "leaders do not look at the epoch",
-                    "io.rutile.store.peer.RequestChecks",
+                    "io.rutile.store.peer.api.RequestChecks",
                     "epochNotMatch",
                     replaceBody(code -> code.aconst_null().areturn())),
                 new Mutant(

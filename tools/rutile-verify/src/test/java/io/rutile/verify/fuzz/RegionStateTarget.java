@@ -14,7 +14,7 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.store.loop.PeerStarts;
-import io.rutile.store.peer.PeerStart;
+import io.rutile.store.peer.api.PeerStart;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.RegionDirectory;

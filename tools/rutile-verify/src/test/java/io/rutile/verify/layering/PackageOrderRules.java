@@ -26,6 +26,12 @@ abstract class PackageOrderRules {
           Set.of(".pd", ".snapshot", ".heal"),
           Set.of(".read", ".transport"),
           Set.of(".apply"),
+          Set.of(".peer.api"),
+          Set.of(".peer.log"),
+          Set.of(".peer.leadership"),
+          Set.of(".peer.request"),
+          Set.of(".peer.admin"),
+          Set.of(".peer.repair"),
           Set.of(".peer"),
           Set.of(".loop"),
           Set.of("", ".repair"));

@@ -125,11 +125,11 @@ class TraceTest {
   @Test
   @Tag("night")
   void aMergeThatIsGivenUpWhileItMaySucceedIsRefused() throws ReflectiveOperationException {
-    ClassDesc standing = ClassDesc.of("io.rutile.store.peer.PeerMerge$Standing");
+    ClassDesc standing = ClassDesc.of("io.rutile.store.peer.admin.PeerMerge$Standing");
     Mutant fault =
         new Mutant(
             "target taken for changed",
-            "io.rutile.store.peer.PeerMerge",
+            "io.rutile.store.peer.admin.PeerMerge",
             "standing",
             replaceBody(code -> code.getstatic(standing, "CHANGED", standing).areturn()));
     refused("RegionMergeTrace", clusterWith(fault, "merges"));

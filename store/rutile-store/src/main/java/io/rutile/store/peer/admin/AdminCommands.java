@@ -1,0 +1,207 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.proto.pdpb.RegionHeartbeatResponse;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.FinishFlashbackRequest;
+import io.rutile.proto.raftcmdpb.PrepareFlashbackRequest;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.RequestChecks;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.leadership.LockHandover;
+import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.peer.request.PeerRequests;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.RegionSpread;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.time.Duration;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The admin part of a peer: turns PD's operator steps, clients' requests and periodic checks into
+ * admin commands, and follows up on each once it is applied. Owned by: store loop.
+ */
+public final class AdminCommands {
+  /**
+   * How often a region is measured without writes. GC and range deletion shrink it too, and PD
+   * merges it only when it learns of that.
+   */
+  private static final Duration MEASURE_AGAIN = Duration.ofMinutes(10);
+
+  private final Replica replica;
+  private final Leadership leadership;
+  private final AdminProposer proposer;
+  private final Membership membership;
+  private final BucketKeeper buckets;
+  private final Splits splits;
+  private final LoadSplitter loadSplitter;
+  private final PeerMerge merge;
+  private final MergeTarget mergeTarget;
+  private final LogGc logGc;
+  private long awakeTicks;
+
+  public AdminCommands(
+      ReadyHandler log, Leadership leadership, PeerRequests requests, RegionLocalState state) {
+    this.replica = log.replica();
+    this.leadership = leadership;
+    this.proposer = new AdminProposer(replica, leadership, requests);
+    this.membership = new Membership(replica, leadership);
+    this.buckets = new BucketKeeper(replica, leadership);
+    this.splits = new Splits(replica, leadership, proposer, buckets);
+    this.loadSplitter = new LoadSplitter(replica, leadership, splits);
+    this.merge = new PeerMerge(replica, state, proposer, leadership.reports());
+    this.mergeTarget = new MergeTarget(replica, proposer, leadership, splits);
+    this.logGc = new LogGc(replica, proposer, log, leadership.disks());
+    this.awakeTicks = RegionSpread.indexOf(replica.regionId(), Integer.MAX_VALUE);
+  }
+
+  public AdminProposer proposer() {
+    return proposer;
+  }
+
+  public Membership membership() {
+    return membership;
+  }
+
+  public PeerMerge merge() {
+    return merge;
+  }
+
+  public LoadSplitter loadSplitter() {
+    return loadSplitter;
+  }
+
+  public void on(PeerCommand.ForAdmin command) {
+    switch (command) {
+      case PeerCommand.Order order -> onOrder(order.order());
+      case PeerCommand.ForceLogCut _ -> logGc.force();
+      case PeerCommand.Flashback request -> flashback(request);
+      case PeerCommand.Split split -> splits.onSplit(split);
+      case PeerCommand.SplitIds ids -> splits.onSplitIds(ids);
+      case PeerCommand.SizeChecked checked -> splits.onSizeChecked(checked);
+      case PeerCommand.AskChanging request -> merge.tellChanging(request);
+      case PeerCommand.CommitMerge commit -> mergeTarget.propose(commit);
+      case PeerCommand.Thaw _ -> merge.onAbandoned();
+      case PeerCommand.GiveWay request -> merge.onGiveWay(request);
+      case PeerCommand.Absorbed _ -> replica.slot().retire();
+    }
+  }
+
+  private void onOrder(RegionHeartbeatResponse order) {
+    if (!replica.node().isLeader() || !order.getRegionEpoch().equals(replica.image().epoch())) {
+      return;
+    }
+    if (order.hasChangePeer()) {
+      membership.onChangePeers(List.of(order.getChangePeer()));
+    } else if (order.hasChangePeerV2()) {
+      membership.onChangePeers(order.getChangePeerV2().getChangesList());
+    } else if (order.hasTransferLeader()) {
+      leadership.handover().onTransferLeader(order.getTransferLeader());
+    } else if (order.hasMerge()) {
+      if (!LockHandover.delays(replica, new PeerCommand.Order(order))) {
+        merge.onOrder(order.getMerge().getTarget());
+      }
+    } else if (order.hasSplitRegion()) {
+      splits.onOrder(order.getSplitRegion());
+    }
+  }
+
+  private void flashback(PeerCommand.Flashback request) {
+    RegionImage image = replica.image();
+    RaftNode node = replica.node();
+    CompletableFuture<Void> done = request.done();
+    RegionErrorException error =
+        RequestChecks.region(
+            replica.store(),
+            request.context().proto(),
+            request.context().term(),
+            image,
+            node.term());
+    if (error == null && !node.isLeader()) {
+      error = RequestChecks.notLeader(image, node.leaderId());
+    }
+    if (error == null && replica.state() == PeerState.Merging) {
+      error = RegionErrors.proposalInMergingMode(image.id());
+    }
+    if (error != null) {
+      done.completeExceptionally(error);
+      return;
+    }
+    proposer.propose(
+        flashbackCommand(request.startTs()),
+        done,
+        outcome -> outcome instanceof AdminOutcome.FlashbackChanged && done.complete(null));
+  }
+
+  private static AdminRequest flashbackCommand(long startTs) {
+    return startTs == 0
+        ? AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.FinishFlashback)
+            .setFinishFlashback(FinishFlashbackRequest.getDefaultInstance())
+            .build()
+        : AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.PrepareFlashback)
+            .setPrepareFlashback(PrepareFlashbackRequest.newBuilder().setStartTs(startTs))
+            .build();
+  }
+
+  /**
+   * Follows up on an applied command. The replica already shows its effect, which {@code before}
+   * lacks.
+   */
+  public void onApplied(AdminOutcome outcome, RegionImage before) {
+    switch (outcome) {
+      case AdminOutcome.PeersChanged changed -> membership.onApplied(changed, before);
+      case AdminOutcome.Split split -> splits.onApplied(split, before);
+      case AdminOutcome.MergePrepared prepared -> merge.onPrepared(prepared);
+      case AdminOutcome.MergeRolledBack _ -> merge.onRolledBack();
+      case AdminOutcome.Merged merged -> mergeTarget.onApplied(merged);
+      case AdminOutcome.LogCompacted _ -> logGc.onCut();
+      case AdminOutcome.LeadershipOffered offered -> leadership.onOfferApplied(offered);
+      case AdminOutcome.Refused _,
+          AdminOutcome.FlashbackChanged _,
+          AdminOutcome.HashAsked _,
+          AdminOutcome.HashTold _ -> {}
+    }
+    replica.adminQueue().onApplied(outcome);
+  }
+
+  public void tick(Periods periods) {
+    checkSize(periods);
+    buckets.tick();
+    if (replica.node().isLeader()
+        && ++awakeTicks % replica.ticksOf(replica.store().config().log().gcTick()) == 0) {
+      logGc.cut(false);
+    }
+  }
+
+  public void tickHibernated(Periods periods) {
+    checkSize(periods);
+    buckets.dropOutdated();
+    RaftstoreConfig config = replica.store().config();
+    if (replica.node().isLeader() && periods.due(config.heartbeat().region())) {
+      buckets.report();
+    }
+    if (replica.node().isLeader() && periods.due(config.log().gcTick())) {
+      logGc.cutIfLong();
+    }
+  }
+
+  private void checkSize(Periods periods) {
+    if (replica.node().isLeader() && periods.due(MEASURE_AGAIN)) {
+      splits.measureAgain();
+    }
+    if (replica.node().isLeader() && periods.due(replica.store().config().split().checkTick())) {
+      splits.checkSize();
+    }
+  }
+}

@@ -1,0 +1,104 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.proto.pdpb.SplitReason;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.ReadRange;
+import io.rutile.store.region.RegionLoad;
+import io.rutile.store.region.SplitKeyChoice;
+import io.rutile.store.region.SplitScan;
+import io.rutile.store.settings.LoopMetrics;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.util.ArrayList;
+import java.util.List;
+
+/**
+ * Splits a region that is read more than one store should bear. Owned by: store loop.
+ *
+ * <p>Once a second the leader looks at what was read. While the region is above a threshold, reads
+ * are sampled; when it was so for {@code split.detect-times} seconds on end, it is split at the key
+ * that halves the sampled reads, if there is one. Then PD may move one of the parts.
+ */
+public final class LoadSplitter {
+  private static final long LOOK_NANOS = 1_000_000_000L;
+  private static final long SAMPLES_PER_SECOND = 20;
+
+  private final Replica replica;
+  private final Leadership leadership;
+  private final Splits splits;
+  private final RegionLoad load;
+  private final List<ReadRange> samples = new ArrayList<>();
+  private RegionLoad.Totals seen = RegionLoad.Totals.ZERO;
+  private long seenNanos;
+  private int rounds;
+
+  LoadSplitter(Replica replica, Leadership leadership, Splits splits) {
+    this.leadership = leadership;
+    this.splits = splits;
+    this.replica = replica;
+    this.load = replica.handle().load();
+    this.seenNanos = replica.host().turnNanos();
+  }
+
+  private RaftstoreConfig.LoadSplit config() {
+    return replica.store().config().split().load();
+  }
+
+  /** Lease reads need not wake a region, but sampling them needs ticks. */
+  public boolean isSampling() {
+    return rounds > 0;
+  }
+
+  public void tick() {
+    long now = replica.host().turnNanos();
+    long elapsed = now - seenNanos;
+    if (config().qpsThreshold() == 0) {
+      rest();
+      return;
+    }
+    if (elapsed < LOOK_NANOS) {
+      return;
+    }
+    if (rounds == 0 && load.reads() == seen.reads()) {
+      seenNanos = now;
+      return;
+    }
+    RegionLoad.Totals totals = load.totals();
+    RegionLoad.Totals fresh = totals.since(seen);
+    seen = totals;
+    seenNanos = now;
+    double seconds = elapsed / (double) LOOK_NANOS;
+    if (leadership.leading() && fresh.reads() > 0) {
+      replica.store().metrics().regionLoad(fresh.reads() / seconds, fresh.readBytes() / seconds);
+    }
+    boolean overloaded =
+        leadership.leading()
+            && (fresh.reads() >= config().qpsThreshold() * seconds
+                || fresh.readBytes() >= config().byteThreshold() * seconds);
+    if (!overloaded) {
+      rest();
+      return;
+    }
+    LoopMetrics metrics = replica.store().metrics().loops();
+    if (rounds == 0) {
+      metrics.overloaded(LoopMetrics.LoadEvent.OVERLOADED);
+    }
+    samples.addAll(load.takeSamples());
+    load.sampleEvery((long) (fresh.reads() / seconds / SAMPLES_PER_SECOND));
+    if (++rounds >= config().detectTimes()) {
+      byte[] key = SplitKeyChoice.choose(samples, config());
+      rest();
+      metrics.overloaded(key == null ? LoopMetrics.LoadEvent.NO_KEY : LoopMetrics.LoadEvent.SPLITS);
+      if (key != null) {
+        byte[] at = SplitScan.userKey(key);
+        splits.splitAt(List.of(at), SplitReason.LOAD);
+      }
+    }
+  }
+
+  private void rest() {
+    rounds = 0;
+    samples.clear();
+    load.stopSampling();
+  }
+}

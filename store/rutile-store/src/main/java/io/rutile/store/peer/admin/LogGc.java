@@ -1,0 +1,155 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.CompactLogRequest;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.core.RaftStatus;
+import io.rutile.store.peer.leadership.PeerDisks;
+import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.util.Set;
+import java.util.stream.Collectors;
+
+/**
+ * Cuts a leader's log. Owned by: store loop.
+ *
+ * <p>Normally as far as every follower has it; when the log has grown beyond its limits, further,
+ * so that a slow follower will need a snapshot instead. So too when the logs of all regions
+ * together take too much of the disk, but only once nothing is left that every follower has. While
+ * a follower is short of disk space, nothing is kept for peers on stores that are down, since the
+ * follower cannot truncate its log by itself.
+ */
+final class LogGc {
+  /** A hibernated region is not woken to truncate less than this. */
+  private static final long HIBERNATED_BYTES_MAX = 16 << 10;
+
+  private final Replica replica;
+  private final AdminProposer proposer;
+  private final ReadyHandler log;
+  private final PeerDisks disks;
+  private int skippedTicks;
+  private long bytesAtCut;
+
+  LogGc(Replica replica, AdminProposer proposer, ReadyHandler log, PeerDisks disks) {
+    this.replica = replica;
+    this.proposer = proposer;
+    this.log = log;
+    this.disks = disks;
+  }
+
+  /** The store's log wants room: entries that a follower lacks go too. */
+  void force() {
+    if (replica.node().isLeader()) {
+      cut(true);
+    }
+  }
+
+  /** For a hibernated leader, which the truncation wakes. */
+  void cutIfLong() {
+    long entries = replica.appliedIndex() - replica.storage().firstIndex();
+    RaftstoreConfig.Log config = replica.store().config().log();
+    // A truncation leaves one entry, and adds its own.
+    if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
+        || log.appendedBytes() - bytesAtCut > HIBERNATED_BYTES_MAX) {
+      cut(false);
+    }
+  }
+
+  void cut(boolean force) {
+    RaftStatus status = replica.node().status();
+    long slowest = replica.appliedIndex();
+    for (var progress : status.progress()) {
+      slowest = Math.min(slowest, progress.match());
+    }
+    replica.store().metrics().logLag(Math.max(0, replica.node().lastIndex() - slowest));
+    replica.storage().evictCacheBelow(slowest + 1);
+    long cut =
+        cutIndex(
+            replica.store().config().log(),
+            status,
+            replica.storage().firstIndex(),
+            Math.min(replica.appliedIndex(), status.persisted()),
+            log.appendedBytes(),
+            force);
+    if (cut == 0 || replica.adminQueue().epochChanging()) {
+      return;
+    }
+    proposer.propose(
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.CompactLog)
+            .setCompactLog(
+                CompactLogRequest.newBuilder()
+                    .setCompactIndex(cut)
+                    .setCompactTerm(replica.storage().term(cut)))
+            .build(),
+        null);
+  }
+
+  void onCut() {
+    bytesAtCut = log.appendedBytes();
+  }
+
+  /**
+   * The index up to which to cut, inclusive, or 0 to leave the log alone.
+   *
+   * @param appendedBytes that ever went to the log
+   * @param force the store wants its disk back
+   */
+  private long cutIndex(
+      RaftstoreConfig.Log config,
+      RaftStatus status,
+      long firstIndex,
+      long appliedIndex,
+      long appendedBytes,
+      boolean force) {
+    long replicated = appliedIndex;
+    Set<Long> abandoned = abandonedPeers();
+    for (PeerProgress progress : status.progress()) {
+      if (!abandoned.contains(progress.id())) {
+        replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
+      }
+    }
+    long cut;
+    if (force && replicated > firstIndex) {
+      cut = replicated;
+    } else if (force
+        || appliedIndex > firstIndex && appliedIndex - firstIndex >= config.gcCountLimit()
+        || appendedBytes - bytesAtCut >= config.gcSizeLimitBytes()) {
+      cut = Math.max(firstIndex + (appliedIndex - firstIndex) / 2, replicated);
+    } else if (replicated < firstIndex
+        || replicated - firstIndex < Math.max(2, config.gcThreshold())) {
+      skippedTicks++;
+      // A truncation is an entry too: it must not cause the next, or keep a slow follower behind.
+      if (replicated <= firstIndex + 1
+          || replicated < appliedIndex
+          || skippedTicks < config.reserveMaxTicks()) {
+        replica.store().metrics().loops().cutSkipped();
+        return 0;
+      }
+      cut = replicated;
+    } else {
+      cut = replicated;
+    }
+    skippedTicks = 0;
+    long kept = cut - 1;
+    return kept < firstIndex ? 0 : kept;
+  }
+
+  /** The peers that are down, if one that is still appending to its log is short of space. */
+  private Set<Long> abandonedPeers() {
+    var filled = disks.shortOfSpace();
+    if (filled.isEmpty()) {
+      return Set.of();
+    }
+    Set<Long> downStores = replica.store().liveness().view().downStores();
+    if (filled.stream().allMatch(member -> downStores.contains(member.getStoreId()))) {
+      return Set.of();
+    }
+    return replica.image().region().getPeersList().stream()
+        .filter(member -> downStores.contains(member.getStoreId()))
+        .map(member -> member.getId())
+        .collect(Collectors.toSet());
+  }
+}

@@ -1,0 +1,299 @@
+package io.rutile.store.peer.admin;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.eraftpb.ConfChangeSingle;
+import io.rutile.proto.eraftpb.ConfChangeTransition;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.ConfChangeV2;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.pdpb.ChangePeer;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.ChangePeerRequest;
+import io.rutile.proto.raftcmdpb.ChangePeerV2Request;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.core.ProposalDroppedException;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.region.RegionErrorException;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.PeerChanges;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.leadership.PeerDisks;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Carries out the conf changes that PD orders. Owned by: store loop.
+ *
+ * <p>PD's view may be out of date, so the leader decides whether a change is safe. It appends an
+ * empty entry, the probe, and proposes the change only once a quorum of the resulting configuration
+ * and every promoted learner have acknowledged it. That proves that they are up, hold the whole log
+ * and can write to their disks. See {@code specs/ReplicaRepair.tla}.
+ *
+ * <p>An order that is invalid or unsafe is logged and dropped; PD repeats it.
+ */
+public final class Membership {
+  private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+
+  /** How long the acknowledgments of a probe count as fresh. */
+  private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
+
+  /** How long a voter has to acknowledge a probe before its free space stops counting. */
+  private static final long ANSWER_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /** A change that waits for acknowledgments of the entry at {@code index}. */
+  private record Probe(
+      List<ChangePeerRequest> changes,
+      RegionEpoch epoch,
+      RegionImage after,
+      long term,
+      long index,
+      long sentNanos) {}
+
+  private final Replica replica;
+  private final Leadership leadership;
+  private @Nullable Probe probe;
+
+  Membership(Replica replica, Leadership leadership) {
+    this.replica = replica;
+    this.leadership = leadership;
+  }
+
+  /** Whether a change waits for the peers to answer. */
+  public boolean isWaiting() {
+    return currentProbe() != null;
+  }
+
+  void onChangePeers(List<ChangePeer> orders) {
+    List<ChangePeerRequest> changes = new ArrayList<>();
+    for (ChangePeer order : orders) {
+      changes.add(
+          ChangePeerRequest.newBuilder()
+              .setChangeType(order.getChangeType())
+              .setPeer(named(order))
+              .build());
+    }
+    Probe pending = currentProbe();
+    if (pending != null && pending.changes().equals(changes)) {
+      return;
+    }
+    probe = null;
+    String refusal = refusal(changes);
+    if (refusal != null) {
+      logRejected(refusal);
+    } else if (changes.size() == 1 && needsNoProbe(changes.getFirst())) {
+      propose(changes);
+    } else {
+      startProbe(changes);
+    }
+  }
+
+  /**
+   * A new learner changes no quorum. As in TiKV, a lone voter may also add a second one directly.
+   */
+  private boolean needsNoProbe(ChangePeerRequest change) {
+    return !replica.image().isMember(change.getPeer().getId())
+        && (change.getChangeType() == ConfChangeType.AddLearnerNode
+            || replica.node().elections().isOnlyVoter());
+  }
+
+  private void startProbe(List<ChangePeerRequest> changes) {
+    RaftNode node = replica.node();
+    RegionImage image = replica.image();
+    RegionImage after = new RegionImage(PeerChanges.apply(image.region(), changes), image.self());
+    try {
+      long index = node.propose(ByteString.EMPTY, ByteString.EMPTY);
+      probe =
+          new Probe(changes, image.epoch(), after, node.term(), index, replica.host().turnNanos());
+    } catch (ProposalDroppedException e) {
+      logRejected(e.getMessage());
+      return;
+    }
+    replica.markDirty();
+    advance();
+  }
+
+  /** Proposes the pending change if it has proved safe, and otherwise listens for more replies. */
+  public void advance() {
+    Probe pending = currentProbe();
+    if (pending == null) {
+      return;
+    }
+    Set<Long> answered = answered(pending);
+    RegionImage before = replica.image();
+    PeerDisks disks = leadership.disks();
+    boolean mayCostRoom =
+        before.isMajority(disks::hasRoom) && !pending.after().isMajority(disks::hasRoom);
+    boolean costsRoom =
+        mayCostRoom
+            && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
+    // A voter that is to leave may only be slower to answer than those that stay.
+    long waitedNanos = replica.host().turnNanos() - pending.sentNanos();
+    boolean undecided = mayCostRoom && !costsRoom && waitedNanos < ANSWER_NANOS;
+    if (undecided || !isAcknowledged(pending, answered)) {
+
+      return;
+    }
+    probe = null;
+    String refusal = refusal(pending.changes());
+    if (refusal != null) {
+      logRejected(refusal);
+    } else if (costsRoom) {
+      logRejected("too few of the remaining voters have disk space");
+    } else {
+      propose(pending.changes());
+    }
+  }
+
+  /** Drops a probe that has expired or belongs to another term or epoch. */
+  private @Nullable Probe currentProbe() {
+    Probe pending = probe;
+    if (pending == null) {
+      return null;
+    }
+    if (!replica.node().isLeader()
+        || replica.node().term() != pending.term()
+        || !replica.image().epoch().equals(pending.epoch())) {
+      probe = null;
+    } else if (replica.host().turnNanos() - pending.sentNanos() > PROBE_NANOS) {
+      probe = null;
+      logRejected("a voter that the new configuration needs is down or lagging");
+    }
+    return probe;
+  }
+
+  private Set<Long> answered(Probe pending) {
+    Set<Long> acknowledged = new HashSet<>();
+    for (PeerProgress progress : replica.node().status().progress()) {
+      if (progress.id() == replica.peerId() || progress.match() >= pending.index()) {
+        acknowledged.add(progress.id());
+      }
+    }
+    return acknowledged;
+  }
+
+  private boolean isAcknowledged(Probe pending, Set<Long> acknowledged) {
+    return pending.after().isMajority(voter -> acknowledged.contains(voter.getId()))
+        && pending.changes().stream()
+            .filter(change -> change.getChangeType() == ConfChangeType.AddNode)
+            .map(change -> change.getPeer().getId())
+            .filter(replica.image()::isMember)
+            .allMatch(acknowledged::contains);
+  }
+
+  /** Who orders a removal may not know the peer's role; the command has to name it. */
+  private Peer named(ChangePeer order) {
+    Peer asked = order.getPeer();
+    Peer member = replica.image().peer(asked.getId());
+    return order.getChangeType() == ConfChangeType.RemoveNode
+            && member != null
+            && member.getStoreId() == asked.getStoreId()
+        ? member
+        : asked;
+  }
+
+  private @Nullable String refusal(List<ChangePeerRequest> changes) {
+    if (replica.adminQueue().epochChanging() || replica.state() == PeerState.Merging) {
+      return "another admin command is pending";
+    }
+    if (replica.isRecovering()) {
+      return "unsafe recovery is in progress";
+    }
+    if (replica.store().standstill().holds()) {
+      return "a volume snapshot backup is in progress";
+    }
+    if (replica.image().region().getIsInFlashback()) {
+      return "a flashback is in progress";
+    }
+    if (replica.appliedTerm() != replica.node().term()) {
+      return "the leader has not applied an entry of its current term yet";
+    }
+    Region after;
+    try {
+      after = PeerChanges.apply(replica.image().region(), changes);
+    } catch (RegionErrorException e) {
+      return e.getMessage();
+    }
+    Peer self = null;
+    for (Peer member : after.getPeersList()) {
+      if (member.getId() == replica.peerId()) {
+        self = member;
+      }
+    }
+    if (changes.size() <= 1
+        && (self == null || self.getRole() == PeerRole.Learner)
+        && !changes.isEmpty()) {
+      return "the leader would remove itself";
+    }
+    return null;
+  }
+
+  /** Proposes changes without checking that they are safe. */
+  public void propose(List<ChangePeerRequest> changes) {
+    AdminRequest command =
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.ChangePeerV2)
+            .setChangePeerV2(ChangePeerV2Request.newBuilder().addAllChanges(changes))
+            .build();
+    ConfChangeV2.Builder change =
+        ConfChangeV2.newBuilder()
+            .setTransition(
+                changes.size() > 1 ? ConfChangeTransition.Explicit : ConfChangeTransition.Auto);
+    for (ChangePeerRequest single : changes) {
+      change.addChanges(
+          ConfChangeSingle.newBuilder()
+              .setChangeType(single.getChangeType())
+              .setNodeId(single.getPeer().getId()));
+    }
+    try {
+      replica.adminQueue().proposeConfChange(command, change);
+      replica.store().metrics().loops().proposed("conf_change");
+    } catch (ProposalDroppedException e) {
+      logRejected(e.getMessage());
+    }
+  }
+
+  private void logRejected(@Nullable String reason) {
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("reason", reason)
+        .log("conf change rejected");
+  }
+
+  /** A change of members is applied. */
+  void onApplied(AdminOutcome.PeersChanged changed, RegionImage before) {
+    if (changed.error() != null) {
+      return;
+    }
+    boolean leads = replica.node().isLeader(); // it may be this peer that goes
+
+    replica.node().applyConfChange(changed.change());
+    leadership.groupCommit().follow();
+    if (leads) {
+      for (var member : before.region().getPeersList()) {
+        if (member.getId() != replica.peerId() && changed.image().peer(member.getId()) == null) {
+          replica.links().sendTombstone(member);
+        }
+      }
+      // Only a heartbeat makes a store create a new peer.
+      replica.node().ping();
+      replica.markDirty();
+    }
+    leadership.reports().report();
+    if (changed.image().peer(replica.peerId()) == null) {
+      replica.slot().destroy();
+    }
+  }
+}

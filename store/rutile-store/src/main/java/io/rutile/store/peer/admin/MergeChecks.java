@@ -1,0 +1,162 @@
+package io.rutile.store.peer.admin;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.raft.core.RaftStatus;
+import io.rutile.raft.tracker.ProgressState;
+import io.rutile.store.apply.MergePlan;
+import io.rutile.store.apply.PeerChanges;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionHandle;
+import java.util.HashMap;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Whether a leader may end its region by a merge now. Stateless.
+ *
+ * <p>The rules keep CommitMerge small and self-sufficient: it carries the entries that some peer
+ * may lack, so all peers must nearly be there, and what is on its way to them must be plain writes.
+ * Each peer must still have these entries when it applies PrepareMerge: one of Rutile refuses the
+ * command without them, while others follow it, and one of TiKV ends its store. So no peer may be
+ * behind the snapshot of another; snapshots of earlier leaders end before this leader's term.
+ */
+final class MergeChecks {
+  /** Share of the largest entry that CommitMerge may take up with entries of the source. */
+  private static final double ENTRIES_SHARE = 0.9;
+
+  private MergeChecks() {}
+
+  /** Why the region cannot be merged into {@code target} now, null when it can. */
+  static @Nullable String refusal(Replica replica, Region target) {
+    RaftNode node = replica.node();
+    Region region = replica.image().region();
+    if (!node.isLeader() || replica.appliedTerm() != node.term()) {
+      return "the leader has not applied an entry of its current term yet";
+    }
+    if (replica.state() != PeerState.Normal || replica.adminQueue().epochChanging()) {
+      return "another admin command is pending";
+    }
+    if (node.replication().hasPendingConf()
+        || PeerChanges.isJoint(region)
+        || region.getIsInFlashback()) {
+      return "a conf change or a flashback is in progress";
+    }
+    if (!MergePlan.areNeighbours(region, target)) {
+      return "the regions are not adjacent";
+    }
+    if (!onSameStores(region, target)) {
+      return "the regions' peers are not on the same stores";
+    }
+    RegionHandle handle = replica.store().directory().handle(target.getId());
+    ReadView view = handle == null ? null : handle.view();
+    if (view == null || !view.image().epoch().equals(target.getRegionEpoch())) {
+      return "the target region's epoch does not match";
+    }
+    if (view.flashbackStartTs() != 0) {
+      return "the target region is in a flashback";
+    }
+    return lag(replica, node.status());
+  }
+
+  static boolean onSameStores(Region a, Region b) {
+    Map<Long, PeerRole> roles = new HashMap<>();
+    a.getPeersList().forEach(member -> roles.put(member.getStoreId(), member.getRole()));
+    if (a.getPeersCount() != b.getPeersCount()) {
+      return false;
+    }
+    for (Peer member : b.getPeersList()) {
+      if (roles.get(member.getStoreId()) != member.getRole()) {
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** The last entry that every peer is known to have. */
+  static long matchedByAll(RaftStatus status) {
+    long matched = status.persisted();
+    for (PeerProgress progress : status.progress()) {
+      matched = Math.min(matched, progress.match());
+    }
+    return matched;
+  }
+
+  private static @Nullable String lag(Replica replica, RaftStatus status) {
+    long maxGap = replica.store().config().peers().mergeMaxLogGap();
+    long last = status.lastIndex();
+    long matched = matchedByAll(status);
+    long committed = status.commit();
+    for (PeerProgress progress : status.progress()) {
+      if (progress.state() == ProgressState.SNAPSHOT) {
+        return "a peer is waiting for a snapshot";
+      }
+      committed = Math.min(committed, progress.committed());
+    }
+    if (status.persisted() < last) {
+      return "the leader has unpersisted log entries";
+    }
+    if (matched < replica.storage().firstIndex() - 1
+        || committed < replica.storage().firstIndex() - 1) {
+      return "a peer needs log entries that have been compacted";
+    }
+    if (last - matched > maxGap || last - committed > 2 * maxGap) {
+      return "a peer is too far behind";
+    }
+    if (matched < replica.sentSnapshot()
+        || replica.storage().term(matched) != replica.node().term()) {
+      return "a peer needs log entries that another peer may have replaced with a snapshot";
+    }
+    return obstacleIn(replica, committed + 1, last, matched);
+  }
+
+  /**
+   * What in the log beyond the slowest peer's commit index stands in the way.
+   *
+   * @param matched the last entry that every peer has
+   */
+  private static @Nullable String obstacleIn(Replica replica, long from, long to, long matched) {
+    if (from > to) {
+      return null;
+    }
+    long bytes = 0;
+    for (Entry entry : replica.storage().entries(from, to + 1, Long.MAX_VALUE)) {
+      bytes += entry.getSerializedSize();
+      if (entry.getEntryType() != EntryType.EntryNormal || isObstacle(entry, matched)) {
+        return "the log gap contains a conf change or an admin command";
+      }
+    }
+    return bytes > replica.store().config().log().entryMaxBytes() * ENTRIES_SHARE
+        ? "the log gap is too large in bytes"
+        : null;
+  }
+
+  private static boolean isObstacle(Entry entry, long matched) {
+    if (entry.getData().isEmpty()) {
+      return false;
+    }
+    try {
+      RaftCmdRequest command = RaftCmdRequest.parseFrom(entry.getData());
+      AdminRequest admin = command.getAdminRequest();
+      return command.hasAdminRequest()
+          && (admin.getCmdType() != AdminCmdType.CompactLog
+              || admin.getCompactLog().getCompactIndex() > matched);
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptionException(
+          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
+    }
+  }
+}

@@ -1,0 +1,60 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.base.flight.FlightEvents;
+import io.rutile.region.RegionErrorException;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.leadership.LockHandover;
+import io.rutile.store.peer.log.Replica;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * A merge as the region sees it that takes in its neighbour; {@link PeerMerge} tells how merges go.
+ * Owned by: store loop.
+ */
+final class MergeTarget {
+  private static final Logger LOG = LoggerFactory.getLogger(MergeTarget.class);
+
+  private final Replica replica;
+  private final AdminProposer proposer;
+  private final Leadership leadership;
+  private final Splits splits;
+
+  MergeTarget(Replica replica, AdminProposer proposer, Leadership leadership, Splits splits) {
+    this.replica = replica;
+    this.proposer = proposer;
+    this.leadership = leadership;
+    this.splits = splits;
+  }
+
+  /** A source stands still and shows the end of its log: the leader proposes to take it in. */
+  void propose(PeerCommand.CommitMerge request) {
+    long sourceId = request.command().getCommitMerge().getSource().getId();
+    if (replica.node().isLeader()
+        && replica.store().directory().handle(sourceId) != null // a recovery may have stopped it
+        && replica.appliedTerm() == replica.node().term()
+        && request.epoch().equals(replica.image().epoch())
+        && !LockHandover.delays(replica, request)) {
+      RegionErrorException error = proposer.propose(request.command(), null);
+      if (error != null) {
+        LOG.atInfo()
+            .addKeyValue("region_id", replica.regionId())
+            .addKeyValue("error", error.getMessage())
+            .log("failed to propose CommitMerge");
+      }
+    }
+  }
+
+  /** What was read in the source's range, and what is safe there, is not known to this region. */
+  void onApplied(AdminOutcome.Merged merged) {
+    FlightEvents.merge(replica.regionId(), merged.source().getId());
+    long sourceId = merged.source().getId();
+
+    splits.measureAgain();
+    leadership.resyncMaxTs();
+    leadership.reports().report();
+    replica.host().post(sourceId, new PeerCommand.Absorbed(sourceId));
+  }
+}

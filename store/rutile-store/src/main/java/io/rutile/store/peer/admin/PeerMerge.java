@@ -1,0 +1,536 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.CommitMergeRequest;
+import io.rutile.proto.raftcmdpb.PrepareMergeRequest;
+import io.rutile.proto.raftcmdpb.RollbackMergeRequest;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.proto.raftserverpb.MergeState;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.region.RegionErrorException;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.RequestChecks;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.leadership.RegionReports;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.Epochs;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionImage;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The end of a region that is merged into its neighbour, seen from one peer of it. Owned by: store
+ * loop.
+ *
+ * <p>How a merge goes. The leader of the <em>source</em> proposes PrepareMerge; with it the source
+ * takes no more proposals and serves no more reads. Each peer of the source then shows the end of
+ * its log to the peer of the <em>target</em> on its store, until the one that leads the target has
+ * proposed CommitMerge with it. Where CommitMerge is applied, the apply worker asks the source's
+ * peer on that store to complete its log from the command, if it must, and to stand still; then one
+ * write gives the target the range and makes a tombstone of the source. All this survives a crash
+ * at any point: both logs hold the commands, and the source's log goes only after that write is
+ * synced.
+ *
+ * <p>CommitMerge takes effect only at the target's epoch that PrepareMerge names. A peer of the
+ * source that sees the target at a newer epoch knows that the merge cannot succeed any more; when a
+ * majority knows, the leader proposes RollbackMerge and the source lives on. But a target may also
+ * have skipped the merge and a later split by a snapshot. Unless one peer can rule that out, all
+ * voters must agree: the target's leader absorbed one of them, and that one never does.
+ *
+ * <p>A peer that missed its region's end learns from a store that applied it what became of the
+ * region ({@code merge_target}). It keeps its data until the target's peer here has taken it, by
+ * CommitMerge or with a snapshot, or was removed. It cannot always tell which peer that is, so a
+ * target that finds its source destroyed requests a snapshot.
+ */
+public final class PeerMerge {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerMerge.class);
+  private static final int CHECKS_UNTIL_STUCK = 5;
+
+  /** What the peer of another region on this store shows about an expected epoch of it. */
+  private enum Standing {
+    /** It is at that epoch. */
+    HERE,
+    /** It has not come so far, or is not there yet. */
+    BEHIND,
+    /** It has left that epoch behind, or was itself merged into another. */
+    CHANGED
+  }
+
+  private final Replica replica;
+  private final AdminProposer proposer;
+  private final RegionReports reports;
+  private final long checkTicks;
+  private final Set<Long> rollbackWanted = new HashSet<>();
+  private long ticks;
+  private long checksWaited;
+  private boolean failureProven;
+  private boolean handedOver;
+  private @Nullable MergeState state;
+  private StoreCommand.@Nullable CatchUp catchUp;
+  private @Nullable Region mergedInto;
+
+  PeerMerge(
+      Replica replica, RegionLocalState start, AdminProposer proposer, RegionReports reports) {
+    this.replica = replica;
+    this.proposer = proposer;
+    this.reports = reports;
+    this.checkTicks = replica.ticksOf(replica.store().config().peers().mergeCheck());
+    this.state = start.getState() == PeerState.Merging ? start.getMergeState() : null;
+  }
+
+  /** A merge is such a change until it is over; so is what waits in the log. */
+  void tellChanging(PeerCommand.AskChanging request) {
+    RaftNode node = replica.node();
+    if (node.isLeader()) {
+      request
+          .done()
+          .complete(replica.adminQueue().epochChanging() || replica.state() == PeerState.Merging);
+    } else {
+      request.refuse(RequestChecks.notLeader(replica.image(), node.leaderId()));
+    }
+  }
+
+  /** The placement driver wants the region merged into {@code target}. */
+  void onOrder(Region target) {
+    String refusal = MergeChecks.refusal(replica, target);
+    if (refusal != null) {
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("target_region_id", target.getId())
+          .addKeyValue("reason", refusal)
+          .log("merge rejected");
+      return;
+    }
+    AdminRequest command =
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.PrepareMerge)
+            .setPrepareMerge(
+                PrepareMergeRequest.newBuilder()
+                    .setMinIndex(MergeChecks.matchedByAll(replica.node().status()) + 1)
+                    .setTarget(target))
+            .build();
+    RegionErrorException error = proposer.propose(command, null);
+    if (error != null) {
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("error", error.getMessage())
+          .log("failed to propose PrepareMerge");
+    }
+  }
+
+  /** PrepareMerge is applied here. */
+  void onPrepared(AdminOutcome.MergePrepared prepared) {
+
+    state = prepared.state();
+    checksWaited = 0;
+    failureProven = false;
+    rollbackWanted.clear();
+    if (replica.node().isLeader()) {
+      replica.node().ping(); // the others learn of the commit at once
+    }
+    // A merged peer's check may destroy it, and a later apply result would put its range back.
+    if (mergedInto == null) {
+      check();
+    }
+    reports.report();
+  }
+
+  void onRolledBack() {
+
+    state = null;
+    rollbackWanted.clear();
+    reports.report();
+  }
+
+  /** A merging region builds no snapshots, so any merge that this peer knew of was rolled back. */
+  public void onRestored() {
+    state = null;
+  }
+
+  public void tick() {
+    ticks++;
+    advance();
+    if (ticks % checkTicks == 0) {
+      check();
+    }
+  }
+
+  public boolean needsTicks() {
+    return state != null || catchUp != null || mergedInto != null;
+  }
+
+  /** Whether this region is to stand still once all of it is applied. */
+  public boolean awaitsApplied() {
+    return catchUp != null;
+  }
+
+  /** Whether the target may already own this region's data. */
+  public boolean isHandedOver() {
+    return handedOver;
+  }
+
+  private void check() {
+    MergeState merging = state;
+    Region into = mergedInto;
+    if (replica.isFrozen()) {
+      return;
+    }
+    if (into != null) {
+      leaveIfTargetLeft(into);
+    } else if (merging != null) {
+      switch (standing(merging.getTarget())) {
+        case HERE -> offer(merging);
+        case CHANGED -> wantRollback(merging);
+        case BEHIND -> {}
+      }
+    }
+  }
+
+  private Standing standing(Region expected) {
+    RegionEpoch current = null;
+    ReadView view = viewOf(expected.getId());
+    if (view != null) {
+      current = view.image().epoch();
+    } else {
+      RegionLocalState buried = buried(expected.getId());
+      if (buried != null) {
+        RegionEpoch last = buried.getRegion().getRegionEpoch();
+        boolean over = buried.hasMergeState() || Epochs.isStale(expected.getRegionEpoch(), last);
+        return over ? Standing.CHANGED : Standing.BEHIND;
+      }
+    }
+    if (current == null || Epochs.isStale(current, expected.getRegionEpoch())) {
+      return Standing.BEHIND;
+    }
+    return current.equals(expected.getRegionEpoch()) ? Standing.HERE : Standing.CHANGED;
+  }
+
+  private @Nullable ReadView viewOf(long regionId) {
+    RegionHandle handle = replica.store().directory().handle(regionId);
+    return handle == null ? null : handle.view();
+  }
+
+  private @Nullable RegionLocalState buried(long regionId) {
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), regionId);
+    return stored != null && stored.getState() == PeerState.Tombstone ? stored : null;
+  }
+
+  /** Shows the end of the log to the target, if its leader is on this store. */
+  private void offer(MergeState merging) {
+    ReadView target = viewOf(merging.getTarget().getId());
+    if (target == null || !target.leader()) {
+      attractLeader(merging.getTarget().getId());
+      return;
+    }
+    long low = Math.max(merging.getMinIndex(), replica.storage().firstIndex());
+    List<Entry> entries =
+        low > merging.getCommit()
+            ? List.of()
+            : replica.storage().entries(low, merging.getCommit() + 1, Long.MAX_VALUE);
+    AdminRequest command =
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.CommitMerge)
+            .setCommitMerge(
+                CommitMergeRequest.newBuilder()
+                    .setSource(replica.image().region())
+                    .setCommit(merging.getCommit())
+                    .addAllEntries(entries))
+            .build();
+    long targetId = merging.getTarget().getId();
+    replica
+        .host()
+        .post(
+            targetId,
+            new PeerCommand.CommitMerge(targetId, merging.getTarget().getRegionEpoch(), command));
+  }
+
+  /**
+   * The source's peer beside the target's leader may never apply PrepareMerge, for example if it
+   * needs a snapshot, which a merging region does not build. So the target's leader is moved here.
+   */
+  private void attractLeader(long targetId) {
+    if (replica.node().isLeader() && ++checksWaited % CHECKS_UNTIL_STUCK == 0) {
+      replica.host().post(targetId, new PeerCommand.RequestLeadership(targetId));
+    }
+  }
+
+  /**
+   * Whether the changed target on this store cannot have skipped the merge. A snapshot leaves this
+   * peer in place only if a split followed the merge, so its version is above the merged one.
+   */
+  private boolean provesFailure(Region target) {
+    long expected = target.getRegionEpoch().getVersion();
+    long merged = Math.max(expected, replica.image().version()) + 1;
+    return (viewOf(target.getId()) != null || changedBeforeRemoval(target))
+        && LocalRecords.snapshotVersion(replica.store().engine(), target.getId()) <= merged;
+  }
+
+  private boolean changedBeforeRemoval(Region target) {
+    RegionLocalState buried = buried(target.getId());
+    if (buried == null) {
+      return false;
+    }
+    if (buried.getMergeState().getCommit() != 0) {
+      return true; // absorbed by a CommitMerge, so it had applied its whole log
+    }
+    RegionEpoch last = buried.getRegion().getRegionEpoch();
+    return Epochs.isStale(target.getRegionEpoch(), last)
+        && last.getVersion() >= target.getRegionEpoch().getVersion();
+  }
+
+  private void wantRollback(MergeState merging) {
+    boolean proven = provesFailure(merging.getTarget());
+    if (replica.node().isLeader()) {
+      if (++checksWaited % CHECKS_UNTIL_STUCK == 0) {
+        RegionLookup.askAll(
+            replica); // the target may have skipped a successful merge by a snapshot
+      }
+      onWantRollback(replica.image().self(), merging.getCommit(), proven);
+      return;
+    }
+    Peer leader = replica.image().peer(replica.node().leaderId());
+    if (leader != null) {
+      replica
+          .links()
+          .sendExtra(
+              leader,
+              ExtraMessage.newBuilder()
+                  .setType(ExtraMessageType.MsgWantRollbackMerge)
+                  .setIndex(merging.getCommit())
+                  .setWaitData(!proven) // otherwise unused in this message
+                  .build());
+    }
+  }
+
+  /** A peer has seen the target of the merge at {@code commit} change. */
+  public void onWantRollback(Peer from, long commit, boolean proven) {
+    MergeState merging = state;
+    if (merging == null
+        || merging.getCommit() != commit
+        || !replica.node().isLeader()
+        || mergedInto != null) {
+      return;
+    }
+    rollbackWanted.add(from.getId());
+    failureProven |= proven;
+    long voters = 0;
+    long agreed = 0;
+    for (Peer member : replica.image().region().getPeersList()) {
+      if (RegionImage.isVoter(member)) {
+        voters++;
+        agreed += rollbackWanted.contains(member.getId()) ? 1 : 0;
+      }
+    }
+    if (agreed > voters / 2
+        && (failureProven || agreed == voters)
+        && !replica.adminQueue().epochChanging()) {
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .log("merge can no longer succeed, rolling back");
+      proposer.propose(
+          AdminRequest.newBuilder()
+              .setCmdType(AdminCmdType.RollbackMerge)
+              .setRollbackMerge(RollbackMergeRequest.newBuilder().setCommit(commit))
+              .build(),
+          null);
+    }
+  }
+
+  /**
+   * The target applies the merge on this store. A revived target asks again, but gets only one
+   * answer: a second would thaw this peer after it has been absorbed.
+   */
+  public void onCatchUp(StoreCommand.CatchUp request) {
+    catchUp = request;
+    advance();
+  }
+
+  /** Completes the log if the target needs it, and stands still once all of it is applied. */
+  public void advance() {
+    StoreCommand.CatchUp request = catchUp;
+    if (request == null || replica.isFrozen() || replica.isInstalling()) {
+      return;
+    }
+    if (replica.node().commitIndex() < request.commit()) {
+      if (replica.node().catchUp(request.entries(), request.commit())) {
+        replica.markDirty();
+      } else {
+        LOG.atInfo()
+            .addKeyValue("region_id", replica.regionId())
+            .log("merge is waiting for the source peer to catch up on its log");
+      }
+      return;
+    }
+    if (replica.appliedIndex() >= request.commit()
+        && replica.appliedIndex() == replica.applyingIndex()) {
+      replica.slot().freeze(true);
+      handedOver = true;
+      handOver(request);
+    }
+  }
+
+  private void handOver(StoreCommand.CatchUp request) {
+    MergeState merging = state;
+    if (merging == null
+        || merging.getCommit() != request.commit()
+        || merging.getTarget().getId() != request.targetId()) {
+      throw new IllegalStateException(
+          replica.image()
+              + " was merged into region "
+              + request.targetId()
+              + " at entry "
+              + request.commit()
+              + ", but its own merge state is "
+              + merging);
+    }
+    replica
+        .host()
+        .apply(
+            new ApplyCommand.SourceReady(
+                request.targetId(),
+                RegionLocalState.newBuilder()
+                    .setState(PeerState.Merging)
+                    .setRegion(replica.image().region())
+                    .setMergeState(merging)
+                    .build()));
+  }
+
+  /** The target's peer on this store went before it could take this region in. */
+  void onAbandoned() {
+    catchUp = null;
+    handedOver = false;
+    replica.slot().freeze(false);
+  }
+
+  /** This peer cannot apply its log, and a merged region has no leader to send it a snapshot. */
+  public void onDataMissing() {
+    if (catchUp != null) {
+      replica.host().apply(new ApplyCommand.SourceLost(catchUp.targetId(), replica.regionId()));
+    }
+  }
+
+  /** Returns an unanswered request to the loop, since the target still waits. */
+  public void close() {
+    if (catchUp != null && !handedOver) {
+      replica.host().post(replica.regionId(), catchUp);
+    }
+  }
+
+  /** A store that applied the merge, or the placement driver, says so: this peer is late. */
+  public void onMergedElsewhere(Region target) {
+    mergedInto = target;
+    RegionHandle own = replica.store().directory().handle(replica.regionId());
+    if (own != null) {
+      own.publishMergedInto(target.getId());
+    }
+    check();
+  }
+
+  /**
+   * A snapshot of another region has keys of this one. It gives way when it is known that the
+   * region was merged; else it asks the others and the placement driver, as all others may be as
+   * late or gone, so that it may know when the snapshot comes again. It stays while the target's
+   * peer here has yet to take it in.
+   */
+  void onGiveWay(PeerCommand.GiveWay request) {
+    Region into = mergedInto;
+    if (into == null) {
+      RegionLookup.askAll(replica);
+    }
+    if (into == null
+        || replica.isFrozen()
+        || replica.isRestoring()
+        || (into.getId() != request.over().getId() && isBehind(into))) {
+      request.answer().accept(null);
+      return;
+    }
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("overlapping_region_id", request.over().getId())
+        .log("destroying merge source peer, another region is taking over its range");
+    Region known = replica.image().region();
+    replica.slot().giveWay(() -> request.answer().accept(lastState(known, into)));
+  }
+
+  /** Runs on the apply worker, which may just have split off regions that must keep their data. */
+  private RegionLocalState lastState(Region known, Region into) {
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), known.getId());
+    return RegionLocalState.newBuilder()
+        .setState(PeerState.Merging)
+        .setRegion(stored == null ? known : stored.getRegion())
+        .setMergeState(MergeState.newBuilder().setTarget(into))
+        .build();
+  }
+
+  /** Whether the region's peer here has not come so far, and can be expected to. */
+  public boolean isBehind(Region region) {
+    RegionHandle handle = replica.store().directory().handle(region.getId());
+    if ((handle != null && handle.mergedInto() != 0)
+        || replica.store().directory().isDeparting(region.getId())) {
+      return false; // no leader is left to bring it up to date
+    }
+    ReadView here = viewOf(region.getId());
+    long version = region.getRegionEpoch().getVersion();
+    if (here != null) {
+      return here.image().version() < version;
+    }
+    // A peer has no view while a split is creating it or while it restores a snapshot.
+    RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), region.getId());
+    return stored != null
+        && stored.getState() != PeerState.Tombstone
+        && stored.getRegion().getRegionEpoch().getVersion() < version;
+  }
+
+  /**
+   * Destroys this peer if no peer of the target will ever absorb it: the target's peer on this
+   * store was removed, or there was none. A merge joins regions with peers on the same stores, so
+   * in that case this peer had been removed before the merge.
+   */
+  private void leaveIfTargetLeft(Region target) {
+    if (viewOf(target.getId()) != null) {
+      return;
+    }
+    RegionLocalState buried = buried(target.getId());
+    long expected = localPeerId(target);
+    if (expected == 0 || (buried != null && isRemoved(buried.getRegion(), target, expected))) {
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("target_region_id", target.getId())
+          .log("destroying merge source peer, the target region has no peer on this store");
+      replica.slot().destroy();
+    }
+  }
+
+  /** A peer that lagged when it was removed left a tombstone with an epoch before the merge. */
+  private boolean isRemoved(Region tombstone, Region target, long peerId) {
+    return !Epochs.isStale(tombstone.getRegionEpoch(), target.getRegionEpoch())
+        || (tombstone.getRegionEpoch().getVersion() > 0 && localPeerId(tombstone) == peerId);
+  }
+
+  /** The ID of the region's peer on this store, or 0. */
+  private long localPeerId(Region region) {
+    long storeId = replica.store().storeId();
+    return region.getPeersList().stream()
+        .filter(member -> member.getStoreId() == storeId)
+        .mapToLong(Peer::getId)
+        .findAny()
+        .orElse(0);
+  }
+}

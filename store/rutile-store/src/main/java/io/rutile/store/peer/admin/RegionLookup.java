@@ -1,0 +1,70 @@
+package io.rutile.store.peer.admin;
+
+import io.rutile.base.error.Async;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.store.pd.PdGateway;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+import java.util.concurrent.CompletionStage;
+
+/**
+ * Asks the other members and PD whether a peer has been removed, or its region merged. The peer's
+ * repair part handles the answers. Called on the store loop.
+ */
+public final class RegionLookup {
+  private RegionLookup() {}
+
+  /** Asks everybody who may know what became of the region. */
+  public static void askAll(Replica replica) {
+    askMembers(replica);
+    askDriver(replica);
+  }
+
+  /** Asks the others whether this peer is still a member, and its region still alive. */
+  public static void askMembers(Replica replica) {
+    ExtraMessage question =
+        ExtraMessage.newBuilder().setType(ExtraMessageType.MsgCheckStalePeer).build();
+    replica.links().others().forEach(other -> replica.links().sendExtra(other, question));
+  }
+
+  public static void askDriver(Replica replica) {
+    if (!replica.image().initialized()) {
+      return; // it has no data, and nothing but its leader can tell whether it is wanted
+    }
+    long regionId = replica.regionId();
+    RegionImage image = replica.image();
+    PeerHost host = replica.host();
+    PdGateway pd = replica.store().pd();
+    Async.thenAccept(
+        pd.regionById(regionId)
+            .thenCompose(found ->
+                found.isPresent()
+                    ? CompletableFuture.completedStage(List.of(found.get()))
+                    : owners(pd, image, image.start(), new ArrayList<>())),
+        found -> host.post(regionId, new PeerCommand.Located(regionId, found)));
+  }
+
+  /** Who has the keys of a region from {@code key} on; nobody when some have no region. */
+  private static CompletionStage<List<Region>> owners(
+      PdGateway pd, RegionImage image, byte[] key, List<Region> before) {
+    return pd.regionByKey(key)
+        .thenCompose(found -> {
+          if (found.isEmpty()) {
+            return CompletableFuture.completedStage(List.of());
+          }
+          before.add(found.get());
+          byte[] end = found.get().getEndKey().toByteArray();
+          boolean last =
+              end.length == 0 || !image.containsEnd(end) || Arrays.equals(end, image.end());
+          return last ? CompletableFuture.completedStage(before) : owners(pd, image, end, before);
+        });
+  }
+}

@@ -1,0 +1,358 @@
+package io.rutile.store.peer.admin;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.codec.MemComparable;
+import io.rutile.base.error.Async;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.flight.FlightEvents;
+import io.rutile.engine.api.EngineException;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.metapb.RegionEpoch;
+import io.rutile.proto.pdpb.CheckPolicy;
+import io.rutile.proto.pdpb.SplitID;
+import io.rutile.proto.pdpb.SplitReason;
+import io.rutile.proto.pdpb.SplitRegion;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.AdminRequest;
+import io.rutile.proto.raftcmdpb.BatchSplitRequest;
+import io.rutile.proto.raftcmdpb.SplitRequest;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.ApplyResult;
+import io.rutile.store.apply.SplitPlan;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.RequestChecks;
+import io.rutile.store.peer.api.StoreCommand;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.leadership.LockHandover;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.LocalRecords;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.SplitScan;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.TreeSet;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Splits of a region, from the look at its size to the parts that come to life. Owned by: store
+ * loop.
+ *
+ * <p>A split visits, in order: the size check on a worker, or somebody who names the keys; the
+ * placement driver, for the ids of the parts; the log; the apply worker, which stores the parts.
+ */
+public final class Splits {
+  private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
+
+  /** Limits requested splits. Too many regions would exhaust the heap again at every restart. */
+  private static final long PEERS_BYTES_MAX = Runtime.getRuntime().maxMemory() / 3;
+
+  private final Replica replica;
+  private final Leadership leadership;
+  private final AdminProposer proposer;
+  private final BucketKeeper buckets;
+  private long writtenAtCheck;
+  private boolean checkRunning;
+  private boolean measured;
+
+  Splits(Replica replica, Leadership leadership, AdminProposer proposer, BucketKeeper buckets) {
+    this.replica = replica;
+    this.leadership = leadership;
+    this.proposer = proposer;
+    this.buckets = buckets;
+  }
+
+  private RaftstoreConfig.Split config() {
+    return replica.store().config().split();
+  }
+
+  /** The size that was found may not be the region's any more. */
+  void measureAgain() {
+    measured = false;
+  }
+
+  /** Looks at the region's size if it may have changed much. */
+  void checkSize() {
+    if (!checkRunning
+        && !replica.store().standstill().holds()
+        && (!measured
+            || buckets.wantsLook()
+            || replica.handle().load().writtenBytes() - writtenAtCheck
+                >= config().checkDiffBytes())) {
+      scan(false);
+    }
+  }
+
+  /** The placement driver wants a split, at the given keys or where the store finds best. */
+  void onOrder(SplitRegion order) {
+    List<byte[]> keys = new ArrayList<>();
+    order.getKeysList().forEach(key -> keys.add(key.toByteArray()));
+    if (order.getPolicy() == CheckPolicy.USEKEY && !keys.isEmpty()) {
+      onSplit(
+          new PeerCommand.Split(
+              replica.regionId(), replica.image().epoch(), keys, new CompletableFuture<>()));
+    } else {
+      scan(true);
+    }
+  }
+
+  private void scan(boolean force) {
+    checkRunning = true;
+    measured = true;
+    writtenAtCheck = replica.handle().load().writtenBytes();
+    RegionImage image = replica.image();
+    StoreContext store = replica.store();
+    PeerHost host = replica.host();
+    store
+        .workers()
+        .scan(() -> {
+          long began = store.clock().monotonicNanos();
+          SplitScan.Result found = measure(store, image, force);
+          store.metrics().loops().splitChecked(store.clock().monotonicNanos() - began);
+          host.post(image.id(), new PeerCommand.SizeChecked(image.id(), image.epoch(), found));
+        });
+  }
+
+  /** Null if the replica is corrupt. Runs on a worker. */
+  private SplitScan.@Nullable Result measure(StoreContext store, RegionImage image, boolean force) {
+    try {
+      return SplitScan.run(store.engine(), image, config(), force);
+    } catch (EngineException e) {
+      if (!store.quarantine().onReadFailure(image.id(), e)) {
+        throw e;
+      }
+      return null;
+    }
+  }
+
+  void onSizeChecked(PeerCommand.SizeChecked checked) {
+    checkRunning = false;
+    SplitScan.Result found = checked.found();
+    if (found == null) {
+      return;
+    }
+    if (!checked.epoch().equals(replica.image().epoch())) {
+      measureAgain();
+      return;
+    }
+    leadership.reports().reporter().onMeasured(found.bytes(), found.keys());
+    if (found.splitKeys().isEmpty()) {
+      buckets.onLook(found.bucketKeys());
+    } else {
+      askForIds(checked.epoch(), found.splitKeys(), SplitReason.SIZE, new CompletableFuture<>());
+    }
+  }
+
+  /** Splits at keys that lie inside the region, if they do, for a reason of the store's own. */
+  void splitAt(List<byte[]> keys, SplitReason reason) {
+    try {
+      SplitPlan.checkKeys(replica.image(), partsOf(keys, List.of()));
+    } catch (RegionErrorException outside) {
+      return; // what was read may have been read before the region's range changed
+    }
+    askForIds(replica.image().epoch(), keys, reason, new CompletableFuture<>());
+  }
+
+  void onSplit(PeerCommand.Split request) {
+    RegionImage image = replica.image();
+    List<byte[]> keys = betweenRows(request.keys());
+    RegionErrorException error = null;
+    if (!replica.node().isLeader()) {
+      error = RequestChecks.notLeader(image, replica.node().leaderId());
+    } else if (request.epoch().getVersion() != image.version()) {
+      error = RequestChecks.epochNotMatch(replica.store(), request.epoch().getVersion(), image);
+    } else {
+      try {
+        SplitPlan.checkKeys(image, partsOf(keys, List.of()));
+      } catch (RegionErrorException e) {
+        error = e;
+      }
+    }
+    if (error == null) {
+      error = replica.store().standstill().refusal();
+    }
+    if (error == null && replica.store().directory().heapBytesAfterSplit(keys) > PEERS_BYTES_MAX) {
+      error =
+          RegionErrors.serverIsBusy(
+              "too many regions for this store's heap; add stores or raise memory-usage-limit");
+    }
+    if (error != null) {
+      request.done().completeExceptionally(error);
+      return;
+    }
+    askForIds(image.epoch(), keys, SplitReason.ADMIN, request.done());
+  }
+
+  /** In order. The versions of a row stay together: what follows an encoded key does not count. */
+  private static List<byte[]> betweenRows(List<byte[]> keys) {
+    TreeSet<byte[]> places = new TreeSet<>(Bytes.ORDER);
+    for (byte[] key : keys) {
+      try {
+        places.add(Arrays.copyOf(key, MemComparable.encodedEnd(key, 0, key.length)));
+      } catch (CorruptionException e) {
+        places.add(key); // a raw one
+      }
+    }
+    return List.copyOf(places);
+  }
+
+  private void askForIds(
+      RegionEpoch epoch,
+      List<byte[]> keys,
+      SplitReason reason,
+      CompletableFuture<List<Region>> done) {
+    long regionId = replica.regionId();
+    PeerHost host = replica.host();
+    Async.whenComplete(
+        replica.store().pd().askBatchSplit(replica.image().region(), keys.size(), reason),
+        (ids, failure) -> {
+          if (ids != null) {
+            host.post(regionId, new PeerCommand.SplitIds(regionId, epoch, keys, ids, done));
+          } else {
+            done.completeExceptionally(
+                RegionErrors.serverIsBusy("failed to allocate IDs for the split: " + failure));
+          }
+        });
+  }
+
+  void onSplitIds(PeerCommand.SplitIds command) {
+    RegionImage image = replica.image();
+    CompletableFuture<List<Region>> done = command.done();
+    if (!command.epoch().equals(image.epoch())) {
+      done.completeExceptionally(
+          RequestChecks.epochNotMatch(replica.store(), command.epoch().getVersion(), image));
+      return;
+    }
+    RegionErrorException collision = collision(command.ids());
+    if (collision != null) {
+      done.completeExceptionally(collision);
+      return;
+    }
+    if (LockHandover.delays(replica, command)) {
+      return;
+    }
+    AdminRequest split =
+        AdminRequest.newBuilder()
+            .setCmdType(AdminCmdType.BatchSplit)
+            .setSplits(
+                BatchSplitRequest.newBuilder()
+                    .addAllRequests(partsOf(command.keys(), command.ids()))
+                    .setRightDerive(config().rightDerive()))
+            .build();
+    proposer.propose(
+        split,
+        done,
+        outcome ->
+            outcome instanceof AdminOutcome.Split applied
+                && done.complete(applied.plan().regions()));
+  }
+
+  /**
+   * Refuses a region ID that this store has or had. Only the leader can: replicas know different
+   * regions, and all of them must apply a committed split.
+   */
+  private @Nullable RegionErrorException collision(List<SplitID> ids) {
+    StoreContext store = replica.store();
+    for (SplitID allocated : ids) {
+      long id = allocated.getNewRegionId();
+      if (store.directory().handle(id) != null
+          || LocalRecords.regionState(store.engine(), id) != null) {
+        LOG.atError()
+            .addKeyValue("region_id", replica.regionId())
+            .addKeyValue("new_region_id", id)
+            .log("split refused: PD allocated a region ID that is in use; it may have lost data");
+        return RegionErrors.serverIsBusy(
+            "PD allocated region ID " + id + " for the split, but that ID is in use");
+      }
+    }
+    return null;
+  }
+
+  private static List<SplitRequest> partsOf(List<byte[]> keys, List<SplitID> ids) {
+    List<SplitRequest> parts = new ArrayList<>();
+    for (int i = 0; i < keys.size(); i++) {
+      SplitRequest.Builder part =
+          SplitRequest.newBuilder().setSplitKey(UnsafeByteOperations.unsafeWrap(keys.get(i)));
+      if (i < ids.size()) {
+        part.setNewRegionId(ids.get(i).getNewRegionId())
+            .addAllNewPeerIds(ids.get(i).getNewPeerIdsList());
+      }
+      parts.add(part.build());
+    }
+    return parts;
+  }
+
+  /** A split is applied: the parts other than this region begin to live. */
+  void onApplied(AdminOutcome.Split split, RegionImage previous) {
+    int parts = split.plan().regions().size();
+    FlightEvents.split(replica.regionId(), parts);
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("regions", parts)
+        .log("region split");
+
+    leadership.reports().reporter().onSplit(parts);
+    boolean leads = leadership.leading();
+    if (!split.created().isEmpty()) {
+      found(replica.store(), replica.host(), split.created(), leads);
+    }
+    if (leads) {
+      replica
+          .node()
+          .ping(); // the parts elect leaders only where the split is known to be committed
+      for (Region part : split.plan().regions()) {
+        if (part.getId() != replica.regionId()) {
+          leadership.reports().reporter().reportPart(part, replica.image().self().getStoreId());
+        }
+      }
+      leadership.reports().report();
+      replica.store().pd().reportBatchSplit(split.plan().regions());
+    }
+    if (previous.version() >= split.image().version()) {
+      throw new IllegalStateException("split did not increase the epoch version of " + previous);
+    }
+  }
+
+  /**
+   * The parts begin to live once the split is on disk: what they promise to others from then on
+   * must not outlive the split that founded them.
+   */
+  private static void found(StoreContext store, PeerHost host, List<Region> parts, boolean leads) {
+    store
+        .workers()
+        .background(() -> {
+          store.engine().sync();
+          for (Region part : parts) {
+            host.post(part.getId(), new StoreCommand.Found(part, leads));
+          }
+        });
+  }
+
+  /**
+   * The peer that split was removed before it heard of that. Its parts are members of regions of
+   * their own, which may need their votes. If it applied a merge, the source's peer has to go, and
+   * the source's data will be deleted with the target's.
+   */
+  public static void foundOrphans(StoreContext store, PeerHost host, ApplyResult result) {
+    for (AdminOutcome outcome : result.outcomes()) {
+      if (outcome instanceof AdminOutcome.Split split && !split.created().isEmpty()) {
+        found(store, host, split.created(), false);
+      } else if (outcome instanceof AdminOutcome.Merged merged) {
+        long sourceId = merged.source().getId();
+        store.directory().beginDeparture(merged.image());
+        // Another peer may take these keys before the source's loop runs.
+        store.directory().removeRange(sourceId, merged.source().getStartKey().toByteArray());
+        host.post(sourceId, new PeerCommand.Absorbed(sourceId));
+      }
+    }
+  }
+}

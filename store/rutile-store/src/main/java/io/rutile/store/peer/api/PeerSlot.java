@@ -1,0 +1,73 @@
+package io.rutile.store.peer.api;
+
+/**
+ * One peer's place on its store loop: when the loop drives it, and how it leaves. Owned by: store
+ * loop.
+ */
+public abstract class PeerSlot {
+  private boolean dirty;
+  private boolean awaited;
+  private boolean frozen;
+
+  /** Has the loop drive the peer before this iteration ends. */
+  public final void markDirty() {
+    if (!dirty) {
+      dirty = true;
+      enqueue();
+    }
+  }
+
+  public final void clearDirty() {
+    dirty = false;
+  }
+
+  /** Has the loop drive the peer now and after every apply, until nothing waits in it. */
+  public final void await() {
+    awaited = true;
+    markDirty();
+  }
+
+  /** Whether anything may be waiting in the peer. Most peers can skip their queues. */
+  public final boolean isAwaited() {
+    return awaited;
+  }
+
+  public final void setAwaited(boolean on) {
+    awaited = on;
+  }
+
+  /** A frozen peer is not driven and drops Raft messages, so that its state cannot change. */
+  public final boolean isFrozen() {
+    return frozen;
+  }
+
+  public final void freeze(boolean on) {
+    frozen = on;
+    if (!on) {
+      markDirty();
+    }
+  }
+
+  /** Adds the peer to those that the loop drives in this iteration. */
+  protected abstract void enqueue();
+
+  /** Schedules one tick, no sooner than a tick interval from now. */
+  public abstract void requestTick();
+
+  /**
+   * Removes a peer that is no longer a member, or whose region is gone. Its rows become a remnant.
+   */
+  public abstract void destroy();
+
+  /** Like {@link #destroy}, for unsafe recovery: the remnant gets the unapplied writes too. */
+  public abstract void salvage();
+
+  /** Removes the source peer of a committed merge. Its data stays, since the target owns it now. */
+  public abstract void retire();
+
+  /**
+   * Unloads a peer whose range overlaps another region's snapshot. Its data and log stay, and it no
+   * longer touches them once {@code done} runs.
+   */
+  public abstract void giveWay(Runnable done);
+}

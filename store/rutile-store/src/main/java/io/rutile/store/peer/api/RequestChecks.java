@@ -1,0 +1,79 @@
+package io.rutile.store.peer.api;
+
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.raft.core.ProposalDroppedException;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.store.region.RegionImage;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What a request's context must say for a region to serve it, in the order in which TiKV answers.
+ * Stateless.
+ */
+public final class RequestChecks {
+  private RequestChecks() {}
+
+  /** Whether the request means this store at all. */
+  public static @Nullable RegionErrorException store(Context context, long storeId) {
+    long asked = context.getPeer().getStoreId();
+    return asked == storeId ? null : RegionErrors.storeNotMatch(asked, storeId);
+  }
+
+  /** Peer, term and epoch. The list of current regions is the caller's to fill in. */
+  public static @Nullable RegionErrorException region(
+      StoreContext store, Context context, long requestTerm, RegionImage image, long term) {
+    long peerId = context.getPeer().getId();
+    if (peerId != image.self().getId()) {
+      return RegionErrors.mismatchPeerId(peerId, image.self().getId());
+    }
+    if (!image.initialized()) {
+      return RegionErrors.regionNotInitialized(image.id());
+    }
+    if (requestTerm > 0 && term > requestTerm + 1) {
+      return RegionErrors.staleCommand();
+    }
+    if (!context.hasRegionEpoch()) {
+      return RegionErrors.missingEpoch();
+    }
+    if (context.getRegionEpoch().getVersion() != image.version()) {
+      return epochNotMatch(store, context.getRegionEpoch().getVersion(), image);
+    }
+    return null;
+  }
+
+  public static RegionErrorException epochNotMatch(
+      StoreContext store, long asked, RegionImage image) {
+    return RegionErrors.epochNotMatch(
+        "requested version " + asked + ", current " + image,
+        store.directory().currentRegions(image, store.config().split().rightDerive()));
+  }
+
+  public static @Nullable RegionErrorException flashback(RegionImage image, boolean allowed) {
+    if (image.region().getIsInFlashback() && !allowed) {
+      return RegionErrors.flashbackInProgress(image.id(), image.region().getFlashbackStartTs());
+    }
+    if (!image.region().getIsInFlashback() && allowed) {
+      return RegionErrors.flashbackNotPrepared(image.id());
+    }
+    return null;
+  }
+
+  public static RegionErrorException notLeader(RegionImage image, long leaderId) {
+    Peer leader = leaderId == 0 ? null : image.peer(leaderId);
+    return RegionErrors.notLeader(image.id(), leader);
+  }
+
+  public static RegionErrorException dropped(
+      ProposalDroppedException e, RegionImage image, RaftNode node) {
+    return switch (e.reason()) {
+      case NOT_LEADER -> notLeader(image, node.leaderId());
+      case TRANSFERRING_LEADER -> RegionErrors.notLeader(image.id(), null);
+      case TOO_MUCH_UNCOMMITTED -> RegionErrors.serverIsBusy("raft log is growing too fast");
+      case CONF_CHANGE_PENDING, WRONG_JOINT_STATE, INVALID_CONF_CHANGE ->
+          RegionErrors.staleCommand();
+    };
+  }
+}

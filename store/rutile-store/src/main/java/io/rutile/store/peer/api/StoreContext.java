@@ -1,0 +1,62 @@
+package io.rutile.store.peer.api;
+
+import io.rutile.base.clock.Clock;
+import io.rutile.engine.api.KvEngine;
+import io.rutile.engine.api.RaftLog;
+import io.rutile.region.observe.ImportedFiles;
+import io.rutile.region.observe.RegionObserver;
+import io.rutile.region.observe.TxnHooks;
+import io.rutile.store.agent.Workers;
+import io.rutile.store.disk.Standstill;
+import io.rutile.store.disk.StoreDisk;
+import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.heal.Quarantine;
+import io.rutile.store.liveness.StoreLiveness;
+import io.rutile.store.pd.PdGateway;
+import io.rutile.store.region.RegionDirectory;
+import io.rutile.store.settings.RaftstoreConfig;
+import io.rutile.store.settings.StoreMetrics;
+import io.rutile.store.snapshot.SnapshotRegistry;
+import io.rutile.store.transport.GlobalReplicationState;
+import java.util.List;
+import java.util.Objects;
+import java.util.concurrent.atomic.AtomicLong;
+import java.util.concurrent.atomic.AtomicReference;
+
+/**
+ * What all peers of a store share. Its parts are safe for use by any thread.
+ *
+ * @param settings which may change while running, but for {@code election} and {@code pools}
+ * @param cachedLogBytes bytes of Raft entries that all peers hold in memory
+ * @param workers where what may block runs
+ * @param imports files of clients that regions take in
+ */
+public record StoreContext(
+    long storeId,
+    AtomicReference<RaftstoreConfig> settings,
+    KvEngine engine,
+    RaftLog raftLog,
+    RegionDirectory directory,
+    Quarantine quarantine,
+    PdGateway pd,
+    GlobalReplicationState replication,
+    StoreDisk disk,
+    Standstill standstill,
+    StoreLiveness liveness,
+    SnapshotRegistry snapshotRegistry,
+    TxnHooks hooks,
+    List<RegionObserver> observers,
+    Clock clock,
+    StoreMetrics metrics,
+    StoreHealth health,
+    AtomicLong cachedLogBytes,
+    LogBacklog logBacklog,
+    long seed,
+    Workers workers,
+    ImportedFiles imports) {
+
+  /** The settings as they are now; who keeps them does not see what changes while running. */
+  public RaftstoreConfig config() {
+    return Objects.requireNonNull(settings.get());
+  }
+}

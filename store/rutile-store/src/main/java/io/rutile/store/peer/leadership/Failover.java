@@ -1,0 +1,308 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.liveness.LivenessView.State;
+import io.rutile.store.peer.log.PeerLinks;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import org.agrona.collections.Hashing;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The follower's side of store liveness: elects a new leader without waiting for Raft's timers,
+ * which keep running as the fallback. Owned by: store loop.
+ *
+ * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease rests
+ * on. It campaigns only when enough other stores say the same to make a quorum, so a store that is
+ * cut off or was paused starts no elections. Voters take turns, in an order that differs by region,
+ * which avoids split votes and spreads the new leaders. One skips the line when a client is waiting
+ * for it, or when it has refused a candidate whose log is behind.
+ *
+ * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
+ */
+public final class Failover {
+  /** No attempt is needed. */
+  public static final long NEVER = Long.MAX_VALUE;
+
+  /** The pause doubles after each campaign; together they last about as long as Raft's timeout. */
+  private static final int CAMPAIGNS_MAX = 5;
+
+  private final Replica replica;
+  private final RaftNode node;
+  private final LeaderSupport lease;
+  private LeaderStamp stamp = new LeaderStamp();
+
+  /** Until then a leader may rely on what this peer acknowledged before it was restarted. */
+  private long restartEmbargoNanos;
+
+  private @Nullable RegionImage watched;
+  private boolean scheduled;
+  private boolean closed;
+  private int campaigns;
+
+  /** An election is in flight until then, and another campaign would only disturb it. */
+  private long waitUntilNanos;
+
+  Failover(Replica replica, LeaderSupport lease, boolean mayOweLease) {
+    this.lease = lease;
+    this.replica = replica;
+    this.node = replica.node();
+    long now = replica.store().clock().monotonicNanos();
+    long embargo = mayOweLease ? replica.store().config().election().timeout().toNanos() : 0;
+    this.restartEmbargoNanos = now + embargo;
+    this.waitUntilNanos = restartEmbargoNanos;
+  }
+
+  /**
+   * Takes over from the uninitialized peer that a split replaces. Unlike after a restart, what that
+   * one acknowledged is known.
+   */
+  public void succeed(Failover early) {
+    stamp = early.stamp;
+    restartEmbargoNanos = early.restartEmbargoNanos;
+    waitUntilNanos = restartEmbargoNanos;
+  }
+
+  /** Has store liveness watch the region's current members. */
+  public void tick() {
+    if (watched != replica.image()) {
+      watched = replica.image();
+      for (Peer member : watched.region().getPeersList()) {
+        replica.store().liveness().watch(member.getStoreId());
+      }
+    }
+    node.elections().holdCampaigns(view().isStandingDown());
+  }
+
+  /**
+   * Comes before each tick of the Raft node: a lease may rest on this follower until it gives
+   * notice.
+   */
+  public void beforeRaftTick() {
+    if (node.elections().embargoTicks() == replica.store().config().election().noticeTicks() + 1
+        || replica.isRecovering()) {
+      giveNotice();
+    }
+  }
+
+  private void giveNotice() {
+    replica.store().liveness().doubt(stamp.storeId());
+  }
+
+  /** Passes a message to the Raft node, minding what it says about leaders and candidates. */
+  public void step(RaftMessage envelope, Message message) {
+    MessageType type = message.getMsgType();
+    if (type == MessageType.MsgRequestVote || type == MessageType.MsgRequestPreVote) {
+      stepVoteRequest(message);
+      return;
+    }
+    node.step(message);
+    if (PeerLinks.isFromLeader(type) && message.getTerm() == node.term()) {
+      stamp.onLeaderMessage(envelope);
+    }
+  }
+
+  private void stepVoteRequest(Message request) {
+    boolean free = releaseVote();
+    node.step(request);
+    if (!node.elections().outranks(request)) {
+      waitFor(turnNanos());
+    } else if (free && !isWaiting()) {
+      campaign();
+    }
+  }
+
+  /** The peer is destroyed; an attempt may still be scheduled. */
+  public void close() {
+    closed = true;
+    // A peer that is loaded again does not know whom it has acknowledged. A removed one never
+    // votes.
+    if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
+      giveNotice();
+    }
+  }
+
+  /** A client has asked this peer for something that only a leader can do. */
+  void onTakenForLeader() {
+    if (scheduled && !isWaiting() && rank() >= 0) {
+      releaseVote();
+      campaign();
+    }
+  }
+
+  /**
+   * Whether store liveness notices the failures that matter to this peer, even if it hibernates.
+   */
+  boolean isWatched() {
+    return lease.leading() ? lease.isCovered() : stamp.isWatched(view());
+  }
+
+  /** Whether the leader may be gone, as opposed to cut off from this store alone. */
+  boolean doubtsLeader() {
+    LivenessView view = view();
+    return view.isUnfit(stamp.storeId())
+        || (isAbandoned(view)
+            && (view.canVote(stamp.storeId())
+                || node.elections().isQuorum(id -> !vouches(id, view))));
+  }
+
+  private boolean vouches(long peerId, LivenessView view) {
+    Peer member = replica.image().peer(peerId);
+    return member == null
+        || member.getStoreId() == stamp.storeId()
+        || (view.canVote(member.getStoreId())
+            && !view.suspects(member.getStoreId(), stamp.storeId()));
+  }
+
+  /** Whether this follower's store still supports its leader, and will notice if that ends. */
+  public boolean supportsLeader() {
+    return stamp.isWatched(view()) && !stamp.isWithdrawn(view());
+  }
+
+  /**
+   * The store's liveness view has changed.
+   *
+   * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
+   */
+  public long schedule(boolean hasWritesInFlight) {
+    node.elections().holdCampaigns(view().isStandingDown());
+    if (lease.leading()) {
+      lease.refresh();
+      if (!node.isQuiesced()) {
+        replica.markDirty();
+      }
+    }
+    campaigns = 0;
+    int rank = rank();
+    if (scheduled || (rank < 0 && !(hasWritesInFlight && isStranded()))) {
+      return NEVER;
+    }
+    scheduled = true;
+    // With no failed leader to blame, an election may be in flight: it goes first.
+    int turns = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
+    // Among regions whose turn has come, the busy ones go first.
+    return now() + turns * turnNanos() - (node.isQuiesced() ? 0 : 1);
+  }
+
+  /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */
+  public long attempt() {
+    scheduled = campaigns < CAMPAIGNS_MAX && rank() >= 0;
+
+    if (scheduled && !isWaiting()) {
+      releaseVote();
+      campaign();
+    }
+    return scheduled ? waitUntilNanos : NEVER;
+  }
+
+  /** Whether this peer has started an election that is still undecided. */
+  public boolean isElecting() {
+    return campaigns > 0 && node.leaderId() == 0 && isWaiting() && !closed;
+  }
+
+  /**
+   * Whether a former leader holds writes whose outcome it will not learn soon. They may still be
+   * committed, so their clients must not be told NotLeader.
+   */
+  public boolean isStranded() {
+    return !node.isLeader() && (node.leaderId() == 0 || view().isStandingDown());
+  }
+
+  /** Lifts the vote embargo if no lease depends on it any more; returns whether that is so. */
+  private boolean releaseVote() {
+    boolean free = isAbandoned(view()) && !owesRestartEmbargo();
+    if (free) {
+      node.elections().forgetLeader();
+      replica.wake();
+    }
+    return free;
+  }
+
+  /**
+   * Whether this store has withdrawn its support from the last leader, if that was another peer.
+   */
+  private boolean isAbandoned(LivenessView view) {
+    return !node.isLeader() && stamp.term() > lease.term() && stamp.isWithdrawn(view);
+  }
+
+  private boolean owesRestartEmbargo() {
+    return now() - restartEmbargoNanos < 0;
+  }
+
+  private void campaign() {
+    waitFor(turnNanos() << Math.min(campaigns++, CAMPAIGNS_MAX));
+    node.campaign();
+    replica.markDirty();
+  }
+
+  /** This peer's place among the voters that can elect a leader; -1 if it should not campaign. */
+  private int rank() {
+    LivenessView view = view();
+    boolean abandoned = isAbandoned(view);
+    if (node.isLeader() || !(abandoned || isLeaderless(view)) || !mayCampaign(view)) {
+      return -1;
+    }
+    // Once a later term has begun, the election must finish even if the leader's store is back.
+    boolean deposing = abandoned && node.term() == stamp.term();
+    List<Long> ready = new ArrayList<>();
+    for (Peer member : replica.image().region().getPeersList()) {
+      long storeId = member.getStoreId();
+      boolean agrees =
+          view.canVote(storeId) && (!deposing || view.suspects(storeId, stamp.storeId()));
+      if (RegionImage.isVoter(member) && (member.getId() == replica.peerId() || agrees)) {
+        ready.add(member.getId());
+      }
+    }
+    if (!ready.contains(replica.peerId()) || !node.elections().isQuorum(ready::contains)) {
+      return -1;
+    }
+    int first = Math.floorMod(Hashing.hash(replica.regionId()), ready.size());
+    return Math.floorMod(ready.indexOf(replica.peerId()) - first, ready.size());
+  }
+
+  /** The leader stepped down, or a candidate failed in mid-election. */
+  private boolean isLeaderless(LivenessView view) {
+    return node.leaderId() == 0
+        && node.elections().embargoTicks() == 0
+        && replica.image().region().getPeersList().stream()
+            .noneMatch(member -> view.state(member.getStoreId()) == State.LEGACY);
+  }
+
+  private boolean mayCampaign(LivenessView view) {
+    return node.elections().promotable()
+        && !view.isStandingDown()
+        && !replica.isFrozen()
+        && !closed;
+  }
+
+  private boolean isWaiting() {
+    return now() - waitUntilNanos < 0;
+  }
+
+  private void waitFor(long nanos) {
+    long until = now() + nanos;
+    if (until - waitUntilNanos > 0) {
+      waitUntilNanos = until;
+    }
+  }
+
+  /** The time that one voter gets to win before the next one tries. */
+  private long turnNanos() {
+    return replica.store().liveness().timeout().toNanos() / 2;
+  }
+
+  private long now() {
+    return replica.host().turnNanos();
+  }
+
+  private LivenessView view() {
+    return replica.store().liveness().view();
+  }
+}

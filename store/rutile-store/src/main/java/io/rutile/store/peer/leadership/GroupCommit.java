@@ -1,0 +1,137 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.replicationmodepb.DRAutoSyncState;
+import io.rutile.proto.replicationmodepb.RegionReplicationState;
+import io.rutile.proto.replicationmodepb.RegionReplicationStatus;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.raft.quorum.CommitGroups;
+import io.rutile.raft.tracker.ProgressState;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.transport.ReplicationView;
+import java.util.HashSet;
+import java.util.Set;
+
+/**
+ * Lets a region's commits wait for both of two data centres while the placement driver wants that.
+ * Owned by: store loop.
+ *
+ * <ul>
+ *   <li>sync, async_wait: they wait.
+ *   <li>async, and where a majority always does: they do not.
+ *   <li>sync_recover: the leader that finds the other data centre behind lets it catch up first;
+ *       when little is missing, commits begin to wait. When both have all that is committed, the
+ *       leader tells the placement driver, which goes back to sync when every region has said so.
+ * </ul>
+ *
+ * <p>What a leader has told binds those after it, who do not know of it. So in sync_recover a new
+ * leader lets commits wait from its first one on. Only if it learns that the other data centre
+ * needs a snapshot, and so lacks what was committed long ago, it knows that nothing was told, and
+ * goes on by a majority until that has caught up.
+ */
+public final class GroupCommit {
+  /** Entries that the other data centre may lack when commits begin to wait for it. */
+  private static final long NEAR_ENTRIES = 50;
+
+  private final Replica replica;
+  private final RegionReports reports;
+  private ReplicationView view;
+
+  /** In sync_recover: the other data centre has to catch up first. Only on a leader. */
+  private boolean behind;
+
+  /** Both data centres have all that this leader committed, and will. */
+  private boolean complete;
+
+  GroupCommit(Replica replica, RegionReports reports) {
+    this.reports = reports;
+    this.replica = replica;
+    this.view = replica.store().replication().view();
+    apply();
+  }
+
+  /** The mode, the stores' labels or the region's members may have changed. */
+  public void follow() {
+    ReplicationView now = replica.store().replication().view();
+    if (now.stateId() != view.stateId()) {
+      behind = replica.node().isLeader();
+    }
+    if (!now.equals(view)) {
+      view = now;
+      replica.wake();
+    }
+    complete = false;
+    apply();
+  }
+
+  void onStepDown() {
+    behind = false;
+    complete = false;
+    apply();
+  }
+
+  private boolean waits() {
+    return switch (view.state()) {
+      case SYNC, ASYNC_WAIT, UNRECOGNIZED -> true;
+      case SYNC_RECOVER -> !behind;
+      case ASYNC -> false;
+    };
+  }
+
+  private CommitGroups groups() {
+    return view.groupsOf(replica.image().region());
+  }
+
+  private void apply() {
+    replica.node().replication().setCommitGroups(waits() ? groups() : CommitGroups.NONE);
+    reports
+        .reporter()
+        .onReplication(
+            RegionReplicationStatus.newBuilder()
+                .setStateId(view.stateId())
+                .setState(
+                    complete
+                        ? RegionReplicationState.INTEGRITY_OVER_LABEL
+                        : RegionReplicationState.SIMPLE_MAJORITY)
+                .build());
+  }
+
+  /** Whether the region must stay awake: the placement driver waits for it to catch up. */
+  public boolean catchesUp() {
+    return view.state() != DRAutoSyncState.ASYNC && !complete;
+  }
+
+  public void tick() {
+    RaftNode node = replica.node();
+    if (!catchesUp() || !node.isLeader()) {
+      return;
+    }
+    if (waits()) {
+      complete = node.replication().isCommittedIn(groups(), 0);
+      behind = !complete && needsSnapshot();
+    } else {
+      behind = !node.replication().isCommittedIn(groups(), NEAR_ENTRIES);
+    }
+    apply();
+    if (complete) {
+      reports.report();
+    }
+  }
+
+  /** Whether all voters but those of one data centre need a snapshot. */
+  private boolean needsSnapshot() {
+    Set<Long> near = new HashSet<>();
+    for (PeerProgress progress : replica.node().status().progress()) {
+      Peer member = replica.image().peer(progress.id());
+      if (member != null
+          && RegionImage.isVoter(member)
+          && progress.state() != ProgressState.SNAPSHOT
+          && progress.next() >= replica.storage().firstIndex()) {
+        near.add(view.groupOf(member.getStoreId()));
+      }
+    }
+    return near.size() == 1;
+  }
+}

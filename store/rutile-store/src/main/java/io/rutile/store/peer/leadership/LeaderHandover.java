@@ -1,0 +1,269 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.pdpb.TransferLeader;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.tracker.ProgressState;
+import io.rutile.store.disk.DiskActivity;
+import io.rutile.store.disk.StoreHealth;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.settings.ElectionConfig;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.Set;
+import java.util.concurrent.TimeUnit;
+import java.util.function.Predicate;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The leader's side of a leader transfer; {@link LeaderOffers} is the other. Owned by: store loop.
+ *
+ * <p>A transfer blocks writes until it completes or times out. So the leader first offers the
+ * region to its possible successors, as TiKV does, and transfers it only to one that accepts.
+ *
+ * <p>An offer is urgent when the leader's disk is stalled. It then needs acceptances from a
+ * majority, which a successor needs to be elected and to commit. When most disks are stalled the
+ * leader stays, and keeps serving reads.
+ *
+ * <p>A leader with missing data waits neither for its admin commands nor for its in-memory locks,
+ * since it will never apply them.
+ */
+public final class LeaderHandover {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderHandover.class);
+
+  /** An offer that the store makes on its own is repeated after this long. */
+  private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
+
+  private static final long DISK_FULL_REPEAT_NANOS = TimeUnit.SECONDS.toNanos(2);
+
+  /**
+   * @param accepted the applied index of each peer that has accepted
+   */
+  private record Offer(
+      List<Long> successors, long term, boolean urgent, long sentNanos, Map<Long, Long> accepted) {}
+
+  private final Replica replica;
+  private final PeerDisks disks;
+  private @Nullable Offer offer;
+  private boolean offeredForSpace;
+  private long offeredForSpaceNanos;
+
+  LeaderHandover(Replica replica, PeerDisks disks) {
+    this.replica = replica;
+    this.disks = disks;
+  }
+
+  /** Transfers leadership to the first of the named peers that accepts. */
+  public void onTransferLeader(TransferLeader order) {
+    List<Peer> targets =
+        order.getPeersCount() > 0 ? order.getPeersList() : List.of(order.getPeer());
+    if (replica.store().standstill().holds()) {
+      logRejected("a volume snapshot backup is in progress");
+      return;
+    }
+    if (!offerTo(
+        progress ->
+            isReady(progress) && targets.stream().anyMatch(peer -> peer.getId() == progress.id()),
+        false)) {
+      logRejected("no target peer is up to date and has enough disk space");
+    }
+  }
+
+  private void logRejected(String reason) {
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .log("leader transfer rejected: " + reason);
+  }
+
+  /** Offers the region to the voters that have disk space, so that it can take writes again. */
+  public void onDiskFull() {
+    long now = replica.host().turnNanos();
+    if (offeredForSpace && now - offeredForSpaceNanos < DISK_FULL_REPEAT_NANOS) {
+      return;
+    }
+    offeredForSpace = true;
+    offeredForSpaceNanos = now;
+    List<Peer> targets = disks.votersWithSpace();
+    if (!targets.isEmpty()) {
+      onTransferLeader(TransferLeader.newBuilder().addAllPeers(targets).build());
+    }
+  }
+
+  /** The store is not fit to lead: offers the region to all other voters. */
+  public void evacuate() {
+    boolean urgent = replica.store().health().condition().isDiskStalled();
+    Offer open = openOffer();
+    if (replica.node().leaderTransferee() != 0
+        || (open != null && open.urgent() == urgent && age(open) < REPEAT_NANOS)) {
+      return;
+    }
+    if (urgent) {
+      offerTo(_ -> true, true); // One that needs a snapshot can still vote.
+    } else if (!replica.store().standstill().holds()) {
+      offerTo(this::isReady, false);
+    }
+  }
+
+  /**
+   * The store stops. If no follower accepts the region, the closest one gets it anyway, which beats
+   * an election. Returns false when no other voter follows; one that lags has time to catch up.
+   */
+  public boolean leave() {
+    Optional<PeerProgress> closest =
+        closest(progress -> progress.state() == ProgressState.REPLICATE);
+    Offer open = openOffer();
+    if (open == null) {
+      offerTo(this::isReady, false);
+    } else if (age(open) >= REPEAT_NANOS) {
+      closest.ifPresent(successor -> transferWithLocks(successor.id()));
+    }
+    return closest.isPresent();
+  }
+
+  /** Returns false when no successor qualifies. */
+  private boolean offerTo(Predicate<PeerProgress> qualifies, boolean urgent) {
+    List<Long> successors = successors().stream().filter(qualifies).map(PeerProgress::id).toList();
+    if (successors.isEmpty()) {
+      return false;
+    }
+    boolean lastResort =
+        openOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
+    long priority = lastResort ? LeaderOffers.CORRUPT : 0;
+    long term = replica.node().term();
+    offer = new Offer(successors, term, urgent, replica.host().turnNanos(), new HashMap<>());
+    for (long successor : successors) {
+      replica
+          .links()
+          .send(
+              Message.newBuilder()
+                  .setMsgType(MessageType.MsgTransferLeader)
+                  .setFrom(replica.peerId())
+                  .setTo(successor)
+                  .setLogTerm(term)
+                  .setPriority(urgent ? LeaderOffers.URGENT : priority)
+                  .build());
+    }
+    return true;
+  }
+
+  void onAccepted(Message answer) {
+    Offer open = openOffer();
+    if (answer.getPriority() == LeaderOffers.REQUEST) {
+      if (open == null) {
+        onTransferLeader(
+            TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
+      }
+      return;
+    }
+    if (open == null
+        || answer.getLogTerm() != open.term()
+        || !open.successors().contains(answer.getFrom())) {
+      return;
+    }
+    open.accepted().put(answer.getFrom(), answer.getIndex());
+    Predicate<PeerProgress> accepted = progress -> open.accepted().containsKey(progress.id());
+    if (!open.urgent()) {
+      closest(accepted.and(this::isReady)).ifPresent(ready -> transferWithLocks(ready.id()));
+    } else if (helpsWithStall(open.accepted().keySet())) {
+      closest(accepted.and(progress -> !needsSnapshot(progress))).ifPresent(this::transferTo);
+    }
+  }
+
+  /** This peer can vote and acknowledge if only its data disk is stalled. */
+  private boolean helpsWithStall(Set<Long> accepted) {
+    StoreHealth health = replica.store().health();
+    boolean logWorks = health.disk().pendingNanos(DiskActivity.Io.LOG) < REPEAT_NANOS;
+    return health.condition().isDiskStalled()
+        && replica
+            .image()
+            .isMajority(member ->
+                member.getId() == replica.peerId() ? logWorks : accepted.contains(member.getId()));
+  }
+
+  /** Transfers to a successor that is ready, after the in-memory locks are replicated. */
+  void transferWithLocks(long successorId) {
+    Optional<PeerProgress> successor =
+        closest(progress -> progress.id() == successorId && isReady(progress));
+    if (successor.isPresent()
+        && (replica.isDataMissing()
+            || !LockHandover.delays(
+                replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId)))) {
+      transferTo(successor.get());
+    }
+  }
+
+  private void transferTo(PeerProgress successor) {
+    offer = null;
+    replica.node().transferLeader(successor.id());
+    replica.store().metrics().loops().proposed("transfer_leader");
+    replica.markDirty();
+  }
+
+  /** The last offer, unless its term or an election timeout has ended. */
+  private @Nullable Offer openOffer() {
+    Offer last = offer;
+    ElectionConfig election = replica.store().config().election();
+    long validNanos = election.baseTick().toNanos() * election.electionTicks();
+    return last != null && last.term() == replica.node().term() && age(last) < validNanos
+        ? last
+        : null;
+  }
+
+  private long age(Offer sent) {
+    return replica.host().turnNanos() - sent.sentNanos();
+  }
+
+  private Optional<PeerProgress> closest(Predicate<PeerProgress> qualifies) {
+    return successors().stream()
+        .filter(qualifies)
+        .max(Comparator.comparingLong(PeerProgress::match));
+  }
+
+  /** The other voters that have room on their disks; none unless this peer leads. */
+  private List<PeerProgress> successors() {
+    return replica.node().status().progress().stream()
+        .filter(progress -> {
+          Peer member = replica.image().peer(progress.id());
+          return member != null
+              && progress.id() != replica.peerId()
+              && !progress.learner()
+              && disks.mayLead(member);
+        })
+        .toList();
+  }
+
+  /** Its state says so only once the snapshot is built, which may take long or fail. */
+  private boolean needsSnapshot(PeerProgress successor) {
+    // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
+    long needed =
+        successor.state() == ProgressState.REPLICATE
+            ? successor.match() + 1
+            : probedIndex(successor);
+    return successor.state() == ProgressState.SNAPSHOT || needed < replica.storage().firstIndex();
+  }
+
+  /** A new leader probes at the end of its own log, so an acceptance says more. */
+  private long probedIndex(PeerProgress successor) {
+    Offer open = openOffer();
+    Long applied = open == null ? null : open.accepted().get(successor.id());
+    return applied == null ? successor.next() : Math.max(applied, successor.match()) + 1;
+  }
+
+  private boolean isReady(PeerProgress successor) {
+    long maxLag = replica.store().config().peers().leaderTransferMaxLogLag();
+    return !needsSnapshot(successor)
+        && replica.node().lastIndex() - successor.match() <= maxLag
+        && replica.state() != PeerState.Merging
+        && !replica.isRecovering()
+        && (replica.isDataMissing() || !replica.adminQueue().epochChanging());
+  }
+}

@@ -1,0 +1,124 @@
+package io.rutile.store.peer.leadership;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.disk.StoreHealth.Condition;
+import io.rutile.store.heal.Quarantine;
+import io.rutile.store.pd.Admission;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.Replica;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Answers a leader that offers its region to this peer; {@link LeaderHandover} is the other side.
+ * Owned by: store loop.
+ *
+ * <p>A store that is not fit to lead does not answer, nor does a replica with corrupt or missing
+ * data. Any other proves that it could serve: its acceptance waits for a write to the data engine,
+ * behind the entries that it has yet to apply, and then for a sync of its Raft log.
+ */
+final class LeaderOffers {
+  /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
+  static final long URGENT = 1;
+
+  /** Priority of a follower's request for an offer. */
+  static final long REQUEST = 2;
+
+  /**
+   * Priority of an offer by a corrupt leader that no sound replica has accepted. One that only
+   * shares a file with corrupt data is better: it can serve, and send the snapshot that a sound one
+   * may need.
+   */
+  static final long CORRUPT = 3;
+
+  /** Tells a leader of TiKV that its offer has come by the log. */
+  private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
+
+  private final Replica replica;
+  private final ReadyHandler log;
+
+  /** The latest offer, while the data disk is being probed. */
+  private @Nullable Message pending;
+
+  LeaderOffers(Replica replica, ReadyHandler log) {
+    this.replica = replica;
+    this.log = log;
+  }
+
+  void request() {
+    if (replica.node().leaderId() != 0 && !replica.node().isLeader()) {
+      replica.links().send(acceptance(ByteString.EMPTY).toBuilder().setPriority(REQUEST).build());
+    }
+  }
+
+  /** An offer names the leader's term where that of its last entry would be. */
+  void onOffer(Message offer) {
+    if (!isAcceptable(offer)) {
+      return;
+    }
+    if (pending == null) {
+      PeerHost host = replica.host();
+      long regionId = replica.regionId();
+      host.apply(
+          new ApplyCommand.Probe(
+              regionId, () -> host.post(regionId, new PeerCommand.DataProbed(regionId))));
+    }
+    pending = offer;
+  }
+
+  void onDataProbed() {
+    Message offer = pending;
+    pending = null;
+    if (offer != null && isAcceptable(offer)) {
+      log.sendAfterSync(acceptance(ByteString.EMPTY));
+    }
+  }
+
+  private boolean isAcceptable(Message offer) {
+    Condition condition = replica.store().health().condition();
+    DiskSpace.Usage usage = replica.store().disk().usage();
+    boolean fit =
+        offer.getPriority() == URGENT
+            ? !condition.isDiskStalled() && usage != DiskSpace.Usage.ALREADY_FULL
+            : Admission.acceptsLeaders(condition, usage) && isIntactEnough(offer);
+    return fit
+        && offer.getFrom() == replica.node().leaderId()
+        && offer.getLogTerm() == replica.node().term()
+        && replica.node().elections().promotable()
+        && !replica.isDataMissing()
+        && !replica.isInstalling()
+        && !replica.isFrozen();
+  }
+
+  private boolean isIntactEnough(Message offer) {
+    Quarantine quarantine = replica.store().quarantine();
+    return !quarantine.covers(replica.image())
+        || (offer.getPriority() == CORRUPT && quarantine.isProvenReadable(replica.image()));
+  }
+
+  /** The locks that the leader had in memory only are here, if it meant this replica. */
+  void onLocksApplied(AdminOutcome.LeadershipOffered offered) {
+    if (offered.peerId() == replica.peerId()
+        && offered.term() == replica.node().term()
+        && !replica.node().isLeader()) {
+      replica.links().send(acceptance(AFTER_LOCKS));
+    }
+  }
+
+  private Message acceptance(ByteString context) {
+    return Message.newBuilder()
+        .setMsgType(MessageType.MsgTransferLeader)
+        .setFrom(replica.peerId())
+        .setTo(replica.node().leaderId())
+        .setIndex(replica.appliedIndex())
+        .setLogTerm(replica.node().term())
+        .setContext(context)
+        .build();
+  }
+}

@@ -1,0 +1,45 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.store.liveness.LivenessView;
+
+/**
+ * What a follower's last leader said its lease rests on; see {@link LeaderSupport}. Without an
+ * epoch the lease may rest on the follower's full vote embargo, as those of TiKV and of earlier
+ * releases do. Owned by: store loop.
+ */
+final class LeaderStamp {
+  private long term;
+  private long revision;
+  private long storeId;
+  private long epoch;
+
+  /** The Raft node has accepted a message from its leader. */
+  void onLeaderMessage(RaftMessage message) {
+    long messageTerm = message.getMessage().getTerm();
+    if (messageTerm > term || message.getSupportRevision() >= revision) {
+      term = messageTerm;
+      revision = message.getSupportRevision();
+      storeId = message.getFromPeer().getStoreId();
+      epoch = message.getSupportEpoch();
+    }
+  }
+
+  long term() {
+    return term;
+  }
+
+  long storeId() {
+    return storeId;
+  }
+
+  /** Whether store liveness will notice the leader's failure. */
+  boolean isWatched(LivenessView view) {
+    return view.hasGranted(epoch);
+  }
+
+  /** Whether the leader's lease no longer depends on this follower. */
+  boolean isWithdrawn(LivenessView view) {
+    return view.hasWithdrawn(storeId, epoch);
+  }
+}

@@ -1,0 +1,239 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.LeaderLease;
+import io.rutile.raft.core.LeaseBound;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.liveness.LivenessView.State;
+import io.rutile.store.peer.log.PeerLinks;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The leader's side of store liveness. Owned by: store loop.
+ *
+ * <p>A leader is <em>covered</em> when all stores of its region take part in liveness and a quorum
+ * of them supports its store. Then its lease is bounded by that support and extended only by
+ * supporters, its messages are stamped with the epoch of the recipient's support, and it steps down
+ * when the quorum is gone. A leader that is not covered relies on Raft's timers alone.
+ *
+ * <p>Any change among the region's own stores voids the lease and raises the revision on the
+ * stamps. So a lease rests only on messages with the current stamps, and a follower can tell those
+ * from older ones.
+ */
+public final class LeaderSupport {
+  private final Replica replica;
+  private LeaderLease lease;
+  private boolean leading;
+  private long term;
+  private LivenessView view;
+  private RegionImage image;
+  private boolean covered;
+  private long revision;
+
+  /** Members whose stores are down; empty unless covered. */
+  private List<Long> down = List.of();
+
+  /** The promises of the other members' stores; empty unless covered. */
+  private List<LeaseBound> bounds = List.of();
+
+  LeaderSupport(Replica replica) {
+    this.replica = replica;
+    this.lease = newLease();
+    this.view = replica.store().liveness().view();
+    this.image = replica.image();
+  }
+
+  /** Whether the peer acts as leader. Follows the Raft node's role at the next Ready. */
+  boolean leading() {
+    return leading;
+  }
+
+  /** The term in which this peer leads, or last led. */
+  long term() {
+    return term;
+  }
+
+  LeaderLease lease() {
+    return lease;
+  }
+
+  public boolean isCovered() {
+    return covered;
+  }
+
+  /** Whether every member's store supports this leader, so that any commit extends its lease. */
+  public boolean isUnanimous() {
+    return covered && down.isEmpty();
+  }
+
+  public boolean isDown(long peerId) {
+    return down.contains(peerId);
+  }
+
+  /** A term of leadership begins, before any of its messages is sent. */
+  void begin() {
+    leading = true;
+    term = replica.node().term();
+    lease.revoke();
+    lease = newLease();
+    view = replica.store().liveness().view();
+    image = replica.image();
+    revision = 0;
+    covered = takesPart() && hasQuorum();
+    down = downMembers();
+    bounds = promises();
+    if (covered) {
+      bind(replica.host().turnNanos());
+    }
+  }
+
+  void end() {
+    leading = false;
+    lease.revoke();
+  }
+
+  private LeaderLease newLease() {
+    return new LeaderLease(term, replica.store().config().election().leaseNanos());
+  }
+
+  public void reloadConfig() {
+    lease.setLength(replica.store().config().election().leaseNanos());
+  }
+
+  /** Notes the start of a heartbeat round, which extends the lease once a quorum answers it. */
+  public void onRoundSent(long number) {
+    lease.onRoundSent(number, replica.host().turnNanos());
+  }
+
+  /**
+   * Extends the lease by the confirmed heartbeat rounds, or revokes it during a leader transfer.
+   */
+  public void onProgress() {
+    if (leading) {
+      lease.onProgress(replica.node(), replica.host().turnNanos());
+    }
+  }
+
+  /** Extends the lease: a quorum has acknowledged a proposal or ReadIndex of that term and time. */
+  public void onCommitted(long proposedTerm, long proposedNanos) {
+    if (leading && proposedTerm == term) {
+      lease.onCommitted(replica.node(), proposedNanos);
+    }
+  }
+
+  /** Catches up with changes of the store's support and of the region's members. */
+  public void refresh() {
+    if (!leading) {
+      return;
+    }
+    LivenessView current = replica.store().liveness().view();
+    if ((current != view || replica.image() != image) && replica.node().isLeader()) {
+      follow(current);
+    }
+  }
+
+  private void follow(LivenessView current) {
+    RaftNode node = replica.node();
+    LivenessView before = view;
+    boolean wasCovered = covered;
+    List<Long> wasDown = down;
+    List<LeaseBound> oldBounds = bounds;
+    boolean membersChanged = image.confVer() != replica.image().confVer();
+    view = current;
+    image = replica.image();
+    if (wasCovered && !hasQuorum() && !hasMember(State.LEGACY)) {
+      node.elections().stepDown();
+      return;
+    }
+    covered = takesPart() && hasQuorum();
+    down = downMembers();
+    bounds = promises();
+    if (covered != wasCovered
+        || !bounds.equals(oldBounds)
+        || !down.equals(wasDown)
+        || (covered && membersChanged)) {
+      // Messages of this turn may have left with the old stamps.
+      bind(replica.host().turnNanos() + 1);
+    }
+    if (covered != wasCovered || (covered && hasNewEpoch(before))) {
+      node.ping(); // followers need the new stamps, and one that is back has to catch up
+    }
+    Peer transferee = image.peer(node.leaderTransferee());
+    if (covered && transferee != null && !view.canVote(transferee.getStoreId())) {
+      node.abortTransfer();
+    }
+  }
+
+  private void bind(long fromNanos) {
+    revision++;
+    lease.restOn(bounds, down, fromNanos);
+  }
+
+  /** Stamps a message if it imposes a vote embargo on its recipient. */
+  public void stamp(RaftMessage.Builder message) {
+    if (PeerLinks.isFromLeader(message.getMessage().getMsgType())) {
+      long epoch = covered ? view.heldEpoch(message.getToPeer().getStoreId()) : 0;
+      message.setSupportRevision(revision).setSupportEpoch(epoch);
+    }
+  }
+
+  private boolean takesPart() {
+    return !replica.node().elections().isOnlyVoter()
+        && !hasMember(State.LEGACY)
+        && !hasMember(State.PENDING);
+  }
+
+  private boolean hasQuorum() {
+    return replica
+        .node()
+        .elections()
+        .isQuorum(id -> id == replica.peerId() || supports(image.peer(id)));
+  }
+
+  private boolean supports(@Nullable Peer member) {
+    return member != null && view.state(member.getStoreId()) == State.SUPPORTING;
+  }
+
+  private boolean hasMember(State state) {
+    return !members(state).isEmpty();
+  }
+
+  private List<Long> downMembers() {
+    return covered ? List.copyOf(members(State.DOWN)) : List.of();
+  }
+
+  private List<LeaseBound> promises() {
+    List<LeaseBound> found = new ArrayList<>();
+    for (Peer member : image.region().getPeersList()) {
+      if (covered && supports(member)) {
+        found.add(view.bound(member.getStoreId()));
+      }
+    }
+    return List.copyOf(found);
+  }
+
+  private List<Long> members(State state) {
+    List<Long> found = new ArrayList<>();
+    for (Peer member : image.region().getPeersList()) {
+      if (member.getId() != replica.peerId() && view.state(member.getStoreId()) == state) {
+        found.add(member.getId());
+      }
+    }
+    return found;
+  }
+
+  private boolean hasNewEpoch(LivenessView before) {
+    for (Peer member : image.region().getPeersList()) {
+      if (view.heldEpoch(member.getStoreId()) != before.heldEpoch(member.getStoreId())) {
+        return true;
+      }
+    }
+    return false;
+  }
+}

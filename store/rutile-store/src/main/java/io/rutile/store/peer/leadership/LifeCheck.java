@@ -1,0 +1,112 @@
+package io.rutile.store.peer.leadership;
+
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.settings.ElectionConfig;
+
+/**
+ * Restarts Raft's timers in a hibernated region whose leader may have failed in a way that store
+ * liveness does not resolve. Owned by: store loop.
+ *
+ * <p>A follower that is awake and hears no leader wakes it. A live leader then puts the region back
+ * to sleep before any election.
+ */
+public final class LifeCheck {
+  private final Replica replica;
+  private final RaftNode node;
+  private final Failover failover;
+  private int unansweredTicks;
+  private long silentTicks;
+  private boolean leaderUnreachable;
+
+  LifeCheck(Replica replica, Failover failover) {
+    this.replica = replica;
+    this.node = replica.node();
+    this.failover = failover;
+  }
+
+  /**
+   * Periodic work of a hibernated follower. A failover has usually ended by then.
+   *
+   * @param ask whether to ask the leader for a sign of life
+   */
+  public void review(boolean ask) {
+    if ((leaderUnreachable && failover.supportsLeader()) || failover.doubtsLeader()) {
+      replica.wake();
+    } else if (ask) {
+      askLeader();
+    }
+  }
+
+  private void askLeader() {
+    if (tellLeader(ExtraMessageType.MsgCheckStalePeer)) {
+      unansweredTicks = Math.max(1, unansweredTicks);
+    } else {
+      replica.wake();
+    }
+  }
+
+  public boolean isWaiting() {
+    return unansweredTicks > 0;
+  }
+
+  /** That peer has sent an append, a heartbeat or a sign of life. */
+  public void onHeard(long from) {
+    if (from == node.leaderId()) {
+      unansweredTicks = 0;
+      silentTicks = 0;
+      leaderUnreachable = false;
+    }
+  }
+
+  public void tick() {
+    ElectionConfig config = replica.store().config().election();
+    if (node.isQuiesced()) {
+      if (isWaiting() && ++unansweredTicks > config.electionTicks()) {
+        replica.wake();
+      }
+      return;
+    }
+    unansweredTicks = 0;
+    if (!node.isLeader()
+        && node.leaderId() != 0
+        && ++silentTicks < config.electionTicks()
+        && silentTicks % (config.heartbeatTicks() + 1) == 0) {
+      tellLeader(ExtraMessageType.MsgRegionWakeUp);
+    }
+  }
+
+  /** That peer's store cannot be reached. */
+  public void onUnreachable(long peerId) {
+    leaderUnreachable |= node.leaderId() == peerId;
+    if (node.isQuiesced() && !failover.isWatched() && (node.isLeader() || leaderUnreachable)) {
+      replica.wake();
+    }
+  }
+
+  /**
+   * A client takes this peer for the leader, maybe because it cannot reach the leader. All peers
+   * wake, so that their vote embargoes expire together.
+   */
+  void onTakenForLeader() {
+    if (node.isQuiesced()) {
+      replica.links().others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
+      replica.wake();
+    }
+  }
+
+  private boolean tellLeader(ExtraMessageType type) {
+    Peer leader = replica.image().peer(node.leaderId());
+    if (leader != null) {
+      send(leader, type);
+    }
+    return leader != null;
+  }
+
+  private void send(Peer to, ExtraMessageType type) {
+    replica.links().sendExtra(to, ExtraMessage.newBuilder().setType(type).build());
+  }
+}

@@ -1,0 +1,76 @@
+package io.rutile.store.peer.log;
+
+import io.rutile.base.error.RutileException;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import java.util.ArrayList;
+import java.util.HashSet;
+import java.util.List;
+import java.util.Set;
+
+/**
+ * Reads the entries that a lagging follower needs on a worker, so that the other regions of the
+ * loop do not wait for the disk. Each follower has at most one page in flight. Owned by: store
+ * loop.
+ *
+ * <p>A page counts only in the term it was requested in: a leader never rewrites its log, but the
+ * next one may.
+ *
+ * <p>While the loop's mailbox is backlogged, the worker posts an empty page instead of reading. The
+ * peer asks again when the loop gets to it, which is after the pages queued before it.
+ */
+final class EntryFetcher {
+  private final Replica replica;
+
+  /** First indexes of the pages in flight. */
+  private final Set<Long> pending = new HashSet<>();
+
+  EntryFetcher(Replica replica) {
+    this.replica = replica;
+  }
+
+  /** Fetches entries from {@code low}, up to {@code high} or {@code maxBytes}. */
+  void fetch(long low, long high, long maxBytes) {
+    if (!pending.add(low)) {
+      return;
+    }
+    PeerStorage storage = replica.storage();
+    PeerHost host = replica.host();
+    long regionId = replica.regionId();
+    long term = replica.node().term();
+    long first = Math.max(low - 1, storage.firstIndex()); // an append names the preceding term
+    // Half of the backlog at which the store drops incoming appends.
+    long queuedBytesMax = replica.store().config().loopBacklogBytes() / 4;
+    replica
+        .store()
+        .workers()
+        .fetch(() -> {
+          PeerCommand.EntriesFetched result;
+          try {
+            List<Entry> page = new ArrayList<>();
+            if (host.queuedBytes() <= queuedBytesMax) {
+              page.addAll(storage.read(first, low, maxBytes));
+              page.addAll(storage.read(low, high, maxBytes));
+            }
+            result = new PeerCommand.EntriesFetched(regionId, term, low, first, page, null);
+          } catch (RutileException e) {
+            result = new PeerCommand.EntriesFetched(regionId, term, low, first, List.of(), e);
+          }
+          host.post(regionId, result);
+        });
+  }
+
+  /** Sends the page on by running {@code drive}, and keeps nothing of it. */
+  void onFetched(PeerCommand.EntriesFetched fetched, Runnable drive) {
+    pending.remove(fetched.low());
+    PeerStorage storage = replica.storage();
+    boolean current = replica.node().isLeader() && replica.node().term() == fetched.term();
+    RutileException failure = fetched.failure();
+    if (current && failure != null && fetched.firstRead() >= storage.firstIndex()) {
+      throw failure; // not explained by a truncation in the meantime
+    }
+    replica.node().replication().onEntriesFetched();
+    storage.withPage(current ? fetched.entries() : List.of(), drive);
+  }
+}

@@ -1,0 +1,153 @@
+package io.rutile.store.peer.log;
+
+import com.google.protobuf.UnsafeByteOperations;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.store.disk.DiskSpace;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.Collection;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Addresses a peer's messages. Owned by: store loop. Besides the region's members it knows those
+ * that wrote to it, for a peer without data knows no members.
+ */
+public final class PeerLinks {
+  private final Replica replica;
+  private final PeerHost host;
+
+  /** Those that wrote and are no members, but for the last one that wrote. */
+  private final Map<Long, Peer> learnt = new HashMap<>();
+
+  private @Nullable Peer lastSender;
+
+  PeerLinks(Replica replica) {
+    this.replica = replica;
+    this.host = replica.host();
+  }
+
+  /** Somebody wrote. */
+  public void learn(RaftMessage message) {
+    Peer sender = message.getFromPeer();
+    Peer before = lastSender;
+    if (before != null
+        && before.getId() != sender.getId()
+        && !replica.image().isMember(before.getId())) {
+      learnt.put(before.getId(), before);
+    }
+    if (before == null || before.getId() != sender.getId()) {
+      // A long-lived peer that kept each message's copy would make work for the garbage collector.
+      Peer member = replica.image().peer(sender.getId());
+      lastSender = member != null ? member : sender;
+    }
+  }
+
+  /** The other members, or, for a peer that knows none, those that wrote to it. */
+  public Collection<Peer> others() {
+    if (replica.image().initialized()) {
+      return replica.image().region().getPeersList().stream()
+          .filter(member -> member.getId() != replica.peerId())
+          .toList();
+    }
+    Map<Long, Peer> known = new HashMap<>(learnt);
+    Peer last = lastSender;
+    if (last != null) {
+      known.put(last.getId(), last);
+    }
+    return known.values();
+  }
+
+  @Nullable Peer find(long peerId) {
+    Peer member = replica.image().peer(peerId);
+    if (member != null) {
+      return member;
+    }
+    Peer last = lastSender;
+    return last != null && last.getId() == peerId ? last : learnt.get(peerId);
+  }
+
+  public void send(Message message) {
+    RaftMessage.Builder addressed = address(message);
+    if (addressed != null) {
+      host.send(addressed.build());
+    }
+  }
+
+  /** Messages as they will go out later, without those for peers that nobody knows any more. */
+  List<RaftMessage> address(List<Message> messages) {
+    if (messages.isEmpty()) {
+      return List.of();
+    }
+    List<RaftMessage> addressed = new ArrayList<>(messages.size());
+    for (Message message : messages) {
+      RaftMessage.Builder ready = address(message);
+      if (ready != null) {
+        addressed.add(ready.build());
+      }
+    }
+    return addressed;
+  }
+
+  /** The message as it goes out, null when nobody knows the peer that it is for. */
+  public RaftMessage.@Nullable Builder address(Message message) {
+    Peer to = find(message.getTo());
+    if (to == null) {
+      return null;
+    }
+    RaftMessage.Builder envelope = envelope(to).setMessage(message);
+
+    if (mayCreatePeer(message)) {
+      RegionImage image = replica.image();
+      envelope
+          .setStartKey(UnsafeByteOperations.unsafeWrap(image.start()))
+          .setEndKey(UnsafeByteOperations.unsafeWrap(image.end()));
+    }
+    return envelope;
+  }
+
+  /** Tells a peer that the region goes on without it. */
+  public void sendTombstone(Peer to) {
+    host.send(envelope(to).setIsTombstone(true).build());
+  }
+
+  public void sendExtra(Peer to, ExtraMessage extra) {
+    host.send(envelope(to).setExtraMsg(extra).build());
+  }
+
+  public RaftMessage.Builder envelope(Peer to) {
+    RegionImage image = replica.image();
+    RaftMessage.Builder envelope =
+        RaftMessage.newBuilder()
+            .setRegionId(image.id())
+            .setFromPeer(image.self())
+            .setToPeer(to)
+            .setRegionEpoch(image.epoch());
+    DiskSpace.Usage usage = replica.store().disk().usage();
+    if (usage != DiskSpace.Usage.NORMAL) {
+      envelope.setDiskUsageValue(usage.ordinal());
+    }
+    return envelope;
+  }
+
+  /** Messages that impose a vote embargo on their recipient. */
+  public static boolean isFromLeader(MessageType type) {
+    return type == MessageType.MsgAppend
+        || type == MessageType.MsgHeartbeat
+        || type == MessageType.MsgSnapshot;
+  }
+
+  /** Messages that make a store create the peer they are for. */
+  static boolean mayCreatePeer(Message message) {
+    return message.getMsgType() == MessageType.MsgRequestVote
+        || message.getMsgType() == MessageType.MsgRequestPreVote
+        || (message.getMsgType() == MessageType.MsgHeartbeat && message.getCommit() == 0);
+  }
+}

@@ -1,0 +1,246 @@
+package io.rutile.store.peer.log;
+
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.Snapshot;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.PeerProgress;
+import io.rutile.raft.log.SnapshotTemporarilyUnavailableException;
+import io.rutile.raft.tracker.ProgressState;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.snapshot.FileSnapshotSource;
+import io.rutile.store.snapshot.SnapshotFiles;
+import io.rutile.store.snapshot.SnapshotPace;
+import io.rutile.store.snapshot.SnapshotRegistry;
+import java.util.List;
+import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Snapshots of one peer, both ways. Owned by: store loop.
+ *
+ * <p>Outgoing: when the Raft node first asks, the store that is to get it is asked for a place.
+ * Once it has one, the snapshot is built on a background worker, kept for the node's next question,
+ * and sent once. A store that does not answer may know no such question and gets its snapshot after
+ * a few of them. Incoming: from the moment the node has taken a snapshot until its files are in the
+ * engine, nothing of this peer goes to the log: were the log to begin anew before the engine knows
+ * of the snapshot, a crash in between would leave a hole.
+ */
+final class PeerSnapshots {
+  private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
+  private static final int UNANSWERED_MAX = 3;
+  private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
+
+  /** The fewest voters that survive the loss of one. */
+  private static final int REDUNDANT_VOTERS = 3;
+
+  private final Replica replica;
+  private long askedPeer;
+  private long askedNanos;
+  private int unanswered;
+  private boolean building;
+
+  private long builtFor;
+  private long builtIndex;
+
+  /** The log was truncated past a recent snapshot, and now another one is needed. */
+  private boolean outrun;
+
+  private @Nullable Snapshot built;
+  private long builtNanos;
+
+  PeerSnapshots(Replica replica) {
+    this.replica = replica;
+  }
+
+  /** What {@code RaftStorage.snapshot} answers. */
+  Snapshot provide(long requestIndex, long truncatedIndex, long to) {
+    Snapshot ready = built;
+    if (ready != null) {
+      long index = ready.getMetadata().getIndex();
+      built = null;
+      if (index >= requestIndex && index >= truncatedIndex) {
+        return ready;
+      }
+      dropBuilt(ready);
+    }
+    if (building) {
+      pace().renewSlot(replica.regionId());
+      hurryIfUrgent();
+    } else {
+      outrun =
+          to == builtFor
+              && truncatedIndex > builtIndex
+              && replica.host().turnNanos() - builtNanos < RECENT_NANOS;
+      askForPlace(to);
+    }
+    throw new SnapshotTemporarilyUnavailableException(
+        "a snapshot of region " + replica.regionId() + " is being generated");
+  }
+
+  private SnapshotPace pace() {
+    return replica.store().snapshotRegistry().pace();
+  }
+
+  /** At a low pace, a busy region's log could outrun every snapshot. */
+  private void hurryIfUrgent() {
+    if (outrun || lacksRedundancy()) {
+      pace().onUrgentSnapshot();
+    }
+  }
+
+  /**
+   * Whether a snapshot of this region is part of a repair, not just of a move. PD knows of more
+   * cases, and tells the store.
+   */
+  private boolean lacksRedundancy() {
+    List<PeerProgress> voters =
+        replica.node().status().progress().stream().filter(peer -> !peer.learner()).toList();
+    return voters.size() < REDUNDANT_VOTERS || !voters.stream().allMatch(this::isReplicating);
+  }
+
+  private boolean isReplicating(PeerProgress voter) {
+    return voter.id() == replica.peerId()
+        || (voter.state() == ProgressState.REPLICATE
+            && voter.silentTicks() < replica.store().config().election().electionTicks()
+            && !isStoreDown(voter.id()));
+  }
+
+  /** A region that has just woken up has not counted the ticks of silence. */
+  private boolean isStoreDown(long peerId) {
+    Peer peer = replica.links().find(peerId);
+    return peer != null
+        && replica.store().liveness().view().state(peer.getStoreId()) == LivenessView.State.DOWN;
+  }
+
+  private void askForPlace(long to) {
+    long now = replica.host().turnNanos();
+    if (askedPeer == to && now - askedNanos < ASK_AGAIN_NANOS) {
+      return;
+    }
+    if (!pace().tryAcquireSlot(replica.regionId()) && !outrun && !lacksRedundancy()) {
+      return;
+    }
+    Peer receiver = replica.links().find(to);
+    unanswered = askedPeer == to ? unanswered + 1 : 0;
+    askedPeer = to;
+    askedNanos = now;
+    if (receiver == null || unanswered >= UNANSWERED_MAX) {
+      build();
+    } else {
+      replica
+          .links()
+          .sendExtra(
+              receiver,
+              ExtraMessage.newBuilder()
+                  .setType(ExtraMessageType.MsgSnapGenPrecheckRequest)
+                  .build());
+    }
+  }
+
+  /** The store of a peer has a place for a snapshot, or has none at the moment. */
+  void onPrecheck(long from, boolean passed) {
+    if (from != askedPeer) {
+      return;
+    }
+    unanswered = 0;
+    if (!passed) {
+      pace().releaseSlot(replica.regionId());
+    } else if (!building && built == null && replica.node().isLeader()) {
+      build();
+    }
+  }
+
+  private void build() {
+    builtFor = askedPeer;
+    askedPeer = 0;
+    building = true;
+    hurryIfUrgent();
+    replica.host().buildSnapshot(replica.regionId());
+  }
+
+  void onBuilt(@Nullable Snapshot snapshot) {
+    building = false;
+    pace().releaseSlot(replica.regionId());
+    dropUnsent();
+    built = snapshot;
+    builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
+    builtNanos = replica.host().turnNanos();
+    if (snapshot != null && replica.node().isLeader()) {
+      replica.node().ping(); // at the answer the node asks for the snapshot again
+      replica.markDirty();
+    }
+  }
+
+  /** Lets go of a snapshot that nobody came for, since its receiver or the leadership is gone. */
+  void tidy() {
+    long age = replica.host().turnNanos() - builtNanos;
+    boolean stale = age >= replica.store().config().snapshots().gcTimeout().toNanos();
+    if (stale || !replica.node().isLeader()) {
+      dropUnsent();
+    }
+  }
+
+  void dropUnsent() {
+    if (built != null) {
+      dropBuilt(built);
+      built = null;
+    }
+  }
+
+  private void dropBuilt(Snapshot snapshot) {
+    String key = SnapshotRegistry.keyOf(replica.regionId(), snapshot);
+    replica
+        .store()
+        .workers()
+        .background(() ->
+            SnapshotFiles.delete(
+                replica.store().snapshotRegistry().directory(), SnapshotFiles.Kind.OUTGOING, key));
+  }
+
+  /** Sends the snapshot that the message carries, in a stream of its own. */
+  void send(RaftMessage envelope) {
+    Message message = envelope.getMessage();
+    SnapshotRegistry registry = replica.store().snapshotRegistry();
+    long to = message.getTo();
+    if (!registry.beginSend()) {
+      dropBuilt(message.getSnapshot());
+      replica.node().reportSnapshot(to, false);
+      return;
+    }
+    replica.onSnapshotSent(message.getSnapshot().getMetadata().getIndex());
+    String key = SnapshotRegistry.keyOf(replica.regionId(), message.getSnapshot());
+    FileSnapshotSource source =
+        new FileSnapshotSource(
+            replica.store().engine(),
+            registry.directory(),
+            key,
+            SnapshotFiles.dataOf(message.getSnapshot()),
+            pace()::onSent);
+    long regionId = replica.regionId();
+    PeerHost host = replica.host();
+    StoreContext store = replica.store();
+    long began = store.clock().monotonicNanos();
+    host.sendSnapshot(
+        envelope,
+        source,
+        ok -> {
+          registry.endSend();
+          store.metrics().snapshots().sent(store.clock().monotonicNanos() - began);
+          host.post(regionId, new PeerCommand.SnapshotSent(regionId, to, ok));
+        });
+  }
+
+  /** A snapshot was sent, or was not. */
+  void onSent(PeerCommand.SnapshotSent sent) {
+    if (replica.node().isLeader()) {
+      replica.node().reportSnapshot(sent.toPeerId(), sent.ok());
+      replica.markDirty();
+    }
+  }
+}

@@ -1,0 +1,387 @@
+package io.rutile.store.peer.log;
+
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.eraftpb.MessageType;
+import io.rutile.proto.eraftpb.Snapshot;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RaftLocalState;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.proto.raftserverpb.RaftTruncatedState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.raft.core.Ready;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.apply.ApplyCommand;
+import io.rutile.store.apply.ApplyResult;
+import io.rutile.store.apply.PendingWrite;
+import io.rutile.store.peer.api.LogAppend;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.PeerSlot;
+import io.rutile.store.peer.api.PeerStart;
+import io.rutile.store.peer.api.Periods;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.snapshot.SnapshotFiles;
+import io.rutile.store.snapshot.SnapshotInstaller;
+import java.util.List;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Carries out what the peer's Raft node wants done: messages that promise nothing leave at once,
+ * entries and votes go to the log writer, messages that promise something wait for its report,
+ * committed entries go to the apply worker. Owned by: store loop.
+ *
+ * <p>Most of what becomes durable or applied calls for nothing more. So nobody tells the peer: it
+ * looks, by {@link #settle}, when it has something else to do. Where it waits for that, it says so.
+ */
+public final class ReadyHandler {
+  private final Replica replica;
+  private final RegionHandle handle;
+  private final SnapshotReceiver receiver;
+  private final ApplyWindow window;
+
+  /** What is on its way to the log, or there without the node's knowledge; linked, oldest first. */
+  private @Nullable LogAppend oldest;
+
+  private @Nullable LogAppend newest;
+  private long appendedBytes;
+  private int events;
+  private boolean following;
+
+  public ReadyHandler(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
+    this.replica = new Replica(store, host, slot, start);
+    this.handle = start.handle();
+    this.receiver = new SnapshotReceiver(replica);
+    this.window = new ApplyWindow(replica);
+  }
+
+  public Replica replica() {
+    return replica;
+  }
+
+  /** Publishes the applied index, and registers an initialized region with its apply worker. */
+  public void start(PeerStart start) {
+    handle.publishApplied(replica.appliedIndex(), replica.appliedIndex());
+    if (replica.image().initialized()) {
+      register(start.state(), start.applyState().getTruncatedState());
+    }
+  }
+
+  private void register(RegionLocalState state, RaftTruncatedState truncated) {
+    replica
+        .host()
+        .apply(
+            new ApplyCommand.Register(
+                handle,
+                replica.image(),
+                state,
+                replica.appliedIndex(),
+                replica.appliedTerm(),
+                truncated));
+  }
+
+  public void on(PeerCommand.ForLog command) {
+    switch (command) {
+      case PeerCommand.SnapshotBuilt built -> replica.snapshots().onBuilt(built.snapshot());
+      case PeerCommand.SnapshotSent sent -> replica.snapshots().onSent(sent);
+      case PeerCommand.SnapshotInstalled installed -> receiver.onInstalled(installed);
+      case PeerCommand.ApplyDrained _ -> window.onWorkerDrained();
+    }
+  }
+
+  /** Lets the Raft node send fetched entries to a follower while {@code drive} runs. */
+  public void onFetched(PeerCommand.EntriesFetched fetched, Runnable drive) {
+    replica.fetcher().onFetched(fetched, drive);
+  }
+
+  public void onSnapshotPrecheck(long from, boolean passed) {
+    replica.snapshots().onPrecheck(from, passed);
+  }
+
+  /** Sends a message of a Ready. A snapshot travels on a stream of its own. */
+  public void send(RaftMessage message) {
+    if (message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
+      replica.snapshots().send(message);
+    } else {
+      replica.host().send(message);
+    }
+  }
+
+  /** Frees an unsent snapshot that has expired, and a follower's applied entries. */
+  public void tick(Periods periods) {
+    if (periods.due(replica.store().config().snapshots().gcTick())) {
+      replica.snapshots().tidy();
+    }
+    if (!replica.node().isLeader()) {
+      replica.storage().evictCacheBelow(replica.appliedIndex() + 1);
+    }
+  }
+
+  public void tickHibernated() {
+    replica.snapshots().dropUnsent();
+    replica.storage().evictCacheBelow(replica.appliedIndex() + 1);
+  }
+
+  public void reloadConfig() {
+    replica.reloadConfig();
+  }
+
+  /** Bytes of all entries that went to the log. */
+  public long appendedBytes() {
+    return appendedBytes;
+  }
+
+  // The log.
+
+  /** Hands a Ready's entries, hard state and snapshot to the log writer. */
+  public void persist(Ready ready) {
+    boolean storeState = replica.storage().onReady(ready);
+    Snapshot snapshot = ready.snapshot();
+    if (snapshot != null) {
+      receiver.install(snapshot);
+    }
+    List<RaftMessage> promises = replica.links().address(ready.persistedMessages());
+    if (ready.mustSync() || storeState) {
+      RaftLocalState state = storeState ? raftState() : null;
+      write(
+          new LogAppend(
+              replica.regionId(),
+              replica.node().isLeader(),
+              ready.number(),
+              ready.entries(),
+              state,
+              snapshot,
+              promises));
+    } else if (newest == null) {
+      replica.node().onPersisted(ready.number());
+      promises.forEach(replica.host()::send);
+    } else {
+      newest.join(ready.number(), promises);
+    }
+  }
+
+  private RaftLocalState raftState() {
+    return RaftLocalState.newBuilder().setHardState(replica.storage().hardState()).build();
+  }
+
+  /** Sends a message once the log has synced a write, which shows that its disk responds. */
+  public void sendAfterSync(Message message) {
+    List<RaftMessage> promise = replica.links().address(List.of(message));
+    write(
+        new LogAppend(
+            replica.regionId(),
+            replica.node().isLeader(),
+            0,
+            List.of(),
+            raftState(),
+            null,
+            promise)); // belongs to no Ready
+  }
+
+  private void write(LogAppend append) {
+    appendedBytes += append.bytes();
+    // Entries stay in memory until they are durable, so a hung disk must stop the writes in the
+    // end.
+    long limit = replica.store().config().log().maxApplyUnpersistedLogLimit();
+    replica.node().applyControl().setApplyAheadLimit(isBacklogged() ? 0 : limit);
+    if (replica.node().isLeader() && replica.node().replication().decidesAlone()) {
+      append.await();
+    }
+    if (newest == null) {
+      oldest = append;
+    } else {
+      newest.linkNext(append);
+    }
+    newest = append;
+    if (!receiver.hold(append)) {
+      replica.host().append(append);
+    }
+  }
+
+  private boolean isBacklogged() {
+    StoreContext store = replica.store();
+    return store.logBacklog().isFullForLeaders(store.config().log().appendBacklogBytes());
+  }
+
+  /** Whether a message brings entries that would only pile up in front of a slow disk. */
+  public boolean overflows(Message message) {
+    StoreContext store = replica.store();
+    return message.getMsgType() == MessageType.MsgAppend
+        && message.getEntriesCount() > 0
+        && message.getIndex() <= replica.node().lastIndex() // else Raft rejects it
+        && !store
+            .logBacklog()
+            .admitFollower(replica.regionId(), message, store.config().log().appendBacklogBytes());
+  }
+
+  /** Removes and returns the oldest append, if it is durable. */
+  public @Nullable LogAppend pollDurable() {
+    LogAppend first = oldest;
+    if (first == null || !first.isDurable()) {
+      return null;
+    }
+    oldest = first.next();
+    newest = oldest == null ? null : newest;
+    return first;
+  }
+
+  /** Restarts the replica from a snapshot that is now durable in both the engine and the log. */
+  public void restore(Snapshot snapshot) {
+    Region region = SnapshotFiles.dataOf(snapshot).getRegion();
+    long index = snapshot.getMetadata().getIndex();
+    long term = snapshot.getMetadata().getTerm();
+    replica.storage().restart(index, term, region);
+    replica.restart(replica.image().with(region), index, term);
+  }
+
+  /**
+   * Reports a durable append to the Raft node. If it has a snapshot, {@link #restore} comes first.
+   */
+  public void onPersisted(LogAppend durable) {
+    boolean restored = durable.snapshot() != null;
+    if (restored) {
+      register(
+          RegionLocalState.newBuilder()
+              .setState(PeerState.Normal)
+              .setRegion(replica.image().region())
+              .build(),
+          SnapshotInstaller.applyState(replica.appliedIndex(), replica.appliedTerm())
+              .getTruncatedState());
+      receiver.onRestored();
+    }
+    replica.storage().onPersisted(durable.entries());
+    replica.node().onPersisted(durable.readyNumber());
+    if (window.isFull() && isCacheFull()) {
+      replica.storage().evictCacheBelow(Long.MAX_VALUE); // they are read back when apply resumes
+    }
+    if (restored) {
+      replica.node().advanceApplied(replica.appliedIndex());
+    }
+  }
+
+  /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
+  public void takeOver(List<RegionLocalState> gone) {
+    receiver.takeOver(gone);
+  }
+
+  /** Returns true if a snapshot is being restored. The peer is then removed once that is done. */
+  public boolean putOffRemoval() {
+    return receiver.putOffRemoval();
+  }
+
+  /** What the node has just learnt may need no more than that its own log is durable. */
+  public void awaitLog() {
+    for (LogAppend append = oldest; append != null; append = append.next()) {
+      append.await();
+    }
+  }
+
+  /** The peer is gone. */
+  public void close() {
+    for (LogAppend append = oldest; append != null; append = append.next()) {
+      append.abandon();
+    }
+    oldest = null;
+    newest = null;
+    replica.snapshots().dropUnsent();
+    replica.storage().close();
+  }
+
+  // The state machine.
+
+  /** Sends committed entries to the apply worker, which completes the writes proposed for them. */
+  public void apply(List<Entry> committed, List<PendingWrite> writes) {
+    replica.setApplying(committed.getLast().getIndex());
+    window.add(committed);
+    replica
+        .host()
+        .apply(
+            new ApplyCommand.Commit(
+                replica.regionId(),
+                committed,
+                writes,
+                replica.host().turnNanos(),
+                replica.node().replication().persistedIndex()));
+  }
+
+  /**
+   * Picks up the apply worker's progress, unless it includes results that are still in the mailbox.
+   */
+  public boolean pollApplied() {
+    long index = handle.appliedIndex(); // before the events that it may include
+    boolean advanced = index > replica.appliedIndex() && handle.events() == events;
+    if (advanced) {
+      applied(index);
+    }
+    window.settle(); // a snapshot may have replaced what was in flight
+    return advanced;
+  }
+
+  /** Adopts the effect of an applied admin command. Returns whether readers need a new view. */
+  public boolean onOutcome(AdminOutcome outcome) {
+    return replica.onApplied(outcome);
+  }
+
+  /** Marks the replica as unable to apply its log, until a snapshot replaces its data. */
+  public void onDataMissing() {
+    replica.onDataMissing();
+  }
+
+  public void onLeaderCommit(long index) {
+    replica.onLeaderCommit(index);
+  }
+
+  /** The apply worker tells of a step. The node is to hear of it after the outcomes. */
+  public void onResult(ApplyResult result) {
+    if (result.event()) {
+      events++;
+    }
+    if (result.appliedIndex() > replica.appliedIndex()) {
+      replica.setApplied(result.appliedIndex(), result.appliedTerm());
+    }
+  }
+
+  /**
+   * Entries up to {@code index} are applied. Those that everybody holds are not read again in
+   * general: let go at once they are cheap for the collector, which else moves them about.
+   */
+  public void applied(long index) {
+    replica.setApplied(index);
+    RaftNode node = replica.node();
+    node.advanceApplied(index);
+    window.settle();
+
+    replica
+        .storage()
+        .evictCacheBelow(
+            isCacheFull() ? index + 1 : Math.min(index, node.replication().replicatedIndex()));
+  }
+
+  private boolean isCacheFull() {
+    StoreContext store = replica.store();
+    return store.cachedLogBytes().get() > store.config().log().entryCacheBytes();
+  }
+
+  /**
+   * At the end of the peer's turn: says what it waits for.
+   *
+   * @param awaited whether something has to be done once more is applied
+   */
+  public void follow(boolean awaited) {
+    boolean forApplied = awaited || window.isFull();
+    if (oldest != null
+        && replica.node().commitIndex() > replica.node().replication().persistedIndex()) {
+      awaitLog();
+    }
+    if (following != forApplied) {
+      following = forApplied;
+      handle.follow(forApplied);
+      if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
+        replica.markDirty(); // it was applied before the worker could know
+      }
+    }
+  }
+}

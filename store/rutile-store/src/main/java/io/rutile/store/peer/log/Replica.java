@@ -1,0 +1,375 @@
+package io.rutile.store.peer.log;
+
+import io.rutile.base.error.CorruptionException;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RaftApplyState;
+import io.rutile.raft.core.RaftConfig;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.peer.api.PeerHost;
+import io.rutile.store.peer.api.PeerSlot;
+import io.rutile.store.peer.api.PeerStart;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionHandle;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.SafeTs;
+import io.rutile.store.settings.ElectionConfig;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.time.Duration;
+import java.util.SplittableRandom;
+
+/**
+ * What every part of a {@link Peer} works on: the region, the Raft node with its log, and how far
+ * both have come. It knows none of the parts. Owned by: store loop.
+ */
+public final class Replica {
+  /** Full messages on their way to one follower: enough for any link, little enough for memory. */
+  private static final long INFLIGHT_MESSAGES = 32;
+
+  /** Entries of the largest size that may wait to be committed; then writes are refused. */
+  private static final long UNCOMMITTED_ENTRIES = 8;
+
+  private final StoreContext store;
+  private final PeerHost host;
+  private final PeerSlot slot;
+  private final RegionHandle handle;
+  private final long regionId;
+  private final long peerId;
+  private final PeerStorage storage;
+  private final RaftNode node;
+  private final SafeTs safeTs;
+  private final PeerLinks links;
+  private final AdminQueue adminQueue;
+  private final PeerSnapshots snapshots;
+  private final EntryFetcher fetcher;
+  private RegionImage image;
+  private PeerState state;
+  private long appliedIndex;
+  private long appliedTerm;
+  private long applyingIndex;
+  private long leaderCommit;
+  private boolean installing;
+  private boolean restoring;
+  private boolean dataMissing;
+  private long sentSnapshot;
+
+  Replica(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
+    this.store = store;
+    this.host = host;
+    this.slot = slot;
+    this.handle = start.handle();
+    this.regionId = handle.regionId();
+    this.peerId = handle.peerId();
+    this.safeTs = new SafeTs(handle::appliedIndex);
+    this.image = start.image();
+    this.state = start.state().getState();
+    this.links = new PeerLinks(this);
+    this.adminQueue = new AdminQueue(this);
+    this.snapshots = new PeerSnapshots(this);
+    this.fetcher = new EntryFetcher(this);
+    requireLog(start.applyState());
+    this.storage = new PeerStorage(store, start, snapshots, fetcher);
+    this.appliedIndex = start.applyState().getAppliedIndex();
+    this.applyingIndex = appliedIndex;
+    this.appliedTerm = appliedIndex == 0 ? 0 : storage.term(appliedIndex);
+    this.node = new RaftNode(raftConfig(start), storage);
+  }
+
+  /**
+   * Recovery has restarted a log that its leader was ahead of. Any other that ends before the
+   * applied index has lost entries, perhaps votes with them, and this peer must not take part any
+   * more.
+   */
+  private void requireLog(RaftApplyState applyState) {
+    long applied = applyState.getAppliedIndex();
+    long last =
+        Math.max(store.raftLog().lastIndex(image.id()), applyState.getTruncatedState().getIndex());
+    if (applied > last) {
+      throw new CorruptionException(
+          "KV:Raftstore:Corruption",
+          image
+              + " has applied entry "
+              + applied
+              + ", but its Raft log ends at "
+              + last
+              + ": log entries are missing. Mount or restore the Raft log, or remove this store from the"
+              + " cluster and restart it with an empty data directory");
+    }
+  }
+
+  private RaftConfig raftConfig(PeerStart start) {
+    ElectionConfig election = store.config().election();
+    RaftstoreConfig.Log log = store.config().log();
+    return RaftConfig.builder(
+            peerId, new SplittableRandom(store.seed() ^ (peerId * 0x9E3779B97F4A7C15L)))
+        .electionTicks(election.electionTicks())
+        .minElectionTicks(election.minElectionTicks())
+        .maxElectionTicks(election.maxElectionTicks())
+        .heartbeatTicks(election.heartbeatTicks())
+        .applied(appliedIndex)
+        .maxSizePerMessage(log.maxSizePerMessageBytes())
+        .maxInflightMessages(log.maxInflightMessages())
+        .maxInflightBytes(INFLIGHT_MESSAGES * log.maxSizePerMessageBytes())
+        .maxUncommittedSize(UNCOMMITTED_ENTRIES * log.entryMaxBytes())
+        .maxCommittedSizePerReady(ApplyWindow.bytes(log))
+        .preVote(election.prevote())
+        .checkQuorum(true)
+        .priority(election.priority())
+        .skipBroadcastCommit(true)
+        .mayOweLease(start.mayOweLease(store))
+        .build();
+  }
+
+  /** Passes changed settings on to the Raft node. */
+  void reloadConfig() {
+    RaftstoreConfig.Log log = store.config().log();
+    long messageBytes = log.maxSizePerMessageBytes();
+    node.replication()
+        .setAppendLimits(messageBytes, log.maxInflightMessages(), INFLIGHT_MESSAGES * messageBytes);
+  }
+
+  public StoreContext store() {
+    return store;
+  }
+
+  public PeerHost host() {
+    return host;
+  }
+
+  public PeerSlot slot() {
+    return slot;
+  }
+
+  public PeerLinks links() {
+    return links;
+  }
+
+  public AdminQueue adminQueue() {
+    return adminQueue;
+  }
+
+  PeerSnapshots snapshots() {
+    return snapshots;
+  }
+
+  EntryFetcher fetcher() {
+    return fetcher;
+  }
+
+  public RegionHandle handle() {
+    return handle;
+  }
+
+  public long regionId() {
+    return regionId;
+  }
+
+  public long peerId() {
+    return peerId;
+  }
+
+  public PeerStorage storage() {
+    return storage;
+  }
+
+  public RaftNode node() {
+    return node;
+  }
+
+  public SafeTs safeTs() {
+    return safeTs;
+  }
+
+  public RegionImage image() {
+    return image;
+  }
+
+  public PeerState state() {
+    return state;
+  }
+
+  // How far entries are applied, as the node knows it.
+
+  public long appliedIndex() {
+    return appliedIndex;
+  }
+
+  /** Term of the entry at {@link #appliedIndex()}. */
+  public long appliedTerm() {
+    return appliedTerm;
+  }
+
+  void setApplied(long index) {
+    appliedIndex = index;
+  }
+
+  void setApplied(long index, long term) {
+    appliedIndex = index;
+    appliedTerm = term;
+  }
+
+  /** The last index that was handed to the apply worker. */
+  public long applyingIndex() {
+    return applyingIndex;
+  }
+
+  void setApplying(long index) {
+    applyingIndex = index;
+  }
+
+  /** The leader has committed this far, which may be beyond this peer's log. */
+  void onLeaderCommit(long index) {
+    leaderCommit = Math.max(leaderCommit, index);
+  }
+
+  /** Committed entries that this peer knows of and has not applied. */
+  public long applyLag() {
+    return Math.max(leaderCommit, node.commitIndex()) - handle.appliedIndex();
+  }
+
+  // What holds up everything else.
+
+  /** Whether a received snapshot is being put in place. */
+  public boolean isInstalling() {
+    return installing;
+  }
+
+  void onInstalling() {
+    installing = true;
+    restoring = true;
+    state = PeerState.Applying;
+  }
+
+  void onInstalled() {
+    installing = false;
+  }
+
+  /** From the start of an installation until the log, too, is durable and the peer restarts. */
+  public boolean isRestoring() {
+    return restoring;
+  }
+
+  /** Whether the peer cannot apply its log until a snapshot replaces its data. */
+  public boolean isDataMissing() {
+    return dataMissing;
+  }
+
+  void onDataMissing() {
+    dataMissing = true;
+  }
+
+  /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
+  public boolean isFrozen() {
+    return slot.isFrozen();
+  }
+
+  /** Whether lost voters are given up, so that nobody may be served. */
+  public boolean isRecovering() {
+    return node.elections().hasLostVoters();
+  }
+
+  /** The last entry of any snapshot that this peer has sent. */
+  public long sentSnapshot() {
+    return sentSnapshot;
+  }
+
+  void onSnapshotSent(long index) {
+    sentSnapshot = Math.max(sentSnapshot, index);
+  }
+
+  /** A period in ticks of this peer, at least one. */
+  public long ticksOf(Duration period) {
+    long tick = Math.max(1, store.config().election().baseTick().toMillis());
+    return Math.max(1, period.toMillis() / tick);
+  }
+
+  // What the loop has to do.
+
+  /** Has the loop drive the peer before its turn ends. */
+  public void markDirty() {
+    slot.markDirty();
+  }
+
+  /** Ends the sleep of an idle region. */
+  public void wake() {
+    node.wake();
+    markDirty();
+  }
+
+  // Changes of the region, which the apply worker has stored already.
+
+  /**
+   * Adopts the region metadata of an applied admin command. Returns whether readers must see it.
+   */
+  boolean onApplied(AdminOutcome outcome) {
+    switch (outcome) {
+      case AdminOutcome.Refused refused -> {
+        return refused.error() != null;
+      }
+      case AdminOutcome.LogCompacted compacted -> {
+        storage.truncate(compacted.truncatedIndex(), compacted.truncatedTerm());
+        host.compactLog(regionId, compacted.truncatedIndex() + 1);
+        return false;
+      }
+      case AdminOutcome.HashAsked _, AdminOutcome.HashTold _, AdminOutcome.LeadershipOffered _ -> {
+        return false;
+      }
+      case AdminOutcome.PeersChanged changed -> {
+        if (changed.error() == null) {
+          changeImage(changed.image());
+        }
+      }
+      case AdminOutcome.Split split -> changeImage(split.image());
+      case AdminOutcome.FlashbackChanged flashback -> changeImage(flashback.image());
+      case AdminOutcome.MergePrepared prepared -> {
+        changeImage(prepared.image());
+        state = PeerState.Merging;
+      }
+      case AdminOutcome.MergeRolledBack rolledBack -> {
+        changeImage(rolledBack.image());
+        state = PeerState.Normal;
+      }
+      case AdminOutcome.Merged merged -> absorb(merged.image(), merged.source());
+    }
+    return true;
+  }
+
+  private void changeImage(RegionImage changed) {
+    RegionImage previous = image;
+    image = changed;
+    store.directory().putRange(previous, changed);
+    tellObservers();
+  }
+
+  /** Takes over the range that a merge made, in which {@code source} is no region any more. */
+  private void absorb(RegionImage merged, Region source) {
+    RegionHandle sourceHandle = store.directory().handle(source.getId());
+    ReadView view = sourceHandle == null ? null : sourceHandle.view();
+    safeTs.lower(view == null ? 0 : view.safeTs().get());
+    RegionImage previous = image;
+    image = merged;
+    store.directory().putMerged(previous, merged, source);
+    tellObservers();
+  }
+
+  /** A snapshot that ends with this entry has replaced the region's data. */
+  void restart(RegionImage restored, long index, long term) {
+    RegionImage previous = image.initialized() ? image : null;
+    image = restored;
+    state = PeerState.Normal;
+    setApplied(index, term);
+    setApplying(index);
+    handle.publishApplied(index, index);
+    store.directory().putRange(previous, restored);
+    store.directory().releaseRange(regionId);
+    restoring = false;
+    dataMissing = false;
+    tellObservers();
+  }
+
+  private void tellObservers() {
+    store.observers().forEach(observer -> observer.onRegionChange(image.region()));
+  }
+}

@@ -1,0 +1,244 @@
+package io.rutile.store.peer.repair;
+
+import io.rutile.proto.eraftpb.ConfChangeSingle;
+import io.rutile.proto.eraftpb.ConfChangeType;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftcmdpb.ChangePeerRequest;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.store.apply.PeerChanges;
+import io.rutile.store.peer.admin.Membership;
+import io.rutile.store.peer.log.PeerStorage;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Objects;
+import java.util.Set;
+import java.util.stream.Collectors;
+import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Brings a region back whose majority is lost for ever, at the placement driver's word, which has
+ * it from a person. Owned by: store loop.
+ *
+ * <p>The survivor that the driver chose gives the lost voters up and is elected by a majority of
+ * those who are left, by the ordinary rules: one of them with a longer log wins over it. While it
+ * leads so, it serves nobody (requests get {@code RecoveryInProgress}) and holds no lease. Then the
+ * driver has it make learners of the lost voters; once none of them votes any more, the peer gives
+ * up its forced leadership and stands for an ordinary election among the voters that remain. A
+ * survivor that is a learner promotes itself in the same change.
+ *
+ * <p>Writes that only the lost voters had are gone, acknowledged or not.
+ */
+final class ForcedLeadership {
+  private static final Logger LOG = LoggerFactory.getLogger(ForcedLeadership.class);
+
+  /** Election timeouts until what does not come to its end is given up. */
+  private static final int PATIENCE = 6;
+
+  /** Election timeouts without an order after which the driver has forgotten the recovery. */
+  private static final int FORGOTTEN = 60;
+
+  private final Replica replica;
+  private final Membership membership;
+  private final long maxTicks;
+
+  /** Null without an order. An empty one only leaves the joint state. */
+  private @Nullable Set<Long> demoting;
+
+  private @Nullable Runnable waiting;
+  private long ticks;
+  private long idleTicks;
+
+  ForcedLeadership(Replica replica, Membership membership) {
+    this.membership = membership;
+    this.replica = replica;
+    this.maxTicks = (long) PATIENCE * replica.store().config().election().electionTicks();
+  }
+
+  /** Whether the peer leads without the lost voters and has applied all that it inherited. */
+  boolean leads() {
+    RaftNode node = replica.node();
+    return replica.isRecovering() && node.isLeader() && replica.appliedTerm() == node.term();
+  }
+
+  void enter(Set<Long> failedStores, Runnable done) {
+    // Learners too, since an entry that is not applied yet may promote one.
+    Set<Long> failed =
+        replica.image().region().getPeersList().stream()
+            .filter(member -> failedStores.contains(member.getStoreId()))
+            .map(Peer::getId)
+            .collect(Collectors.toSet());
+    String obstacle = obstacle(failed);
+    if (obstacle != null) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("failed_stores", failedStores)
+          .log("unsafe recovery: cannot enter force leader state, " + obstacle);
+      done.run();
+      return;
+    }
+    LOG.atWarn()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("failed_peers", failed)
+        .log("unsafe recovery: entering force leader state");
+    demoting = null;
+
+    standForElection(failed);
+    waitWith(done);
+  }
+
+  /** Why this peer must not lead without the failed ones; null if it may. */
+  private @Nullable String obstacle(Set<Long> failed) {
+    if (failed.isEmpty() || failed.contains(replica.peerId())) {
+      return "this peer has failed, or no other has";
+    }
+    if (replica.isInstalling()) {
+      return "this peer is applying a snapshot";
+    }
+    boolean anotherVoterSurvives =
+        replica.image().region().getPeersList().stream()
+            .filter(RegionImage::isVoter)
+            .anyMatch(peer -> peer.getId() != replica.peerId() && !failed.contains(peer.getId()));
+    return !(RegionImage.isVoter(self()) && anotherVoterSurvives) && isBeingRemoved()
+        ? "this peer would commit its own removal"
+        : null;
+  }
+
+  private Peer self() {
+    return Objects.requireNonNullElse(
+        replica.image().peer(replica.peerId()), replica.image().self());
+  }
+
+  private boolean isBeingRemoved() {
+    PeerStorage log = replica.storage();
+    for (long i = Math.max(replica.appliedIndex() + 1, log.firstIndex());
+        i <= log.lastIndex();
+        i++) {
+      Entry entry = log.entries(i, i + 1, Long.MAX_VALUE).getFirst();
+      if (entry.getEntryType() != EntryType.EntryNormal
+          && PeerChanges.confChangeOf(entry).getChangesList().stream()
+              .anyMatch(this::removesSelf)) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private boolean removesSelf(ConfChangeSingle change) {
+    return change.getChangeType() == ConfChangeType.RemoveNode
+        && change.getNodeId() == replica.peerId();
+  }
+
+  void demote(List<Peer> failedVoters, Runnable done) {
+    if (!leads()) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: cannot demote failed voters, peer is not the force leader");
+      done.run();
+      return;
+    }
+    demoting = failedVoters.stream().map(Peer::getId).collect(Collectors.toSet());
+    waitWith(done);
+    advance();
+  }
+
+  private void waitWith(Runnable done) {
+    finish();
+    waiting = done;
+    ticks = 0;
+    idleTicks = 0;
+  }
+
+  void finish() {
+    Runnable done = waiting;
+    waiting = null;
+    if (done != null) {
+      done.run();
+    }
+  }
+
+  void tick() {
+    if (!replica.isRecovering()) {
+      return;
+    }
+    if (waiting != null && ++ticks > maxTicks) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: step timed out, skipping region");
+      demoting = null;
+      finish();
+    }
+    if (++idleTicks > maxTicks / PATIENCE * FORGOTTEN) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: no further plan from PD, exiting force leader state");
+      resign();
+      return;
+    }
+    advance();
+  }
+
+  private void advance() {
+    if (!leads() || replica.adminQueue().epochChanging()) {
+      return;
+    }
+    Set<Long> failed = demoting;
+    if (failed == null) {
+      finish();
+      return;
+    }
+    Region region = replica.image().region();
+    if (PeerChanges.isJoint(region)) {
+      membership.propose(List.of());
+      return;
+    }
+    List<ChangePeerRequest> changes = new ArrayList<>();
+    for (Peer member : region.getPeersList()) {
+      if (failed.contains(member.getId()) && RegionImage.isVoter(member)) {
+        changes.add(
+            ChangePeerRequest.newBuilder()
+                .setChangeType(ConfChangeType.AddLearnerNode)
+                .setPeer(member.toBuilder().setRole(PeerRole.Learner))
+                .build());
+      }
+    }
+    if (!RegionImage.isVoter(self())) {
+      changes.add(
+          ChangePeerRequest.newBuilder()
+              .setChangeType(ConfChangeType.AddNode)
+              .setPeer(self().toBuilder().setRole(PeerRole.Voter))
+              .build());
+    }
+    if (changes.isEmpty()) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .log("unsafe recovery: failed voters demoted, exiting force leader state");
+      resign();
+      finish();
+    } else {
+      membership.propose(changes);
+    }
+  }
+
+  /** Counts all voters again and stands for an ordinary election. */
+  void resign() {
+    if (replica.isRecovering()) {
+      demoting = null;
+
+      standForElection(Set.of());
+    }
+  }
+
+  private void standForElection(Set<Long> withoutVoters) {
+    replica.node().elections().giveUp(withoutVoters);
+    replica.node().campaign();
+    replica.markDirty();
+  }
+}

@@ -1,0 +1,132 @@
+package io.rutile.store.peer.repair;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.HashMap;
+import java.util.Map;
+import java.util.function.Predicate;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Finds out whether this replica differs from the majority. Every replica sends its hash to all the
+ * others and judges only itself, so a wrong leader condemns no follower. Owned by: store loop.
+ *
+ * <p>UnsafeDestroyRange bypasses Raft, so sound replicas can differ until TiDB's next GC round
+ * repeats it. A difference therefore triggers another check after {@code scrub-recheck-delay}, and
+ * only a replica that is outvoted in both is replaced.
+ */
+final class HashVotes {
+  private static final Logger LOG = LoggerFactory.getLogger(HashVotes.class);
+
+  /**
+   * Carries a hash in {@code extra_ctx}, and is never sent to TiKV. Release 0.3.1 hashes less data
+   * and uses {@code MsgAvailabilityResponse}, so that each side ignores the other's hashes.
+   */
+  private static final ExtraMessageType MESSAGE = ExtraMessageType.MsgAvailabilityRequest;
+
+  private record Vote(long index, ByteString hash) {}
+
+  private final Replica replica;
+
+  /** The latest hash of each member, this one included. */
+  private final Map<Long, Vote> votes = new HashMap<>();
+
+  /** The check in which a difference was last seen; 0 once all replicas agree again. */
+  private long disputedIndex;
+
+  /** The check in which this replica was first outvoted; 0 once a majority agrees with it. */
+  private long outvotedIndex;
+
+  private long outvotedNanos;
+
+  HashVotes(Replica replica) {
+    this.replica = replica;
+  }
+
+  void onComputed(long index, byte[] hash) {
+    Vote vote = new Vote(index, ByteString.copyFrom(hash));
+    ExtraMessage extra = ExtraMessage.newBuilder().setType(MESSAGE).setIndex(index).build();
+    for (Peer other : replica.links().others()) {
+      replica
+          .host()
+          .send(
+              replica.links().envelope(other).setExtraMsg(extra).setExtraCtx(vote.hash()).build());
+    }
+    record(replica.peerId(), vote);
+  }
+
+  void onMessage(RaftMessage message) {
+    if (!message.getExtraCtx().isEmpty()) {
+      Vote vote = new Vote(message.getExtraMsg().getIndex(), message.getExtraCtx());
+      record(message.getFromPeer().getId(), vote);
+    }
+  }
+
+  private void record(long peerId, Vote vote) {
+    RegionImage image = replica.image();
+    votes.put(peerId, vote);
+    votes.keySet().removeIf(id -> !image.isMember(id));
+    Vote mine = votes.get(replica.peerId());
+    if (mine == null || mine.index() != vote.index()) {
+      return;
+    }
+    if (image.isMajority(votedFor(mine))) {
+      outvotedIndex = 0;
+    }
+    if (image.region().getPeersList().stream().allMatch(votedFor(mine))) {
+      disputedIndex = 0;
+      LOG.atDebug()
+          .addKeyValue("region_id", image.id())
+          .addKeyValue("index", mine.index())
+          .log("consistency check passed");
+    }
+    for (Vote other : votes.values()) {
+      if (other.index() == mine.index() && !other.equals(mine)) {
+        onDifference(mine, other);
+        if (image.isMajority(votedFor(other))) {
+          onOutvoted(mine);
+          return;
+        }
+      }
+    }
+  }
+
+  private Predicate<Peer> votedFor(Vote vote) {
+    return member -> vote.equals(votes.get(member.getId()));
+  }
+
+  private void onDifference(Vote mine, Vote other) {
+    if (disputedIndex == mine.index()) {
+      return;
+    }
+    boolean repeated = disputedIndex != 0;
+    disputedIndex = mine.index();
+    replica.store().quarantine().onReplicasDiffer(replica.regionId(), repeated);
+    LOG.atWarn()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("index", mine.index())
+        .addKeyValue("local_hash", Bytes.hex(mine.hash().toByteArray()))
+        .addKeyValue("other_hash", Bytes.hex(other.hash().toByteArray()))
+        .log(repeated ? "replicas still differ" : "replicas differ; checking again later");
+  }
+
+  private void onOutvoted(Vote mine) {
+    long now = replica.host().turnNanos();
+    // Half, because the first hash may have taken longer than the second.
+    long confirmNanos = replica.store().config().scrub().recheckDelay().toNanos() / 2;
+    if (outvotedIndex == 0) {
+      outvotedIndex = mine.index();
+      outvotedNanos = now;
+
+    } else if (outvotedIndex != mine.index() && now - outvotedNanos >= confirmNanos) {
+      replica.store().quarantine().onOutvoted(replica.image(), mine.index());
+    }
+  }
+}

@@ -1,0 +1,183 @@
+package io.rutile.store.peer.repair;
+
+import io.rutile.proto.metapb.PeerRole;
+import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftserverpb.ExtraMessage;
+import io.rutile.proto.raftserverpb.ExtraMessageType;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.store.peer.admin.PeerMerge;
+import io.rutile.store.peer.admin.RegionLookup;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.Epochs;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.region.RegionSpread;
+import io.rutile.store.settings.RaftstoreConfig;
+import java.util.List;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * Watches for a peer that nobody leads any more, because it was removed, or its region merged away,
+ * while it could not hear of it. Owned by: store loop.
+ *
+ * <p>When no leader was known for the length of a check, or sooner on a learner, the other members
+ * are asked; after {@code max-leader-missing-duration}, or as soon as the peer blocks another
+ * region's election, PD is. A peer that is no member any more goes. A leader that keeps silent
+ * counts as none: a learner, which never stands for election, would believe in it for ever.
+ *
+ * <p>When the placement driver does not know the region at all, and all its keys belong to others
+ * with later versions, the region was merged: one that lives keeps some of its keys, and nobody
+ * else has had those since.
+ */
+final class LeaderWatch {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
+
+  /** Election timeouts after which a leader that keeps silent is none. */
+  private static final int SILENCE = 3;
+
+  private final Replica replica;
+  private final PeerMerge merge;
+  private final long silenceTicks;
+  private long missingTicks;
+  private long silentTicks;
+
+  /** Who has spoken as a leader since the last tick, 0 for nobody. */
+  private long heardLeader;
+
+  LeaderWatch(Replica replica, PeerMerge merge) {
+    this.merge = merge;
+    this.replica = replica;
+    this.silenceTicks = (long) SILENCE * replica.store().config().election().electionTicks();
+  }
+
+  void onHeard(long leader) {
+    heardLeader = leader;
+  }
+
+  void tick() {
+    boolean heard = heardLeader == replica.node().leaderId();
+    heardLeader = 0;
+    silentTicks = heard || replica.node().isLeader() ? 0 : silentTicks + 1;
+    if (replica.node().leaderId() != 0 && silentTicks < silenceTicks) {
+      missingTicks = 0;
+      return;
+    }
+    missingTicks++;
+    RaftstoreConfig.Peers config = replica.store().config().peers();
+    if (missingTicks % replica.ticksOf(config.staleCheck()) != 0) {
+      if (isLearnerDue()) {
+        RegionLookup.askMembers(replica);
+      }
+      return;
+    }
+    RegionLookup.askMembers(replica);
+    if (missingTicks >= replica.ticksOf(config.maxLeaderMissing())) {
+      LOG.atWarn()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("peer_id", replica.peerId())
+          .log(
+              "leader missing longer than max-leader-missing-duration, asking PD whether this peer"
+                  + " is stale");
+      RegionLookup.askDriver(replica);
+    }
+  }
+
+  /**
+   * A removed voter finds out when it campaigns. A learner never campaigns, so it asks after one to
+   * two election timeouts, depending on its region, and then with exponential backoff.
+   */
+  private boolean isLearnerDue() {
+    int timeout = replica.store().config().election().electionTicks();
+    int first = timeout + RegionSpread.indexOf(replica.regionId(), timeout);
+    return missingTicks % first == 0
+        && Long.bitCount(missingTicks / first) == 1
+        && replica.image().initialized()
+        && replica.image().self().getRole() == PeerRole.Learner;
+  }
+
+  /** With a leader, this peer will soon apply the split. Without, it may have been removed. */
+  void onBlocksVote() {
+    if (missingTicks > 0) {
+      RegionLookup.askAll(replica);
+    }
+  }
+
+  void answer(RaftMessage question) {
+    if (replica.image().initialized()) {
+      replica
+          .links()
+          .sendExtra(
+              question.getFromPeer(),
+              ExtraMessage.newBuilder()
+                  .setType(ExtraMessageType.MsgCheckStalePeerResponse)
+                  .addAllCheckPeers(replica.image().region().getPeersList())
+                  .build());
+    }
+  }
+
+  /** By a newer configuration this peer may be no member: then it goes. */
+  void onAnswer(RaftMessage answer) {
+    boolean newer =
+        answer.getRegionEpoch().getConfVer() > replica.image().confVer()
+            && !Epochs.isStale(answer.getRegionEpoch(), replica.image().epoch());
+    boolean member =
+        answer.getExtraMsg().getCheckPeersList().stream()
+            .anyMatch(other -> other.getId() == replica.peerId());
+    if (newer && !member) {
+      replica.slot().destroy();
+    }
+  }
+
+  /** The region as the placement driver knows it, or, if it knows it no more, who has its keys. */
+  void onLocated(List<Region> found) {
+    if (found.isEmpty() || replica.isFrozen()) {
+      return;
+    }
+    RegionImage image = replica.image();
+    // Right after a split, PD can miss the region by its ID and then find it by its keys.
+    Region region =
+        found.stream().filter(each -> each.getId() == image.id()).findAny().orElse(null);
+    if (region == null) {
+      onSuccessors(found);
+      return;
+    }
+    boolean member =
+        region.getPeersList().stream().anyMatch(other -> other.getId() == replica.peerId());
+    if (missingTicks > 0 && !member && region.getRegionEpoch().getConfVer() > image.confVer()) {
+      LOG.atInfo()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("peer_id", replica.peerId())
+          .log("peer is no longer a member of the region, destroying stale peer");
+      replica.slot().destroy();
+    }
+  }
+
+  /** Others have this region's keys, and it is not known any more. */
+  private void onSuccessors(List<Region> successors) {
+    RegionImage image = replica.image();
+    StoreContext store = replica.store();
+    Region into = successors.getFirst();
+    boolean here = false;
+    for (Region successor : successors) {
+      if (successor.getRegionEpoch().getVersion() <= image.version()) {
+        return; // the placement driver knows a part of a split before it knows the other
+      }
+      here |=
+          successor.getPeersList().stream().anyMatch(each -> each.getStoreId() == store.storeId())
+              || store.directory().handle(successor.getId()) != null;
+      if (merge.isBehind(successor)) {
+        into = successor; // it may have yet to take this region in
+      }
+    }
+    LOG.atInfo()
+        .addKeyValue("region_id", replica.regionId())
+        .addKeyValue("target_region_id", into.getId())
+        .log("peer is stale, its region has been merged");
+    if (here) {
+      merge.onMergedElsewhere(into);
+    } else {
+      replica.slot().destroy(); // nobody here will come for its data
+    }
+  }
+}

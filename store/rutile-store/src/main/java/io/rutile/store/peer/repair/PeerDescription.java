@@ -1,0 +1,95 @@
+package io.rutile.store.peer.repair;
+
+import com.google.protobuf.InvalidProtocolBufferException;
+import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.EntryType;
+import io.rutile.proto.eraftpb.HardState;
+import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.proto.raftcmdpb.AdminCmdType;
+import io.rutile.proto.raftcmdpb.RaftCmdRequest;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.proto.raftserverpb.RaftLocalState;
+import io.rutile.proto.raftserverpb.RegionLocalState;
+import io.rutile.raft.core.RaftStatus;
+import io.rutile.store.pd.RegionReporter;
+import io.rutile.store.peer.log.Replica;
+import java.util.List;
+
+/** What people and recoveries have to know of one replica. Stateless. */
+final class PeerDescription {
+  private PeerDescription() {}
+
+  /**
+   * For unsafe recovery. PD ranks the survivors by term, then by index, so the term is that of the
+   * last entry: the current one would favor a lagging peer that has only heard of a new leader.
+   *
+   * @param forced whether the peer leads without a majority
+   * @param changing whether it has proposed a change of the epoch that is not applied yet
+   */
+  static PeerReport of(Replica replica, boolean forced, boolean changing) {
+    RaftStatus status = replica.node().status();
+    return PeerReport.newBuilder()
+        .setRaftState(
+            RaftLocalState.newBuilder()
+                .setLastIndex(status.lastIndex())
+                .setHardState(
+                    HardState.newBuilder()
+                        .setTerm(
+                            Math.max(
+                                replica.node().replication().lastTerm(), replica.appliedTerm()))
+                        .setCommit(status.commit())))
+        .setRegionState(
+            RegionLocalState.newBuilder()
+                .setState(replica.state())
+                .setRegion(replica.image().region()))
+        .setIsForceLeader(forced)
+        .setIsServing(!changing && serves(replica))
+        .addAllPendingPeers(pendingPeers(replica, status))
+        .setHasCommitMerge(hasCommitMerge(replica, status))
+        .setAppliedIndex(replica.appliedIndex())
+        .build();
+  }
+
+  private static List<Long> pendingPeers(Replica replica, RaftStatus status) {
+    return RegionReporter.pendingPeers(
+            replica.image().region(), status, replica.storage().firstIndex() - 1)
+        .stream()
+        .map(peer -> peer.getId())
+        .toList();
+  }
+
+  private static boolean serves(Replica replica) {
+    return replica.node().isLeader()
+        && replica.appliedTerm() == replica.node().term()
+        && replica.state() == PeerState.Normal
+        && !replica.isRecovering()
+        && !replica.isDataMissing();
+  }
+
+  /** Whether the log holds a merge that is not applied: then its source must not be given up. */
+  private static boolean hasCommitMerge(Replica replica, RaftStatus status) {
+    long from = Math.max(replica.appliedIndex() + 1, replica.storage().firstIndex());
+    if (from > status.persisted()) {
+      return false;
+    }
+    for (Entry entry : replica.storage().entries(from, status.persisted() + 1, Long.MAX_VALUE)) {
+      if (entry.getEntryType() == EntryType.EntryNormal
+          && !entry.getData().isEmpty()
+          && parse(entry).getAdminRequest().getCmdType() == AdminCmdType.CommitMerge) {
+        return true;
+      }
+    }
+    return false;
+  }
+
+  private static RaftCmdRequest parse(Entry entry) {
+    try {
+      return RaftCmdRequest.parseFrom(entry.getData());
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptionException(
+          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
+    }
+  }
+}

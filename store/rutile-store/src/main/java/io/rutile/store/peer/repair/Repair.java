@@ -1,0 +1,124 @@
+package io.rutile.store.peer.repair;
+
+import io.rutile.proto.pdpb.PeerReport;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.raft.core.RaftException;
+import io.rutile.store.apply.AdminOutcome;
+import io.rutile.store.peer.admin.AdminCommands;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.Replica;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
+
+/**
+ * The repair part of a peer: stale peer checks, consistency checks, replacing lost data and unsafe
+ * recovery. Owned by: store loop.
+ */
+public final class Repair {
+  private static final Logger LOG = LoggerFactory.getLogger(Repair.class);
+
+  private final ReadyHandler log;
+  private final Replica replica;
+  private final Leadership leadership;
+  private final AdminCommands admin;
+  private final LeaderWatch leaderWatch;
+  private final HashVotes votes;
+  private final Consistency consistency;
+  private final ForcedLeadership forced;
+
+  public Repair(ReadyHandler log, Leadership leadership, AdminCommands admin) {
+    this.log = log;
+    this.replica = log.replica();
+    this.leadership = leadership;
+    this.admin = admin;
+    this.leaderWatch = new LeaderWatch(replica, admin.merge());
+    this.votes = new HashVotes(replica);
+    this.consistency = new Consistency(replica, admin.proposer(), votes);
+    this.forced = new ForcedLeadership(replica, admin.membership());
+  }
+
+  public void on(PeerCommand.ForRepair command) {
+    switch (command) {
+      case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
+      case PeerCommand.BlocksVote _ -> leaderWatch.onBlocksVote();
+      case PeerCommand.CheckConsistency check -> consistency.check(check);
+      case PeerCommand.AskHashes ask -> consistency.ask(ask);
+      case PeerCommand.HashComputed computed -> consistency.onComputed(computed);
+      case PeerCommand.ForceLeader order -> forced.enter(order.failedStores(), order.done());
+      case PeerCommand.DemoteFailed order -> forced.demote(order.failedVoters(), order.done());
+      case PeerCommand.DataMissing _ -> {
+        log.onDataMissing();
+        replica.wake();
+        replaceMissingData();
+      }
+      case PeerCommand.Bury order -> {
+        replica.slot().salvage();
+        order.done().run();
+      }
+    }
+  }
+
+  /** Handles the extra messages that concern repair, and ignores any other. */
+  public void onExtraMessage(RaftMessage message) {
+    switch (message.getExtraMsg().getType()) {
+      case MsgCheckStalePeer -> leaderWatch.answer(message);
+      case MsgCheckStalePeerResponse -> leaderWatch.onAnswer(message);
+      case MsgAvailabilityRequest -> votes.onMessage(message);
+      default -> {}
+    }
+  }
+
+  public void onLeaderMessage(long leaderId) {
+    leaderWatch.onHeard(leaderId);
+  }
+
+  public void onVerifyHash(AdminOutcome.HashTold outcome) {
+    consistency.onTold(outcome);
+  }
+
+  public void tick() {
+    leaderWatch.tick();
+    forced.tick();
+    replaceMissingData();
+  }
+
+  /**
+   * Requests snapshots while data that the log refers to is lost. A leader transfers leadership
+   * first, since its region cannot make progress.
+   */
+  private void replaceMissingData() {
+    if (!replica.isDataMissing() || replica.isRestoring()) {
+      return;
+    }
+    admin.merge().onDataMissing();
+    if (replica.node().isLeader()) {
+      leadership.handover().leave();
+      return;
+    }
+    try {
+      replica.node().requestSnapshot();
+      replica.markDirty();
+    } catch (RaftException e) {
+      LOG.atDebug()
+          .addKeyValue("region_id", replica.regionId())
+          .addKeyValue("error", e.getMessage())
+          .log("failed to request snapshot");
+    }
+  }
+
+  /** Describes the peer to PD's unsafe recovery. */
+  public PeerReport report() {
+    return PeerDescription.of(replica, forced.leads(), replica.adminQueue().epochChanging());
+  }
+
+  public void exitForceLeader() {
+    forced.resign();
+  }
+
+  /** Completes a pending step of unsafe recovery, since the peer is being destroyed. */
+  public void close() {
+    forced.finish();
+  }
+}

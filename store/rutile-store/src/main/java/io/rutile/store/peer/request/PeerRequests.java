@@ -1,0 +1,407 @@
+package io.rutile.store.peer.request;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.base.flight.FlightEvents;
+import io.rutile.engine.api.EngineSnapshot;
+import io.rutile.proto.eraftpb.Entry;
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.raftcmdpb.ReadIndexRequest;
+import io.rutile.proto.raftserverpb.PeerState;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.raft.core.ReadState;
+import io.rutile.region.ReadGuard;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.store.apply.PendingWrite;
+import io.rutile.store.apply.WriteFlags;
+import io.rutile.store.peer.api.LogAppend;
+import io.rutile.store.peer.api.PeerCommand;
+import io.rutile.store.peer.api.ReadRequest;
+import io.rutile.store.peer.api.RequestChecks;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.api.WriteRequest;
+import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.read.StoreRegionSnapshot;
+import io.rutile.store.region.ReadView;
+import io.rutile.store.region.RegionImage;
+import io.rutile.store.transport.ReadIndexContext;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * What clients ask of a peer: the checks, and reads that need the group's word. Owned by: store
+ * loop.
+ */
+public final class PeerRequests {
+  /** A caller that waits until the leader of {@code term} has applied {@code index}. */
+  private record Wait(long index, long term, CompletableFuture<Void> done) {}
+
+  private final Replica replica;
+  private final Leadership leadership;
+  private final WriteQueue writes;
+  private final ReadQueue reads;
+
+  private final List<Wait> appliedWaits = new ArrayList<>();
+
+  /**
+   * Writes that arrived during a split or merge. Apply would reject them without telling the client
+   * of the new regions, so they are checked again afterwards.
+   */
+  private List<WriteRequest> heldBack = List.of();
+
+  public PeerRequests(Replica replica, Leadership leadership) {
+    StoreContext store = replica.store();
+    this.replica = replica;
+    this.leadership = leadership;
+    this.writes = new WriteQueue(replica);
+    this.reads =
+        new ReadQueue(
+            replica.peerId(),
+            store.config().election().readIndexRetryTicks(),
+            store.clock().wallMillis() << 20,
+            store.hooks()::blocked);
+  }
+
+  public void write(WriteRequest request) {
+    RegionErrorException error = refusal(request);
+    if (error != null) {
+      request.fail(error);
+    } else if (replica.adminQueue().versionChanging()) {
+      if (heldBack.isEmpty()) {
+        heldBack = new ArrayList<>();
+      }
+      heldBack.add(request);
+      replica.slot().await();
+    } else {
+      writes.add(request);
+      replica.slot().await();
+    }
+  }
+
+  private @Nullable RegionErrorException refusal(WriteRequest request) {
+    RaftNode node = replica.node();
+    RegionImage image = replica.image();
+    RegionErrorException error =
+        RequestChecks.region(
+            replica.store(),
+            request.context().proto(),
+            request.context().term(),
+            image,
+            node.term());
+    if (error == null) {
+      boolean flashback = WriteFlags.isFlashback(request.flags());
+      error = RequestChecks.flashback(image, flashback);
+    }
+    if (error == null && replica.isRecovering()) {
+      error = RegionErrors.recoveryInProgress(image.id());
+    }
+    if (error == null && !node.isLeader()) {
+      error = notLeader();
+    }
+    if (error == null) {
+      error = leadership.disks().refusal(request.diskFull());
+      if (error != null && leadership.disks().isLocalFull(request.diskFull())) {
+        leadership.handover().onDiskFull();
+      }
+    }
+    if (error == null && replica.state() == PeerState.Merging) {
+      error = RegionErrors.proposalInMergingMode(image.id());
+    }
+    if (error == null
+        && request.context().deadlineNanos() != Long.MAX_VALUE
+        && replica.host().turnNanos() - request.context().deadlineNanos() >= 0) {
+      error = RegionErrors.deadlineExceeded();
+    }
+    return error;
+  }
+
+  public void read(ReadRequest request) {
+    RegionErrorException error = refusal(request);
+    if (error != null) {
+      request.fail(error);
+      return;
+    }
+    if (isSafe(request.guard()) || (leadership.leading() && leased())) {
+      serve(request);
+      return;
+    }
+    replica.store().metrics().reads().readIndex();
+    reads.add(request);
+    replica.slot().await();
+  }
+
+  private boolean leased() {
+    ReadView view = replica.handle().view();
+    return view != null && view.leasedAt(replica.store().clock().monotonicNanos());
+  }
+
+  private @Nullable RegionErrorException refusal(ReadRequest request) {
+    RaftNode node = replica.node();
+    RegionImage image = replica.image();
+    RegionErrorException error =
+        RequestChecks.region(
+            replica.store(),
+            request.context().proto(),
+            request.context().term(),
+            image,
+            node.term());
+    if (error != null) {
+      return error;
+    }
+    if (replica.isRecovering() && !isSafe(request.guard())) {
+      return RegionErrors.recoveryInProgress(image.id());
+    }
+    if (replica.state() == PeerState.Merging) {
+      return RegionErrors.readIndexNotReady(image.id(), "can not read index due to merge");
+    }
+    return switch (request.guard()) {
+      case ReadGuard.Leader leader -> node.isLeader() ? null : notLeader();
+      case ReadGuard.Replica replica ->
+          node.isLeader() || node.leaderId() != 0
+              ? null
+              : RegionErrors.readIndexNotReady(image.id(), "can not read index due to no leader");
+      case ReadGuard.Stale stale ->
+          isSafe(stale) || isServedEarly(stale)
+              ? null
+              : RegionErrors.dataIsNotReady(
+                  image.id(), image.self().getId(), replica.safeTs().get());
+    };
+  }
+
+  private boolean isSafe(ReadGuard guard) {
+    return guard instanceof ReadGuard.Stale stale
+        && !replica.isInstalling()
+        && Long.compareUnsigned(stale.readTs(), replica.safeTs().get()) <= 0;
+  }
+
+  /**
+   * A stale read above the safe timestamp is an ordinary one where the leader is: clients count on
+   * it, and do not ask again in another way. Others refuse it; either way the timestamp is to move.
+   */
+  private boolean isServedEarly(ReadGuard.Stale stale) {
+    replica.store().hooks().onEarlyRead();
+    RegionImage image = replica.image();
+    return replica.node().isLeader()
+        && !replica.isInstalling()
+        && replica
+            .store()
+            .hooks()
+            .admitsEarlyRead(image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
+  }
+
+  /** Frees the clients that wait for the stalled disk of a peer that does not lead. */
+  public void releaseStalled() {
+    RaftNode node = replica.node();
+    if (node.leaderId() != 0) {
+      writes.acknowledgeCommitted();
+      reads.failAll(RequestChecks.notLeader(replica.image(), node.leaderId()));
+    }
+  }
+
+  private RegionErrorException notLeader() {
+    leadership.onTakenForLeader();
+    return RequestChecks.notLeader(replica.image(), replica.node().leaderId());
+  }
+
+  /** The index that the read asked the group for is applied: hands out the snapshot. */
+  private void serve(ReadRequest request) {
+    RegionErrorException error =
+        RequestChecks.region(
+            replica.store(),
+            request.context().proto(),
+            request.context().term(),
+            replica.image(),
+            replica.node().term());
+    ReadView view = replica.handle().view();
+    if (error != null) {
+      request.fail(error);
+    } else if (view == null) {
+      request.fail(RegionErrors.regionNotFound(replica.regionId()));
+    } else {
+      long version = replica.handle().appliedIndex();
+      EngineSnapshot data = replica.store().engine().snapshot();
+      request.done().complete(new StoreRegionSnapshot(data, replica.handle(), view, version));
+    }
+  }
+
+  /**
+   * A follower asks for a read index: from now on nobody may commit at or below the timestamps of
+   * its reads; and where a lock in this leader's memory is in the way of one, the question goes on
+   * with the lock. A leader that was forced answers nobody.
+   *
+   * @return the message to go on with, null when the question goes no further
+   */
+  public @Nullable Message onReadIndex(Message message) {
+    if (replica.isRecovering()) {
+      return null;
+    }
+    if (message.getEntriesCount() == 0) {
+      return message;
+    }
+    Entry entry = message.getEntries(0);
+    ReadIndexContext context = ReadIndexContext.parse(entry.getData());
+    ByteString judged = context == null ? null : context.judged(this::memoryLock);
+    return judged == null
+        ? message
+        : message.toBuilder().setEntries(0, entry.toBuilder().setData(judged)).build();
+  }
+
+  private Optional<LockInfo> memoryLock(ReadIndexRequest read) {
+    // A read of the newest version is no reason for any commit to come later.
+    if (!TimeStamp.isMax(read.getStartTs())) {
+      replica.store().hooks().raiseMaxTs(read.getStartTs());
+    }
+    return replica
+        .store()
+        .hooks()
+        .memoryLock(replica.regionId(), read.getStartTs(), ReadIndexContext.ranges(read));
+  }
+
+  /** Completes the request once the leader has applied everything proposed so far. */
+  public void awaitApplied(PeerCommand.AwaitApplied request) {
+    RaftNode node = replica.node();
+    if (!node.isLeader()) {
+      request.refuse(RequestChecks.notLeader(replica.image(), node.leaderId()));
+    } else if (!request.epoch().equals(replica.image().epoch())) {
+      long asked = request.epoch().getVersion();
+      request.refuse(RequestChecks.epochNotMatch(replica.store(), asked, replica.image()));
+    } else {
+      writes.propose();
+      appliedWaits.add(new Wait(node.lastIndex(), node.term(), request.done()));
+      replica.slot().await();
+    }
+  }
+
+  /** Passes the writes and reads of this loop iteration to the Raft node. */
+  public void submit() {
+    if (!heldBack.isEmpty() && !replica.adminQueue().versionChanging()) {
+      List<WriteRequest> released = heldBack;
+      heldBack = List.of();
+      released.forEach(this::write);
+    }
+    writes.release();
+    reads.ask(replica.node(), replica.host().turnNanos());
+  }
+
+  /** Proposes the queued writes, unless they are worth batching for longer. */
+  public void submitWrites() {
+    writes.release();
+  }
+
+  /** Proposes the queued writes now, so that they precede an admin command in the log. */
+  public void flushWrites() {
+    writes.propose();
+  }
+
+  public void onPersisted(LogAppend append) {
+    writes.onPersisted(append);
+  }
+
+  /**
+   * Returns the writes that these committed entries decide, and extends the lease by the newest.
+   */
+  public List<PendingWrite> onCommitted(List<Entry> committed) {
+    List<PendingWrite> decided = writes.takeUpTo(committed.getLast().getIndex());
+    writes.failOvertaken(committed.getLast().getTerm());
+    if (!decided.isEmpty()) {
+      PendingWrite newest = decided.getLast();
+      leadership.lease().onCommitted(newest.term(), newest.proposedNanos());
+      long nanos = replica.store().clock().monotonicNanos() - newest.proposedNanos();
+      boolean durable = newest.index() <= replica.node().replication().persistedIndex();
+      replica.store().metrics().commitLog(nanos, durable);
+      FlightEvents.raftCommit(replica.regionId(), nanos);
+    }
+    return decided;
+  }
+
+  /** Takes a confirmed read index. On the leader, the confirmation also extends the lease. */
+  public void onReadState(ReadState read) {
+    long askedNanos = reads.onAnswer(read.requestContext(), read.index());
+    if (askedNanos != Long.MIN_VALUE && replica.node().isLeader()) {
+      leadership.lease().onCommitted(replica.node().term(), askedNanos);
+    }
+  }
+
+  public void onApplied() {
+    writes.onApplied(replica.appliedIndex());
+  }
+
+  /** Answers the requests that were waiting for the applied index. */
+  public void completeApplied() {
+    reads.release(replica.appliedIndex(), this::serve);
+    RaftNode node = replica.node();
+    for (Wait wait : List.copyOf(appliedWaits)) {
+      if (!node.isLeader() || node.term() != wait.term()) { // its entries may have been replaced
+        appliedWaits.remove(wait);
+        wait.done().completeExceptionally(RegionErrors.staleCommand());
+      } else if (replica.appliedIndex() >= wait.index()) {
+        appliedWaits.remove(wait);
+        wait.done().complete(null);
+      }
+    }
+  }
+
+  public void tick() {
+    reads.tick(replica.node());
+    reads.expire(replica.host().turnNanos());
+  }
+
+  public boolean hasReads() {
+    return !reads.isEmpty();
+  }
+
+  public boolean hasQueuedWrites() {
+    return writes.hasWaiting();
+  }
+
+  public boolean hasWritesInFlight() {
+    return writes.hasInFlight();
+  }
+
+  /** Whether any request needs the peer to be driven again. */
+  public boolean isWaiting() {
+    return writes.hasWaiting() || hasReads() || !appliedWaits.isEmpty() || !heldBack.isEmpty();
+  }
+
+  /** Repeats the pending ReadIndex requests, which the old leader will not answer. */
+  public void onLeaderChanged() {
+    reads.askAgain(replica.node());
+  }
+
+  /** Fails what only a leader can complete. Proposed writes stay, since they may still commit. */
+  public void onStepDown() {
+    RegionErrorException error =
+        RequestChecks.notLeader(replica.image(), replica.node().leaderId());
+    failAdminCommands(error);
+    reads.failUnconfirmed(error);
+  }
+
+  /**
+   * Fails the proposed writes as undetermined: they may still commit, but this peer will not know.
+   */
+  public void abandonWrites() {
+    writes.abandonInFlight();
+  }
+
+  public void failAll(RegionErrorException error) {
+    writes.failWaiting(error);
+    writes.abandonInFlight();
+    reads.failAll(error);
+    failAdminCommands(error);
+    appliedWaits.forEach(wait -> wait.done().completeExceptionally(error));
+    appliedWaits.clear();
+  }
+
+  private void failAdminCommands(RegionErrorException error) {
+    replica.adminQueue().failAll(error);
+    heldBack.forEach(request -> request.fail(error));
+    heldBack = List.of();
+  }
+}

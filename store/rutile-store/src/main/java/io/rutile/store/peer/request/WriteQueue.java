@@ -1,0 +1,286 @@
+package io.rutile.store.peer.request;
+
+import com.google.protobuf.ByteString;
+import io.rutile.proto.raftcmdpb.RaftRequestHeader;
+import io.rutile.raft.core.ProposalDroppedException;
+import io.rutile.raft.core.RaftNode;
+import io.rutile.region.Applied;
+import io.rutile.region.RegionErrorException;
+import io.rutile.region.RegionErrors;
+import io.rutile.region.ValueBefore;
+import io.rutile.region.WriteTimeline;
+import io.rutile.store.apply.EntryEncoder;
+import io.rutile.store.apply.PendingWrite;
+import io.rutile.store.peer.api.LogAppend;
+import io.rutile.store.peer.api.RequestChecks;
+import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.api.WriteRequest;
+import io.rutile.store.peer.log.Replica;
+import io.rutile.store.region.RegionImage;
+import java.util.ArrayDeque;
+import java.util.ArrayList;
+import java.util.Comparator;
+import java.util.List;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * Writes of one peer: those that wait to share an entry, and those proposed and not yet committed.
+ * Owned by: store loop.
+ *
+ * <p>Writes that come in one turn are joined into one entry as long as their header flags agree and
+ * the entry stays below 40 % of the largest entry; a write above 20 % goes alone. On a crowded loop
+ * they gather for longer, while earlier ones of the region are on their way: an entry costs every
+ * replica much the same work, however many writes it has.
+ */
+final class WriteQueue {
+  private static final double BATCH_SHARE = 0.4;
+  private static final double SINGLE_SHARE = 0.2;
+
+  private final Replica replica;
+  private final RaftNode node;
+  private final StoreContext store;
+  private final List<WriteRequest> waiting = new ArrayList<>();
+  private final ArrayDeque<PendingWrite> inFlight = new ArrayDeque<>(1);
+
+  /** Committed writes that the apply worker has yet to complete. */
+  private final ArrayDeque<PendingWrite> applying = new ArrayDeque<>(1);
+
+  WriteQueue(Replica replica) {
+    this.replica = replica;
+    this.node = replica.node();
+    this.store = replica.store();
+  }
+
+  boolean hasWaiting() {
+    return !waiting.isEmpty();
+  }
+
+  boolean hasInFlight() {
+    return !inFlight.isEmpty();
+  }
+
+  void add(WriteRequest request) {
+    waiting.add(request);
+  }
+
+  /**
+   * Proposes what waits, if it is time; what waits at a follower fails. Earlier writes are on their
+   * way until they are applied, not just committed: who was told of them often writes again at
+   * once, and those writes then join what has waited.
+   */
+  void release() {
+    if (waiting.isEmpty()) {
+      return;
+    }
+    if (!node.isLeader()) {
+      failWaiting(RequestChecks.notLeader(replica.image(), node.leaderId()));
+    } else if (!replica.host().isCrowded() || replica.appliedIndex() == node.lastIndex()) {
+      propose();
+    }
+  }
+
+  /** Proposes all that waits, as the leader. */
+  void propose() {
+    int from = 0;
+    int entries = 0;
+    while (from < waiting.size()) {
+      int to = batchEnd(from);
+      proposeBatch(waiting.subList(from, to));
+      from = to;
+      entries++;
+    }
+    store.metrics().loops().proposedAtOnce(entries);
+    waiting.clear();
+  }
+
+  private int batchEnd(int from) {
+    long max = store.config().log().entryMaxBytes();
+    WriteRequest first = waiting.get(from);
+    long bytes = first.requests().length;
+    int to = from + 1;
+    if (!store.config().log().cmdBatch() || first.alone() || bytes > max * SINGLE_SHARE) {
+      return to;
+    }
+    while (to < waiting.size()) {
+      WriteRequest next = waiting.get(to);
+      long size = next.requests().length;
+      if (next.alone()
+          || next.flags() != first.flags()
+          || size > max * SINGLE_SHARE
+          || bytes + size > max * BATCH_SHARE) {
+        break;
+      }
+      bytes += size;
+      to++;
+    }
+    return to;
+  }
+
+  private void proposeBatch(List<WriteRequest> batch) {
+    RegionImage image = replica.image();
+    long nowNanos = replica.host().turnNanos();
+    List<byte[]> runs = new ArrayList<>(batch.size());
+    List<CompletableFuture<Applied>> waiters = new ArrayList<>(batch.size());
+    int bytes = 0;
+    int requests = 0;
+    for (WriteRequest request : batch) {
+      requests += request.count();
+      runs.add(request.requests());
+      waiters.add(request.done());
+      bytes += request.requests().length;
+    }
+    RaftRequestHeader header =
+        RaftRequestHeader.newBuilder()
+            .setRegionId(image.id())
+            .setPeer(image.self())
+            .setRegionEpoch(image.epoch())
+            .setTerm(node.term())
+            .setFlags(batch.getFirst().flags())
+            .build();
+    ByteString data = EntryEncoder.command(header, runs, bytes);
+    if (data.size() > store.config().log().entryMaxBytes()) {
+      RegionErrorException error = RegionErrors.raftEntryTooLarge(image.id(), data.size());
+      waiters.forEach(waiter -> waiter.completeExceptionally(error));
+      return;
+    }
+    try {
+      long index = node.propose(ByteString.EMPTY, data);
+      if (batch.getFirst().alone()) {
+        node.applyControl().markBarrier(); // an ingest, which may be refused when it is applied
+      }
+      boolean unconditional =
+          !node.applyControl().hasPendingBarrier() && !image.region().getIsInFlashback();
+      inFlight.add(
+          new PendingWrite(
+              node.term(),
+              index,
+              new WriteTimeline(nowNanos),
+              requests,
+              unconditional,
+              before(batch),
+              waiters));
+      store.metrics().proposed();
+      store.metrics().loops().proposed(data.size());
+      store.metrics().requestWait(nowNanos - batch.getFirst().arrivedNanos());
+      batch.forEach(request -> request.onProposed().run());
+    } catch (ProposalDroppedException e) {
+      RegionErrorException error = RequestChecks.dropped(e, image, node);
+      waiters.forEach(waiter -> waiter.completeExceptionally(error));
+    }
+  }
+
+  private static List<ValueBefore> before(List<WriteRequest> batch) {
+    if (batch.size() == 1) {
+      return batch.getFirst().before();
+    }
+    List<ValueBefore> all = new ArrayList<>();
+    for (WriteRequest request : batch) {
+      if (!request.before().isEmpty()) {
+        all.addAll(request.before());
+      }
+    }
+    return all;
+  }
+
+  /** Notes the log write in the timelines of the writes that it made durable. */
+  void onPersisted(LogAppend append) {
+    if (inFlight.isEmpty() || append.entries().isEmpty()) {
+      return;
+    }
+    long lastIndex = append.entries().getLast().getIndex();
+    for (PendingWrite write : inFlight.reversed()) {
+      if (write.timeline().isPersisted()) {
+        return;
+      }
+      if (write.index() <= lastIndex) {
+        write.timeline().onPersisted(append.writeStartNanos(), append.writeEndNanos());
+      }
+    }
+  }
+
+  /** The writes of entries up to {@code index}, which are committed now, by rising index. */
+  List<PendingWrite> takeUpTo(long index) {
+    if (inFlight.isEmpty()) {
+      return List.of();
+    }
+    if (inFlight.getFirst().term() != inFlight.getLast().term()) {
+      return takeOfSeveralTerms(index);
+    }
+    if (inFlight.getFirst().index() > index) {
+      return List.of();
+    }
+    List<PendingWrite> taken = new ArrayList<>();
+    while (!inFlight.isEmpty() && inFlight.getFirst().index() <= index) {
+      taken.add(inFlight.removeFirst());
+    }
+    applying.addAll(taken);
+    return taken;
+  }
+
+  /**
+   * Writes of an earlier leadership may have higher indexes than those of the present one, which
+   * replaced them in the log; each is settled when its own index is.
+   */
+  private List<PendingWrite> takeOfSeveralTerms(long index) {
+    List<PendingWrite> taken = new ArrayList<>();
+    inFlight.removeIf(write -> {
+      boolean settled = write.index() <= index;
+      if (settled) {
+        taken.add(write);
+      }
+      return settled;
+    });
+    taken.sort(Comparator.comparingLong(PendingWrite::index));
+    applying.addAll(taken);
+    return taken;
+  }
+
+  /**
+   * An entry of {@code term} is committed, and all writes up to it are taken: those of earlier
+   * terms that are left had their places behind it, where only entries of this term or later ones
+   * can be. So they will never take effect.
+   */
+  void failOvertaken(long term) {
+    while (!inFlight.isEmpty() && inFlight.getFirst().term() < term) {
+      inFlight.removeFirst().fail(RegionErrors.staleCommand());
+    }
+  }
+
+  void onApplied(long index) {
+    while (!applying.isEmpty() && applying.getFirst().index() <= index) {
+      applying.removeFirst();
+    }
+  }
+
+  /**
+   * Acknowledges committed writes that a stalled disk keeps from being applied here. Only for a
+   * peer that follows a new leader: it serves no read before it has applied them, and the new
+   * leader has them.
+   */
+  void acknowledgeCommitted() {
+    for (ArrayDeque<PendingWrite> writes : List.of(applying, inFlight)) {
+      for (PendingWrite write : writes) {
+        if (write.unconditional() && node.replication().isCommitted(write.index(), write.term())) {
+          write.succeed(0);
+        }
+      }
+    }
+  }
+
+  /** What was not proposed yet will not be. */
+  void failWaiting(RegionErrorException error) {
+    waiting.forEach(request -> request.fail(error));
+    waiting.clear();
+  }
+
+  /** What was proposed may still be committed by others, but nobody here will learn of it. */
+  void abandonInFlight() {
+    RegionErrorException error =
+        RegionErrors.undeterminedResult(
+            "the peer of region "
+                + replica.regionId()
+                + " cannot determine the outcome of the write");
+    inFlight.forEach(write -> write.fail(error));
+    inFlight.clear();
+  }
+}

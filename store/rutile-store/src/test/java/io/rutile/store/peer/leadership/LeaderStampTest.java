@@ -1,0 +1,52 @@
+package io.rutile.store.peer.leadership;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import io.rutile.proto.eraftpb.Message;
+import io.rutile.proto.raftserverpb.RaftMessage;
+import io.rutile.store.liveness.LivenessView;
+import io.rutile.store.liveness.StoreLiveness;
+import io.rutile.store.testing.SimClock;
+import java.time.Duration;
+import org.junit.jupiter.api.Test;
+
+class LeaderStampTest {
+  private static final long INCARNATION = 5;
+
+  /** Granted by this process, whose view shows no support. */
+  private static final long WITHDRAWN = INCARNATION << 32 | 1;
+
+  private final LeaderStamp stamp = new LeaderStamp();
+  private final LivenessView view =
+      new StoreLiveness(
+              new StoreLiveness.Identity(
+                  1, 1, INCARNATION, Duration.ofSeconds(1), Duration.ZERO, Duration.ZERO),
+              new SimClock())
+          .view();
+
+  @Test
+  void aLateStampDoesNotOverrideTheLeadersReturnToRaftsTimers() {
+    hear(6, 1, WITHDRAWN);
+    assertThat(stamp.isWithdrawn(view)).isTrue();
+    hear(6, 2, 0);
+    hear(6, 1, WITHDRAWN);
+    assertThat(stamp.isWithdrawn(view)).isFalse();
+  }
+
+  @Test
+  void aLeaderOfAnEarlierReleaseReplacesAnyStamp() {
+    hear(6, 9, WITHDRAWN);
+    hear(7, 0, 0);
+    assertThat(stamp.isWithdrawn(view)).isFalse();
+    assertThat(stamp.isWatched(view)).isFalse();
+  }
+
+  private void hear(long term, long revision, long epoch) {
+    stamp.onLeaderMessage(
+        RaftMessage.newBuilder()
+            .setMessage(Message.newBuilder().setTerm(term))
+            .setSupportRevision(revision)
+            .setSupportEpoch(epoch)
+            .build());
+  }
+}

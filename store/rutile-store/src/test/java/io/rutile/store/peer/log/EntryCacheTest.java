@@ -1,0 +1,89 @@
+package io.rutile.store.peer.log;
+
+import static org.assertj.core.api.Assertions.assertThat;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.testing.FirstSeed;
+import io.rutile.proto.eraftpb.Entry;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.concurrent.atomic.AtomicLong;
+import org.junit.jupiter.api.Test;
+
+/** The cache of a log's tail against a sorted map, and what it counts. */
+class EntryCacheTest {
+  private static final long SEED = FirstSeed.get();
+
+  private final AtomicLong bytes = new AtomicLong();
+  private final EntryCache cache = new EntryCache(bytes);
+
+  private static List<Entry> entries(long first, int count, long term) {
+    List<Entry> entries = new ArrayList<>();
+    for (int i = 0; i < count; i++) {
+      entries.add(
+          Entry.newBuilder()
+              .setIndex(first + i)
+              .setTerm(term)
+              .setData(ByteString.copyFrom(new byte[(int) (term % 50)]))
+              .build());
+    }
+    return entries;
+  }
+
+  @Test
+  void whatIsEvictedIsNotHeldAndNotCounted() {
+    cache.append(entries(10, 40, 7));
+    long full = bytes.get();
+    cache.evictBelow(9);
+    assertThat(bytes.get()).isEqualTo(full);
+    cache.evictBelow(30);
+    assertThat(cache.holds(29)).isFalse();
+    assertThat(cache.holds(30)).isTrue();
+    assertThat(cache.firstIndex()).isEqualTo(30);
+    assertThat(bytes.get()).isEqualTo(full / 2);
+    cache.evictBelow(1_000);
+    assertThat(cache.isEmpty()).isTrue();
+    assertThat(bytes.get()).isZero();
+    cache.append(entries(50, 1, 7));
+    assertThat(cache.holds(49)).isFalse();
+    assertThat(cache.get(50).getIndex()).isEqualTo(50);
+  }
+
+  @Test
+  void itHoldsTheTailAfterAnyAppendsAndEvictions() {
+    SplittableRandom random = new SplittableRandom(SEED);
+    TreeMap<Long, Entry> model = new TreeMap<>();
+    for (int step = 0; step < 20_000; step++) {
+      long first = model.isEmpty() ? 1 + random.nextInt(100) : model.firstKey();
+      long last = model.isEmpty() ? first : model.lastKey();
+      if (random.nextInt(3) == 0) {
+        long below = first + random.nextLong(last - first + 3);
+        cache.evictBelow(below);
+        model.headMap(below).clear();
+      } else {
+        // Now and then far away: then nothing of before may stay.
+        long at = random.nextInt(50) == 0 ? last + 10 : first + random.nextLong(last - first + 2);
+        List<Entry> added = entries(at, 1 + random.nextInt(40), step);
+        if (!model.isEmpty() && at > last + 1) {
+          model.clear();
+        }
+        model.tailMap(at).clear();
+        added.forEach(entry -> model.put(entry.getIndex(), entry));
+        cache.append(added);
+      }
+      assertThat(cache.isEmpty()).as("seed %d step %d", SEED, step).isEqualTo(model.isEmpty());
+      for (Entry entry : model.values()) {
+        assertThat(cache.holds(entry.getIndex())).as("seed %d step %d", SEED, step).isTrue();
+        assertThat(cache.get(entry.getIndex())).isSameAs(entry);
+      }
+      if (!model.isEmpty()) {
+        assertThat(cache.holds(model.firstKey() - 1)).isFalse();
+        assertThat(cache.holds(model.lastKey() + 1)).isFalse();
+      }
+    }
+    cache.clear();
+    assertThat(bytes.get()).isZero();
+  }
+}
