@@ -439,7 +439,7 @@ final class MultiRaftStore implements Store {
   @Override
   public CompletionStage<Boolean> isChanging(long regionId) {
     CompletableFuture<Boolean> done = new CompletableFuture<>();
-    offer(new PeerCommand.AskChanging(regionId, done), done);
+    offer(new PeerCommand.QueryEpochChange(regionId, done), done);
     return done;
   }
 

@@ -9,8 +9,8 @@ import io.rutile.store.disk.StoreDisk;
 import io.rutile.store.disk.StoreHealth;
 import io.rutile.store.heal.Quarantine;
 import io.rutile.store.liveness.StoreLiveness;
-import io.rutile.store.loop.PeerBurial;
-import io.rutile.store.loop.PeerStarts;
+import io.rutile.store.loop.PeerLoader;
+import io.rutile.store.loop.PeerRemoval;
 import io.rutile.store.loop.StoreAgents;
 import io.rutile.store.pd.PdAnswers;
 import io.rutile.store.peer.api.LogBacklog;
@@ -80,9 +80,9 @@ public record StoreAssembly(
             options.seed(),
             workers,
             options.imports());
-    PeerStarts starts = new PeerStarts(storeId, options.engine(), options.raftLog(), directory);
+    PeerLoader starts = new PeerLoader(storeId, options.engine(), options.raftLog(), directory);
     Remnants.reconcile(options.engine());
-    PeerBurial.finishInterrupted(options.engine(), storeId);
+    PeerRemoval.finishInterrupted(options.engine(), storeId);
     new SnapshotRecovery(options).run();
     StoreAgents agents =
         new StoreAgents(

@@ -27,10 +27,10 @@ public final class Elections {
   static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
   /** Between the elections that two voters begin when they lose the leader; a vote takes less. */
-  private static final int TURN_TICKS = 2;
+  private static final int STAGGER_TICKS = 2;
 
   /** How long a peer that granted a pre-vote leaves the field to the other. */
-  private static final int GIVE_WAY_TICKS = TURN_TICKS + 1;
+  private static final int YIELD_TICKS = STAGGER_TICKS + 1;
 
   /** So long before votes are free pre-votes are asked for, when the leader is out of reach. */
   private static final int EARLY_TICKS = 2;
@@ -62,12 +62,12 @@ public final class Elections {
 
   /** The ticks for which this follower will withhold its vote if it hears no more from a leader. */
   public int embargoTicks() {
-    return peer.voteWithheldTicks;
+    return peer.embargoTicks;
   }
 
   /** Whether this peer's log or priority is a reason to refuse that request for a vote. */
   public boolean outranks(Message request) {
-    return !preferableTo(request);
+    return !isEligible(request);
   }
 
   /** Whether the given voters decide, in both halves of a joint configuration. */
@@ -94,7 +94,7 @@ public final class Elections {
    * of them lives on, it may have committed otherwise. It is for a region whose majority is
    * destroyed, at a person's word. While voters are given up the leader has no lease.
    */
-  public void giveUp(Collection<Long> voters) {
+  public void excludeLostVoters(Collection<Long> voters) {
     peer.wake();
     peer.lost = Majority.of(voters.stream().mapToLong(Long::longValue).toArray());
     if (!voters.isEmpty()) {
@@ -104,18 +104,18 @@ public final class Elections {
     }
   }
 
-  /** Whether {@link #giveUp} has excluded voters from the quorum. */
+  /** Whether {@link #excludeLostVoters} has excluded voters from the quorum. */
   public boolean hasLostVoters() {
     return !peer.lost.isEmpty();
   }
 
   void tick() {
     peer.electionElapsed++;
-    if (peer.voteWithheldTicks > 0 && --peer.voteWithheldTicks == 0) {
-      onVotesFree();
+    if (peer.embargoTicks > 0 && --peer.embargoTicks == 0) {
+      onEmbargoEnded();
     }
     boolean over = peer.electionElapsed >= peer.electionTimeout;
-    if (over && peer.promotable() && !mustNotAskYet()) {
+    if (over && peer.promotable() && !mustDelayCampaign()) {
       peer.electionElapsed = 0;
       campaign();
     }
@@ -127,8 +127,8 @@ public final class Elections {
    * another peer had told of the term. Whoever asks would otherwise wait for a whole timeout before
    * it asks again.
    */
-  void keepWaiting(Message request) {
-    peer.waitingRequest = request;
+  void deferRequest(Message request) {
+    peer.deferredRequest = request;
   }
 
   /** No lease relies on this peer any more, so it may vote and campaign at once. */
@@ -137,15 +137,15 @@ public final class Elections {
     if (peer.role instanceof Role.Follower follower) {
       follower.leaderId = 0;
     }
-    if (peer.voteWithheldTicks > 0) {
-      peer.voteWithheldTicks = 0;
-      onVotesFree();
+    if (peer.embargoTicks > 0) {
+      peer.embargoTicks = 0;
+      onEmbargoEnded();
     }
   }
 
-  private void onVotesFree() {
-    Message waiting = peer.waitingRequest;
-    peer.waitingRequest = null;
+  private void onEmbargoEnded() {
+    Message waiting = peer.deferredRequest;
+    peer.deferredRequest = null;
     if (waiting != null) {
       boolean pre = waiting.getMsgType() == MessageType.MsgRequestPreVote;
       if (pre ? waiting.getTerm() > peer.term() : waiting.getTerm() == peer.term()) {
@@ -159,18 +159,18 @@ public final class Elections {
 
   /** Begins an election unless this peer must not, or must not yet. */
   void campaign() {
-    if (peer.role.kind() == RaftRole.LEADER || mustNotAskYet() || !mayStand()) {
+    if (peer.role.kind() == RaftRole.LEADER || mustDelayCampaign() || !mayCampaign()) {
       return;
     }
     if (peer.config.preVote()) {
-      preCampaign();
+      becomePreCandidate();
     } else {
-      stand(false);
+      becomeCandidate(false);
     }
   }
 
   /** Somebody may count on this peer, and it has no reason to ask for pre-votes early. */
-  private boolean mustNotAskYet() {
+  private boolean mustDelayCampaign() {
     boolean leaderGone = peer.unreachableLeader != 0 && peer.config.preVote();
     return owesLease() && !leaderGone;
   }
@@ -187,13 +187,13 @@ public final class Elections {
    */
   void onTimeoutNow(Message order) {
     boolean isCurrent = order.getIndex() == 0 || order.getIndex() == peer.log.lastIndex();
-    if (isCurrent && mayStand()) {
-      stand(true);
+    if (isCurrent && mayCampaign()) {
+      becomeCandidate(true);
     }
   }
 
   /** A peer that has yet to apply a conf change may count votes by the wrong members. */
-  private boolean mayStand() {
+  private boolean mayCampaign() {
     return peer.promotable() && !peer.campaignsHeld && !hasUnappliedConfChange();
   }
 
@@ -211,7 +211,7 @@ public final class Elections {
     return false;
   }
 
-  private void preCampaign() {
+  private void becomePreCandidate() {
     Role.PreCandidate preCandidate = new Role.PreCandidate();
     become(preCandidate);
     preCandidate.votes.record(peer.id, true);
@@ -219,7 +219,7 @@ public final class Elections {
     countPreVotes(preCandidate);
   }
 
-  private void stand(boolean transfer) {
+  private void becomeCandidate(boolean transfer) {
     peer.enterTerm(peer.term() + 1);
     peer.voteFor(peer.id);
     become(new Role.Candidate());
@@ -250,7 +250,7 @@ public final class Elections {
    * <p>A leader that lives is heard again before, and nothing comes of it but that this peer's
    * timeout stays short until the next election: its last message may arrive after the link was
    * seen to break, so hearing it once more proves nothing. While the link stays broken that is told
-   * again and again; the first time counts, or it would undo {@link #giveWayTo}.
+   * again and again; the first time counts, or it would undo {@link #yieldTo}.
    */
   void onLeaderUnreachable(long leaderId) {
     if (peer.unreachableLeader == leaderId) {
@@ -262,7 +262,8 @@ public final class Elections {
       turn += voter < peer.id && voter != leaderId && peer.configuration.isVoter(voter) ? 1 : 0;
     }
     int first = peer.config.minElectionTicks() + (peer.config.preVote() ? -EARLY_TICKS : 1);
-    peer.electionTimeout = Math.min(first + TURN_TICKS * turn, peer.config.maxElectionTicks() - 1);
+    peer.electionTimeout =
+        Math.min(first + STAGGER_TICKS * turn, peer.config.maxElectionTicks() - 1);
   }
 
   private void requestVotes(MessageType type, long term, boolean transfer) {
@@ -303,7 +304,7 @@ public final class Elections {
   /** Whether a leader that was heard of may count on this peer not to vote. */
   boolean withholdsVote() {
     return peer.config.checkQuorum()
-        && (peer.voteWithheldTicks > 0 || peer.role.kind() == RaftRole.LEADER);
+        && (peer.embargoTicks > 0 || peer.role.kind() == RaftRole.LEADER);
   }
 
   /**
@@ -318,11 +319,11 @@ public final class Elections {
   /** Grants or refuses a vote or pre-vote; the request's term is not below ours. */
   void onVoteRequest(Message request) {
     boolean pre = request.getMsgType() == MessageType.MsgRequestPreVote;
-    if (mayVoteFor(request, pre) && preferableTo(request)) {
+    if (mayVoteFor(request, pre) && isEligible(request)) {
       Message.Builder grant =
           peer.message(responseType(pre), request.getFrom()).setTerm(request.getTerm());
       if (pre) {
-        giveWayTo(request.getFrom());
+        yieldTo(request.getFrom());
         peer.outbox.send(grant.build());
       } else {
         peer.electionElapsed = 0;
@@ -339,7 +340,7 @@ public final class Elections {
    * would split the votes, and a random timeout would pass before the next try. Of two that ask
    * each other at the same time, the one with the smaller id goes on.
    */
-  private void giveWayTo(long other) {
+  private void yieldTo(long other) {
     switch (peer.role) {
       case Role.PreCandidate _ when other < peer.id -> peer.role = new Role.Follower(0);
       case Role.Follower _ -> {}
@@ -347,7 +348,7 @@ public final class Elections {
         return;
       }
     }
-    peer.electionTimeout = Math.max(peer.electionTimeout, peer.electionElapsed + GIVE_WAY_TICKS);
+    peer.electionTimeout = Math.max(peer.electionTimeout, peer.electionElapsed + YIELD_TICKS);
   }
 
   private boolean mayVoteFor(Message request, boolean pre) {
@@ -360,7 +361,7 @@ public final class Elections {
    * Whether the candidate may win as far as this peer is concerned. One of lower priority may when
    * it has more to offer, or when a leader chose it.
    */
-  private boolean preferableTo(Message request) {
+  private boolean isEligible(Message request) {
     long theirs =
         request.getPriority() != 0 ? request.getPriority() : request.getDeprecatedPriority();
     return peer.log.isUpToDate(request.getIndex(), request.getLogTerm())
@@ -422,7 +423,7 @@ public final class Elections {
     switch (peer.quorum().vote(preCandidate.votes)) {
       case WON -> {
         if (!owesLease()) {
-          stand(false);
+          becomeCandidate(false);
         }
       }
       case LOST -> becomeFollower(peer.term(), 0);
@@ -454,20 +455,20 @@ public final class Elections {
       throw new RaftInvariantException("peer " + peer.id + " must not lead term " + peer.term());
     }
     restartElectionTimeout();
-    peer.voteWithheldTicks = 0;
+    peer.embargoTicks = 0;
     replication.lead();
   }
 
   /** A live leader was heard of: elections wait, and so do votes. */
-  void leaderHeard(Role.Follower follower, long leaderId) {
+  void onLeaderHeard(Role.Follower follower, long leaderId) {
     if (follower.leaderId != 0 && follower.leaderId != leaderId) {
       throw new RaftInvariantException(
           "two leaders in term " + peer.term() + ": " + follower.leaderId + " and " + leaderId);
     }
     follower.leaderId = leaderId;
-    peer.waitingRequest = null;
+    peer.deferredRequest = null;
     peer.unreachableLeader = 0;
     peer.electionElapsed = 0;
-    peer.voteWithheldTicks = peer.config.electionTicks();
+    peer.embargoTicks = peer.config.electionTicks();
   }
 }

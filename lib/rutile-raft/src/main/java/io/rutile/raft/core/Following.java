@@ -26,7 +26,7 @@ final class Following {
   /** A message that only the leader of the current term sends. */
   void onLeaderMessage(Message message) {
     Role.Follower follower = followerOf(message);
-    elections.leaderHeard(follower, message.getFrom());
+    elections.onLeaderHeard(follower, message.getFrom());
     switch (message.getMsgType()) {
       case MsgAppend -> onAppend(message);
       case MsgHeartbeat -> onHeartbeat(message);

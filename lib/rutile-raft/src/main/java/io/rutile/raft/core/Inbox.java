@@ -69,11 +69,11 @@ final class Inbox {
         message.getMsgType() == MessageType.MsgRequestPreVoteResponse && !message.getReject();
     if (message.getTerm() > peer.term() && !preVoteGranted) {
       elections.becomeFollower(
-          message.getTerm(), isLeaders(message.getMsgType()) ? message.getFrom() : 0);
+          message.getTerm(), isFromLeader(message.getMsgType()) ? message.getFrom() : 0);
     }
   }
 
-  private static boolean isLeaders(MessageType type) {
+  private static boolean isFromLeader(MessageType type) {
     return type == MessageType.MsgAppend
         || type == MessageType.MsgHeartbeat
         || type == MessageType.MsgSnapshot;
@@ -101,11 +101,11 @@ final class Inbox {
     if (elections.withholdsVote() && wouldPromise(request, pre)) {
       if (!elections.isForced(request)) {
         if (peer.role.kind() != RaftRole.LEADER && (pre || request.getTerm() == peer.term())) {
-          elections.keepWaiting(request);
+          elections.deferRequest(request);
         }
         return;
       }
-      peer.voteWithheldTicks = 0;
+      peer.embargoTicks = 0;
     }
     if (request.getTerm() > peer.term() && !pre) {
       elections.becomeFollower(request.getTerm(), 0);

@@ -22,10 +22,10 @@ final class Leader implements Role {
   long transferee;
 
   /** A peer was told to take over and may still do so, which overrides what leases rest on. */
-  boolean handOverOpen;
+  boolean timeoutNowOutstanding;
 
   /** Where the log ended when a peer was last told to take over, 0 for never. */
-  long handOverIndex;
+  long timeoutNowIndex;
 
   /** A conf change may be in the log, unapplied, up to here. */
   long pendingConfIndex;

@@ -56,7 +56,7 @@ final class PeerState {
    * Ticks for which no vote is granted, because a leader that was heard of may count on that. Only
    * a leader's request to take over overrides it.
    */
-  int voteWithheldTicks;
+  int embargoTicks;
 
   /** The followed leader, when the link to it was seen to break since it was heard of; else 0. */
   long unreachableLeader;
@@ -64,7 +64,7 @@ final class PeerState {
   /**
    * The last request for a vote or pre-vote that came while votes were withheld, for after that.
    */
-  @Nullable Message waitingRequest;
+  @Nullable Message deferredRequest;
 
   /** This follower asks for a snapshot at this index or later, 0 for none. */
   long requestedSnapshot;
@@ -81,7 +81,7 @@ final class PeerState {
     this.vote = initial.hardState().getVote();
     this.log = new RaftLogView(storage, initial.hardState().getCommit(), config.applied());
     this.configuration = Configuration.from(initial.confState());
-    this.voteWithheldTicks = config.mayOweLease() ? config.electionTicks() : 0;
+    this.embargoTicks = config.mayOweLease() ? config.electionTicks() : 0;
     if (term < log.lastTerm()) {
       throw new RaftInvariantException(
           "stored term " + term + " is behind the log, which ends in term " + log.lastTerm());

@@ -359,7 +359,8 @@ public final class RaftNode {
    * was made leader by less than a quorum.
    */
   public boolean leaseRevoked() {
-    return peer.role instanceof Leader leader && (leader.handOverOpen || !peer.lost.isEmpty());
+    return peer.role instanceof Leader leader
+        && (leader.timeoutNowOutstanding || !peer.lost.isEmpty());
   }
 
   private Leader proposalLeader() {

@@ -103,7 +103,7 @@ public final class Replication {
    * soon as its own is durable, without a word from anybody.
    */
   public boolean decidesAlone() {
-    return peer.quorum().isOfOne();
+    return peer.quorum().isSingleVoter();
   }
 
   /**
@@ -389,7 +389,7 @@ public final class Replication {
     Snapshot snapshot;
     try {
       snapshot = peer.log.snapshotFor(to.snapshotFloor(), to.id());
-    } catch (SnapshotTemporarilyUnavailableException beingMade) {
+    } catch (SnapshotTemporarilyUnavailableException generating) {
       return false;
     }
     long index = snapshot.getMetadata().getIndex();

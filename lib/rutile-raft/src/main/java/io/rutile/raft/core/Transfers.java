@@ -33,7 +33,7 @@ final class Transfers {
     }
     leader.transferee = target;
     leader.ticksSinceTransfer = 0;
-    if (!tellIfCaughtUp(leader, progress)) {
+    if (!maybeSendTimeoutNow(leader, progress)) {
       leader.owe(progress, Owed.APPEND);
     }
   }
@@ -41,29 +41,31 @@ final class Transfers {
   /** A peer holds more of the log than before. */
   void onAcknowledged(Leader leader, Progress progress) {
     if (progress.id() == leader.transferee) {
-      tellIfCaughtUp(leader, progress);
-    } else if (leader.handOverOpen && leader.transferee == 0 && orderIsOutdated(leader)) {
-      leader.handOverOpen = false;
+      maybeSendTimeoutNow(leader, progress);
+    } else if (leader.timeoutNowOutstanding
+        && leader.transferee == 0
+        && isTimeoutNowObsolete(leader)) {
+      leader.timeoutNowOutstanding = false;
     }
   }
 
-  private boolean tellIfCaughtUp(Leader leader, Progress target) {
+  private boolean maybeSendTimeoutNow(Leader leader, Progress target) {
     long last = peer.log.lastIndex();
     if (target.match() != last) {
       return false;
     }
-    leader.handOverOpen = true;
-    leader.handOverIndex = last;
+    leader.timeoutNowOutstanding = true;
+    leader.timeoutNowIndex = last;
     peer.outbox.send(peer.message(MessageType.MsgTimeoutNow, target.id()).setIndex(last).build());
     return true;
   }
 
-  private boolean orderIsOutdated(Leader leader) {
+  private boolean isTimeoutNowObsolete(Leader leader) {
     for (int i = 0; i < leader.progress.size(); i++) {
       Progress member = leader.progress.at(i);
       if (member.id() != peer.id
           && peer.configuration.isVoter(member.id())
-          && member.match() <= leader.handOverIndex) {
+          && member.match() <= leader.timeoutNowIndex) {
         return false;
       }
     }
@@ -78,7 +80,7 @@ final class Transfers {
 
   void abort(Leader leader) {
     leader.transferee = 0;
-    if (leader.handOverOpen) {
+    if (leader.timeoutNowOutstanding) {
       replication.append(leader, Entry.newBuilder());
     }
   }

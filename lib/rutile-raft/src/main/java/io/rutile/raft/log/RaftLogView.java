@@ -183,7 +183,7 @@ public final class RaftLogView {
       known++;
     }
     if (known < entries.size()) {
-      cutFrom(entries.get(known).getIndex());
+      truncateFrom(entries.get(known).getIndex());
       for (int i = known; i < entries.size(); i++) {
         append(entries.get(i));
       }
@@ -191,7 +191,7 @@ public final class RaftLogView {
     return true;
   }
 
-  private void cutFrom(long index) {
+  private void truncateFrom(long index) {
     if (index > lastIndex()) {
       return;
     }

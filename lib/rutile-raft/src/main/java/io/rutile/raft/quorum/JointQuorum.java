@@ -19,7 +19,7 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
   }
 
   /** Whether neither half has a second voter. */
-  public boolean isOfOne() {
+  public boolean isSingleVoter() {
     return incoming.size() <= 1 && outgoing.size() <= 1;
   }
 

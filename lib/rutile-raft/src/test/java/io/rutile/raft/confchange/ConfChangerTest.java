@@ -27,7 +27,7 @@ class ConfChangerTest {
   }
 
   @Test
-  void aChangeThatIsDoneAlreadyChangesNothing() {
+  void repeatedChangeIsANoOp() {
     assertThat(apply(THREE, "v3")).isEqualTo(THREE);
     assertThat(apply(THREE, "r9")).isEqualTo(THREE);
   }
@@ -41,13 +41,13 @@ class ConfChangerTest {
   }
 
   @Test
-  void aMemberThatIsToBecomeALearnerMayBeRemovedOrKeptInstead() {
+  void demotedVoterCanBeRemovedOrRestored() {
     assertThat(apply(THREE, "l3", "v3")).hasToString("voters=(1 2 3)&&(1 2 3) autoleave");
     assertThat(apply(THREE, "l3", "r3")).hasToString("voters=(1 2)&&(1 2 3) autoleave");
   }
 
   @Test
-  void whatDoesNotFitIsRefused() {
+  void rejectsInvalidChanges() {
     Configuration joint = apply(THREE, "v4", "r1");
     assertRefused(joint, change(ConfChangeTransition.Auto, "v5"), "already joint");
     assertRefused(THREE, ConfChangeV2.getDefaultInstance(), "not joint");
@@ -60,7 +60,7 @@ class ConfChangerTest {
   }
 
   @Test
-  void storedStatesThatCannotBeAreRefused() {
+  void rejectsInvalidConfStates() {
     assertThatThrownBy(
             () -> Configuration.from(ConfState.newBuilder().addVoters(1).addLearners(1).build()))
         .isInstanceOf(ConfChangeException.class)

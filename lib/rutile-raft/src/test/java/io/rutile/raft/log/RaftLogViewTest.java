@@ -30,7 +30,7 @@ class RaftLogViewTest {
   }
 
   @Test
-  void aLogThatLostCommittedEntriesDoesNotOpen() {
+  void rejectsLogThatLostCommittedEntries() {
     assertThatThrownBy(() -> new RaftLogView(new MemoryStorage(), 5, 0))
         .isInstanceOf(RaftInvariantException.class)
         .hasMessageContaining("ends at 0");
@@ -59,7 +59,7 @@ class RaftLogViewTest {
   }
 
   @Test
-  void aReportOfDurabilityVouchesOnlyForWhatIsStillThere() {
+  void persistedIndexIgnoresTruncatedEntries() {
     RaftLogView log = empty();
     log.tryAppend(0, 0, List.of(entry(1, 1), entry(1, 2), entry(1, 3)));
     log.handedOver(1);
@@ -72,7 +72,7 @@ class RaftLogViewTest {
   }
 
   @Test
-  void aReportDoesNotVouchForTheSameEntryAfterASnapshotBelowIt() {
+  void persistedIndexIgnoresWritesFromBeforeASnapshot() {
     RaftLogView log = empty();
     log.tryAppend(0, 0, List.of(entry(1, 1), entry(1, 2), entry(1, 3)));
     log.handedOver(1);
@@ -87,7 +87,7 @@ class RaftLogViewTest {
   }
 
   @Test
-  void ofTwoSnapshotsAtOneIndexTheOneInTheLogCounts() {
+  void onlyTheLatestOfTwoSnapshotsAtOneIndexCounts() {
     RaftLogView log = empty();
     log.restore(snapshot(1, 5));
     log.handedOver(1);

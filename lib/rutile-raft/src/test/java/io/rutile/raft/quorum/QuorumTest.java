@@ -46,7 +46,7 @@ class QuorumTest {
   }
 
   @Test
-  void aCommitInTwoGroupsIsTheHighestIndexThatAMajorityAndTwoGroupsHave() {
+  void groupCommitNeedsAMajorityAndTwoGroups() {
     long seed = System.nanoTime();
     Random random = new Random(seed);
     for (int round = 0; round < ROUNDS; round++) {
@@ -118,7 +118,7 @@ class QuorumTest {
   }
 
   @Test
-  void noVotersAgreeToEverything() {
+  void emptyMajorityAgreesToEverything() {
     assertThat(Majority.EMPTY.committed(id -> 0)).isEqualTo(Long.MAX_VALUE);
     assertThat(Majority.EMPTY.vote(id -> Vote.NO)).isEqualTo(VoteResult.WON);
   }
@@ -187,7 +187,7 @@ class QuorumTest {
   }
 
   @Test
-  void whatIsGivenUpForLostIsNotCounted() {
+  void lostVotersAreNotCounted() {
     JointQuorum voters = new JointQuorum(Majority.of(1, 2, 3, 4, 5), Majority.of(4, 5));
     JointQuorum left = voters.without(Majority.of(3, 4, 5));
     assertThat(left.incoming()).isEqualTo(Majority.of(1, 2));

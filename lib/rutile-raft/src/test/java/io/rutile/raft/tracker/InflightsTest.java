@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 
 class InflightsTest {
   @Test
-  void newLimitsHoldForWhatComesNext() {
+  void newLimitsApplyToLaterAppends() {
     Inflights inflights = new Inflights(4, 1_000);
     inflights.add(1, 10);
     inflights.add(2, 10);
@@ -51,7 +51,7 @@ class InflightsTest {
   }
 
   @Test
-  void refusesMoreThanFits() {
+  void rejectsAppendWhenFull() {
     Inflights inflights = new Inflights(1, Long.MAX_VALUE);
     inflights.add(1, 10);
     assertThatThrownBy(() -> inflights.add(2, 10)).isInstanceOf(IllegalStateException.class);

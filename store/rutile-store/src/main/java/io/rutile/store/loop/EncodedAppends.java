@@ -45,7 +45,7 @@ public record EncodedAppends(
     List<LogAppend> appends = new ArrayList<>(pending.size());
     long bytes = 0;
     long leaderBytes = 0;
-    while (appends.size() < pending.size() && 2 * bytes < LogWrites.BATCH_HEAP_BYTES) {
+    while (appends.size() < pending.size() && 2 * bytes < LogWriteBatch.BATCH_HEAP_BYTES) {
       LogAppend append = pending.get(appends.size());
       appends.add(append);
       long size =

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the store is fit to lead: it watches both disks and the contact with PD, and
- * while something is wrong has the store loops {@linkplain Evacuation evacuate} their leaders.
+ * while something is wrong has the store loops {@linkplain UnfitStoreDrain evacuate} their leaders.
  * Whether a move helps is decided for each region, by the peers that would take over.
  *
  * <p>Time in which this process did not run counts against neither the disk nor PD.
@@ -235,7 +235,7 @@ final class HealthWatch implements Agent {
     sweptNanos = now;
     unanswered = loops.size();
     backlog = Backlog.NONE;
-    loops.forEach(loop -> loop.offer(new StoreCommand.Sweep(mailbox::offer)));
+    loops.forEach(loop -> loop.offer(new StoreCommand.HealthCheck(mailbox::offer)));
   }
 
   private boolean takeAnswers(long now) {

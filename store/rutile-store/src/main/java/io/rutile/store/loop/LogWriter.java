@@ -22,7 +22,7 @@ public final class LogWriter implements Agent {
   /** A larger batch is worth a sync without a {@link GroupCommitDelay}. */
   private static final long SMALL_BATCH_BYTES = 256 << 10;
 
-  private final LogWrites writes;
+  private final LogWriteBatch writes;
   private final boolean severalLoops;
   private final Clock clock;
   private final LogBacklog backlog;
@@ -35,7 +35,7 @@ public final class LogWriter implements Agent {
   private volatile GroupCommitDelay delay = GroupCommitDelay.NONE;
 
   public LogWriter(StoreContext store) {
-    this.writes = new LogWrites(store);
+    this.writes = new LogWriteBatch(store);
     this.severalLoops = store.config().pools().storeLoops() > 1;
     this.clock = store.clock();
     this.backlog = store.logBacklog();
@@ -79,7 +79,7 @@ public final class LogWriter implements Agent {
       command = writes.isFull() ? null : mailbox.poll();
     }
     metrics.logGathered(clock.monotonicNanos() - began);
-    writes.writePatiently(sync);
+    writes.writeWhenSpaceAllows(sync);
     for (LogCommand.Append append : written) {
       append.loop().mailbox().passOn(new StoreCommand.Persisted(append.encoded().appends()));
     }

@@ -24,7 +24,7 @@ final class LoopLog {
   private final StoreLoop loop;
   private final LoopLinks links;
   private final RaftLog log;
-  private final @Nullable LogWrites own;
+  private final @Nullable LogWriteBatch own;
   private final List<LogAppend> gathered = new ArrayList<>();
   private final List<LogAppend> written = new ArrayList<>();
   private int handedOver;
@@ -38,7 +38,7 @@ final class LoopLog {
     this.log = store.raftLog();
     this.clock = store.clock();
     this.backlog = store.logBacklog();
-    this.own = store.config().pools().logWriters() == 0 ? new LogWrites(store) : null;
+    this.own = store.config().pools().logWriters() == 0 ? new LogWriteBatch(store) : null;
   }
 
   void add(LogAppend append) {
@@ -56,7 +56,7 @@ final class LoopLog {
     while (from < gathered.size()) {
       EncodedAppends batch = EncodedAppends.firstOf(gathered.subList(from, gathered.size()), log);
       from += batch.appends().size();
-      if (own != null && handedOver == 0 && writeByItself(own, batch)) {
+      if (own != null && handedOver == 0 && writeInline(own, batch)) {
         written.addAll(batch.appends());
       } else {
         handedOver++;
@@ -68,7 +68,7 @@ final class LoopLog {
   }
 
   /** False when the disk is full. */
-  private boolean writeByItself(LogWrites writes, EncodedAppends made) {
+  private boolean writeInline(LogWriteBatch writes, EncodedAppends made) {
     links.applies().forEach(Mailbox::wake); // what is committed does not wait for this sync
     try {
       writes.put(made);

@@ -44,7 +44,7 @@ final class MessageFilter {
     /** Create the peer, then hand it over. */
     CREATE,
     /** A snapshot whose range other regions here hold keys of: they have to give way first. */
-    CROWDED,
+    OVERLAPS,
     /** The peer here is outdated: it goes, and the sender will try again. */
     DESTROY,
     /** The region here was merged into another one elsewhere: the peer should know. */
@@ -63,12 +63,12 @@ final class MessageFilter {
     this.store = store;
   }
 
-  Verdict judge(@Nullable Peer peer, RaftMessage message) {
+  Verdict classify(@Nullable Peer peer, RaftMessage message) {
     long toPeer = message.getToPeer().getId();
     if (peer == null) {
       return message.getIsTombstone()
           ? Verdict.DROP
-          : PeerBurial.orIfCorrupt(() -> judgeUnknown(message), Verdict.DROP);
+          : PeerRemoval.orIfCorrupt(() -> classifyUnknown(message), Verdict.DROP);
     }
     if (toPeer < peer.peerId()) {
       return Verdict.DROP;
@@ -77,13 +77,13 @@ final class MessageFilter {
       return isBehind(message, peer) ? Verdict.DROP : Verdict.DESTROY;
     }
     if (message.getIsTombstone()) {
-      return judgeTombstone(peer, message);
+      return classifyTombstone(peer, message);
     }
     if (senderLeft(peer, message)) {
-      return asksForLife(message) ? Verdict.SENDER_STALE : Verdict.DROP;
+      return isStalenessProbe(message) ? Verdict.SENDER_STALE : Verdict.DROP;
     }
     return message.getMessage().getMsgType() == MessageType.MsgSnapshot
-        ? judgeSnapshot(peer, message.getMessage())
+        ? classifySnapshot(peer, message.getMessage())
         : Verdict.STEP;
   }
 
@@ -91,7 +91,7 @@ final class MessageFilter {
     return Epochs.isStale(message.getRegionEpoch(), peer.image().epoch());
   }
 
-  private static Verdict judgeTombstone(Peer peer, RaftMessage message) {
+  private static Verdict classifyTombstone(Peer peer, RaftMessage message) {
     if (message.hasMergeTarget()) {
       return isBehind(message, peer) ? Verdict.DROP : Verdict.MERGED;
     }
@@ -107,24 +107,25 @@ final class MessageFilter {
         && !image.isMember(message.getFromPeer().getId());
   }
 
-  private Verdict judgeUnknown(RaftMessage message) {
-    RegionLocalState buried = stored(message.getRegionId());
-    if (buried != null) {
-      if (buried.getState() != PeerState.Tombstone) {
+  private Verdict classifyUnknown(RaftMessage message) {
+    RegionLocalState tombstone = stored(message.getRegionId());
+    if (tombstone != null) {
+      if (tombstone.getState() != PeerState.Tombstone) {
         // A split that is applied has written the region, but the loop has yet to hear of it.
         if (isVote(message.getMessage())) {
           keepEarlyVote(message);
         }
         return Verdict.DROP;
       }
-      long goneAt = buried.getRegion().getRegionEpoch().getConfVer();
-      if (buried.hasMergeState() || message.getRegionEpoch().getConfVer() <= goneAt) {
+      long goneAt = tombstone.getRegion().getRegionEpoch().getConfVer();
+      if (tombstone.hasMergeState() || message.getRegionEpoch().getConfVer() <= goneAt) {
         boolean left =
-            buried.hasMergeState() || !isMember(buried.getRegion(), message.getFromPeer().getId());
-        return left && asksForLife(message) ? Verdict.SENDER_STALE : Verdict.DROP;
+            tombstone.hasMergeState()
+                || !isMember(tombstone.getRegion(), message.getFromPeer().getId());
+        return left && isStalenessProbe(message) ? Verdict.SENDER_STALE : Verdict.DROP;
       }
       // A peer that was destroyed while it lagged leaves an old conf_ver. Its vote is gone.
-      if (isMember(buried.getRegion(), message.getToPeer().getId())) {
+      if (isMember(tombstone.getRegion(), message.getToPeer().getId())) {
         return Verdict.DROP;
       }
     }
@@ -147,8 +148,8 @@ final class MessageFilter {
         Longs.toByteArray(message.getToPeer().getId()));
   }
 
-  private static boolean isMember(Region buried, long peerId) {
-    return buried.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
+  private static boolean isMember(Region tombstone, long peerId) {
+    return tombstone.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
   }
 
   private @Nullable RegionLocalState stored(long regionId) {
@@ -164,7 +165,7 @@ final class MessageFilter {
             .setToPeer(message.getFromPeer())
             .setIsTombstone(true);
     if (peer == null) {
-      describeGrave(message.getRegionId(), answer);
+      describeTombstone(message.getRegionId(), answer);
     } else {
       answer.setRegionEpoch(peer.image().epoch());
     }
@@ -172,14 +173,14 @@ final class MessageFilter {
   }
 
   /** Says at which epoch a peer was removed from here, and by which merge, if it was one. */
-  private void describeGrave(long regionId, RaftMessage.Builder answer) {
-    RegionLocalState buried = stored(regionId);
-    if (buried == null) {
+  private void describeTombstone(long regionId, RaftMessage.Builder answer) {
+    RegionLocalState tombstone = stored(regionId);
+    if (tombstone == null) {
       return;
     }
-    answer.setRegionEpoch(buried.getRegion().getRegionEpoch());
-    if (buried.hasMergeState()) {
-      answer.setMergeTarget(buried.getMergeState().getTarget());
+    answer.setRegionEpoch(tombstone.getRegion().getRegionEpoch());
+    if (tombstone.hasMergeState()) {
+      answer.setMergeTarget(tombstone.getMergeState().getTarget());
     }
   }
 
@@ -189,7 +190,7 @@ final class MessageFilter {
   }
 
   /** Sent by a peer that has no leader and may not know why. */
-  private static boolean asksForLife(RaftMessage message) {
+  private static boolean isStalenessProbe(RaftMessage message) {
     return isVote(message.getMessage())
         || (message.hasExtraMsg()
             && message.getExtraMsg().getType() == ExtraMessageType.MsgCheckStalePeer);
@@ -231,7 +232,7 @@ final class MessageFilter {
   }
 
   /** When no other region here holds keys of the snapshot's range, that is reserved for it. */
-  private Verdict judgeSnapshot(Peer peer, Message message) {
+  private Verdict classifySnapshot(Peer peer, Message message) {
     Region region = SnapshotFiles.dataOf(message.getSnapshot()).getRegion();
     boolean member = false;
     for (var candidate : region.getPeersList()) {
@@ -240,11 +241,11 @@ final class MessageFilter {
     if (!member || peer.isFrozen() || peer.isRestoring()) {
       return Verdict.DROP;
     }
-    List<RegionImage> others = inTheWay(peer.regionId(), region);
+    List<RegionImage> others = overlapping(peer.regionId(), region);
     if (!others.isEmpty()) {
       long version = region.getRegionEpoch().getVersion();
       boolean older = others.stream().allMatch(other -> other.version() < version);
-      return older ? Verdict.CROWDED : Verdict.DROP;
+      return older ? Verdict.OVERLAPS : Verdict.DROP;
     }
     return store.directory().claimRange(new RegionImage(region, peer.image().self()), others)
         ? Verdict.STEP
@@ -252,7 +253,7 @@ final class MessageFilter {
   }
 
   /** Other regions here that hold keys of a region's range. */
-  List<RegionImage> inTheWay(long regionId, Region region) {
+  List<RegionImage> overlapping(long regionId, Region region) {
     List<RegionImage> others =
         store
             .directory()

@@ -33,9 +33,9 @@ public final class RecoveredRegions {
    *
    * @param free whether the loop knows no peer of that region
    */
-  static void found(
+  static void create(
       StoreContext store,
-      StoreCommand.FoundRecovered order,
+      StoreCommand.CreateRegion order,
       boolean free,
       Mailbox<StoreCommand> loop) {
     Region region = order.region();
@@ -56,7 +56,7 @@ public final class RecoveredRegions {
               .workers()
               .background(() -> {
                 store.engine().sync();
-                loop.offer(new StoreCommand.Found(region, true));
+                loop.offer(new StoreCommand.CreatePeer(region, true));
                 order.done().run();
               });
         });

@@ -75,8 +75,8 @@ final class RemnantSweep {
                     ? response.getReleased().getIndexesList().stream()
                         .map(request::getRemnants)
                         .toList()
-                    : ofFormerPeers());
-            turnPage();
+                    : ofRemovedPeers());
+            nextPage();
           } catch (EngineException e) {
             if (!EngineException.isCorruption(e)) {
               throw e;
@@ -126,7 +126,7 @@ final class RemnantSweep {
    * A split region that never had a peer here may have none anywhere, if PD reused its ID. The
    * current page gets past those that stay.
    */
-  private List<Remnant> ofFormerPeers() {
+  private List<Remnant> ofRemovedPeers() {
     return Stream.concat(
             page.remnants().stream(),
             Remnants.from(store.engine(), Bytes.EMPTY, PAGE_BYTES).stream())
@@ -152,7 +152,7 @@ final class RemnantSweep {
   }
 
   /** Continues after the last page, so that remnants which must stay do not hold up the others. */
-  private void turnPage() {
+  private void nextPage() {
     List<Remnant> last = page.remnants();
     List<Remnant> next = List.of();
     if (last.stream().mapToLong(Remnant::getSerializedSize).sum() >= PAGE_BYTES) {

@@ -26,7 +26,7 @@ final class SnapshotAdmission {
     boolean room =
         Admission.acceptsSnapshots(store.disk().usage())
             && !store.engine().isLevel0Backlogged()
-            && !PeerBurial.orIfCorrupt(() -> isQuarantined(message.getRegionId(), store), true);
+            && !PeerRemoval.orIfCorrupt(() -> isQuarantined(message.getRegionId(), store), true);
     return RaftMessage.newBuilder()
         .setRegionId(message.getRegionId())
         .setFromPeer(message.getToPeer())

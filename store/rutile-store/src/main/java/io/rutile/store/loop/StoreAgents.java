@@ -51,10 +51,10 @@ public final class StoreAgents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreAgents.class);
 
   /** Above what the longest turn takes on a disk that answers. */
-  private static final Duration STOP_PATIENCE = Duration.ofSeconds(5);
+  private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   private final StoreContext context;
-  private final PeerStarts starts;
+  private final PeerLoader starts;
   private final RaftTransport transport;
   private final Fatal fatal;
   private final List<StoreLoop> storeLoops = new ArrayList<>();
@@ -66,14 +66,14 @@ public final class StoreAgents implements AutoCloseable {
   private final AtomicReference<@Nullable String> failure = new AtomicReference<>();
   private final StoreReporter reporter;
   private final Worker reporting = new Worker("store-heartbeat");
-  private final RecoveryPlans recovery;
+  private final RecoveryPlanExecutor recovery;
   private final Healer healer;
   private final Scrubber scrubber;
   private volatile boolean closed;
 
   public StoreAgents(
       StoreContext context,
-      PeerStarts starts,
+      PeerLoader starts,
       RaftTransport transport,
       MetricRegistry metrics,
       Fatal fatal,
@@ -90,17 +90,18 @@ public final class StoreAgents implements AutoCloseable {
       applyWorkers.add(worker);
       applies.add(worker.mailbox());
     }
-    LogCuts cuts =
-        new LogCuts(
-            context, logWriter.mailbox(), region -> toLoop(new PeerCommand.ForceLogCut(region)));
+    LogPurger purger =
+        new LogPurger(
+            context, logWriter.mailbox(), region -> toLoop(new PeerCommand.ForceLogGc(region)));
     this.reporter =
         new StoreReporter(
             context,
             () -> toAllLoops(new StoreCommand.Awaken()),
             plan -> onPlan(plan),
             this::onReplication);
-    this.recovery = new RecoveryPlans(context, loopMailboxes, this::loopOf, reporter::onRecovered);
-    ConsistencyRounds checks = new ConsistencyRounds(context, this::toLoop);
+    this.recovery =
+        new RecoveryPlanExecutor(context, loopMailboxes, this::loopOf, reporter::onRecovered);
+    ConsistencyCheckTimer checks = new ConsistencyCheckTimer(context, this::toLoop);
     LoopLinks links =
         new LoopLinks(
             loopMailboxes,
@@ -108,8 +109,8 @@ public final class StoreAgents implements AutoCloseable {
             logWriter.mailbox(),
             starts,
             this.transport,
-            cuts::add,
-            index -> onTick(index, cuts, checks));
+            purger::add,
+            index -> onTick(index, purger, checks));
     for (int i = 0; i < context.config().pools().storeLoops(); i++) {
       StoreLoop loop = new StoreLoop(i, context, links);
       storeLoops.add(loop);
@@ -194,7 +195,7 @@ public final class StoreAgents implements AutoCloseable {
             }
           }
         },
-        new ApplyMessages(this::toLoop, context.quarantine()),
+        new ApplyNotifier(this::toLoop, context.quarantine()),
         context.workers()::scan,
         context.workers()::install,
         context.imports());
@@ -207,7 +208,7 @@ public final class StoreAgents implements AutoCloseable {
 
   /** The placement driver may not know the regions any more. */
   public void reportAgain() {
-    toAllLoops(new StoreCommand.ReportAgain());
+    toAllLoops(new StoreCommand.ResendHeartbeats());
   }
 
   /** Other stores are to lead the regions of this one; done when they do, or nobody can. */
@@ -217,7 +218,7 @@ public final class StoreAgents implements AutoCloseable {
     for (Mailbox<StoreCommand> loop : loopMailboxes) {
       CompletableFuture<Void> done = new CompletableFuture<>();
       loops.add(done);
-      loop.offer(new StoreCommand.LeaveAll(() -> done.complete(null)));
+      loop.offer(new StoreCommand.DrainLeaders(() -> done.complete(null)));
     }
     return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
   }
@@ -254,9 +255,9 @@ public final class StoreAgents implements AutoCloseable {
     }
   }
 
-  private void onTick(int loopIndex, LogCuts cuts, ConsistencyRounds checks) {
+  private void onTick(int loopIndex, LogPurger purger, ConsistencyCheckTimer checks) {
     if (loopIndex == 0) {
-      cuts.tick();
+      purger.tick();
       reporting.mailbox().offer(reporter::tick);
       checks.tick();
     }
@@ -294,7 +295,7 @@ public final class StoreAgents implements AutoCloseable {
 
   public void onOrder(RegionHeartbeatResponse order) {
     if (order.getRegionId() != 0) {
-      loopOf(order.getRegionId()).offer(new PeerCommand.Order(order));
+      loopOf(order.getRegionId()).offer(new PeerCommand.OperatorStep(order));
     }
   }
 
@@ -361,7 +362,7 @@ public final class StoreAgents implements AutoCloseable {
     if (crews.isEmpty()) {
       agents.forEach(Agent::close);
     }
-    crews.forEach(crew -> crew.stop(STOP_PATIENCE));
+    crews.forEach(crew -> crew.stop(STOP_TIMEOUT));
     transport.close();
   }
 }

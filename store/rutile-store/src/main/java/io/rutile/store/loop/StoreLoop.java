@@ -53,33 +53,33 @@ public final class StoreLoop implements Agent, PeerHost {
       new Mailbox<>(StoreCommand::entryBytes, StoreCommand::messageCount);
   private final Long2ObjectHashMap<Peer> peers = new Long2ObjectHashMap<>(8, 0.65f, false);
   private final LongHashSet removing = new LongHashSet();
-  private final Map<Long, StoreCommand.Found> foundAfterRemoval = new HashMap<>();
-  private final AwaitedSources awaited;
+  private final Map<Long, StoreCommand.CreatePeer> createAfterRemoval = new HashMap<>();
+  private final PendingMergeSources mergeSources;
   private final MessageFilter filter;
-  private final SnapshotClearing clearing = new SnapshotClearing();
+  private final SnapshotOverlaps overlaps = new SnapshotOverlaps();
   private final Ticker ticker;
   private List<Peer> dirty = new ArrayList<>();
   private List<Peer> driving = new ArrayList<>();
   private final Outbound outbound;
   private final LoopLog log;
-  private final HandOver handOver;
-  private final PeerVisits visits;
+  private final ShutdownDrain shutdownDrain;
+  private final PeerScheduler scheduler;
   private @Nullable Peer current;
   private boolean crowded;
-  private long turnNanos;
+  private long iterationNanos;
 
   public StoreLoop(int index, StoreContext store, LoopLinks links) {
     this.index = index;
     this.store = store;
     this.links = links;
     this.filter = new MessageFilter(store, this);
-    this.awaited = new AwaitedSources(store, this, peers);
+    this.mergeSources = new PendingMergeSources(store, this, peers);
     this.outbound = new Outbound(index, links.transport(), store.metrics().messages());
     this.log = new LoopLog(this, store, links);
-    this.visits = new PeerVisits(store, peers.values(), this::visit);
-    this.handOver = new HandOver(visits);
+    this.scheduler = new PeerScheduler(store, peers.values(), this::visit);
+    this.shutdownDrain = new ShutdownDrain(scheduler);
     this.ticker = new Ticker(store.clock(), store.config().election().baseTick());
-    this.turnNanos = store.clock().monotonicNanos();
+    this.iterationNanos = store.clock().monotonicNanos();
   }
 
   @Override
@@ -95,15 +95,15 @@ public final class StoreLoop implements Agent, PeerHost {
   @Override
   public long nextTurnNanos() {
     return dirty.isEmpty() && !log.hasWritten()
-        ? Math.min(ticker.nextNanos(), visits.nextNanos())
-        : turnNanos;
+        ? Math.min(ticker.nextNanos(), scheduler.nextNanos())
+        : iterationNanos;
   }
 
   /** Takes on a peer that was here before the store started. Before the first turn. */
   public void load(PeerStart start) {
     Peer peer = newPeer(start);
     peers.put(peer.regionId(), peer);
-    if (peer.isLoneVoter()) {
+    if (peer.isOnlyVoter()) {
       peer.campaign();
     }
   }
@@ -119,7 +119,7 @@ public final class StoreLoop implements Agent, PeerHost {
   public boolean turn() {
     current = null;
     try {
-      return takeTurn();
+      return runIteration();
     } catch (CorruptionException e) {
       throw e; // says by itself what is damaged
     } catch (RuntimeException e) {
@@ -128,23 +128,23 @@ public final class StoreLoop implements Agent, PeerHost {
     }
   }
 
-  private boolean takeTurn() {
-    turnNanos = store.clock().monotonicNanos();
+  private boolean runIteration() {
+    iterationNanos = store.clock().monotonicNanos();
     List<LogAppend> written = log.takeWritten();
     onPersisted(written);
     int taken = written.size();
-    int most = store.config().pools().messagesPerTick();
+    int limit = store.config().pools().messagesPerTick();
     StoreCommand command = mailbox.poll();
     while (command != null) {
       handle(command);
       taken += Math.max(1, command.messageCount());
-      command = taken < most ? mailbox.poll() : null;
+      command = taken < limit ? mailbox.poll() : null;
     }
     boolean ticked = ticker.take();
     if (ticked) {
       tick();
     }
-    boolean visited = visits.run(turnNanos, taken >= most);
+    boolean visited = scheduler.run(iterationNanos, taken >= limit);
     boolean worked = taken > 0 || ticked || visited || !dirty.isEmpty();
     crowded = dirty.size() >= store.config().pools().crowd();
     if (!dirty.isEmpty()) {
@@ -155,7 +155,7 @@ public final class StoreLoop implements Agent, PeerHost {
     if (worked) {
       long ended = store.clock().monotonicNanos();
       store.metrics().processed(ended - began);
-      store.metrics().storeTurn(ended - turnNanos);
+      store.metrics().storeTurn(ended - iterationNanos);
     }
     return worked;
   }
@@ -169,9 +169,9 @@ public final class StoreLoop implements Agent, PeerHost {
 
   private void tick() {
     current = null;
-    visits.tick();
-    awaited.retry();
-    handOver.tick();
+    scheduler.tick();
+    mergeSources.retry();
+    shutdownDrain.tick();
     links.onTick().accept(index);
   }
 
@@ -189,7 +189,7 @@ public final class StoreLoop implements Agent, PeerHost {
     current = null;
     outbound.flush();
     log.flush();
-    handOver.look();
+    shutdownDrain.checkDone();
   }
 
   private void handle(StoreCommand command) {
@@ -209,23 +209,23 @@ public final class StoreLoop implements Agent, PeerHost {
         onPersisted(persisted.appends());
       }
       case StoreCommand.Applied applied -> onApplied(applied.results());
-      case StoreCommand.Found found -> found(found.region(), found.campaign());
-      case StoreCommand.ForAllPeers news -> visits.on(news);
-      case StoreCommand.CatchUp catchUp -> awaited.add(catchUp);
-      case StoreCommand.GaveWay gaveWay -> {
-        SnapshotClearing.Wait wait = clearing.onAnswer(gaveWay);
+      case StoreCommand.CreatePeer creation -> createPeer(creation.region(), creation.campaign());
+      case StoreCommand.ForAllPeers event -> scheduler.on(event);
+      case StoreCommand.CatchUp catchUp -> mergeSources.add(catchUp);
+      case StoreCommand.RangeYielded yielded -> {
+        SnapshotOverlaps.Wait wait = overlaps.onAnswer(yielded);
         if (wait != null) {
-          onCleared(wait);
+          onOverlapsResolved(wait);
         }
       }
-      case StoreCommand.Revive revive -> revive(revive);
-      case StoreCommand.ReportPeers query -> RecoveryPlans.describe(peers.values(), query);
-      case StoreCommand.FoundRecovered order -> {
+      case StoreCommand.ReloadPeer reload -> reload(reload);
+      case StoreCommand.ReportPeers query -> RecoveryPlanExecutor.describe(peers.values(), query);
+      case StoreCommand.CreateRegion order -> {
         long id = order.region().getId();
         boolean free = !peers.containsKey(id) && !removing.contains(id);
-        RecoveredRegions.found(store, order, free, mailbox);
+        RecoveredRegions.create(store, order, free, mailbox);
       }
-      case StoreCommand.LeaveAll order -> handOver.begin(order.done());
+      case StoreCommand.DrainLeaders order -> shutdownDrain.begin(order.done());
       case StoreCommand.Removed removed -> onRemoved(removed.regionId());
     }
   }
@@ -233,9 +233,9 @@ public final class StoreLoop implements Agent, PeerHost {
   private void onRemoved(long regionId) {
     removing.remove(regionId);
     store.directory().endDeparture(regionId);
-    StoreCommand.Found found = foundAfterRemoval.remove(regionId);
-    if (found != null) {
-      handle(found);
+    StoreCommand.CreatePeer creation = createAfterRemoval.remove(regionId);
+    if (creation != null) {
+      handle(creation);
     }
   }
 
@@ -249,18 +249,18 @@ public final class StoreLoop implements Agent, PeerHost {
     Peer peer = peers.get(regionId);
     current = peer;
     MessageFilter.Verdict verdict =
-        removing.contains(regionId) ? MessageFilter.Verdict.DROP : filter.judge(peer, message);
+        removing.contains(regionId) ? MessageFilter.Verdict.DROP : filter.classify(peer, message);
     if (verdict != MessageFilter.Verdict.STEP
-        && verdict != MessageFilter.Verdict.CROWDED
+        && verdict != MessageFilter.Verdict.OVERLAPS
         && message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
       dropSnapshot(message);
     }
     switch (verdict) {
       case STEP -> step(peer, message);
-      case CREATE -> step(create(message), message);
-      case CROWDED -> {
+      case CREATE -> step(createUninitialized(message), message);
+      case OVERLAPS -> {
         if (peer != null) {
-          clearFor(peer, message);
+          resolveOverlaps(peer, message);
         }
       }
       case MERGED -> {
@@ -288,7 +288,7 @@ public final class StoreLoop implements Agent, PeerHost {
     if (message.getMessage().getMsgType() == MessageType.MsgSnapshot) {
       peer.drive();
       if (!peer.isRestoring()) {
-        peer.takeOver(List.of());
+        peer.setReplacedRegions(List.of());
         store.directory().releaseRange(peer.regionId());
         dropSnapshot(message);
       }
@@ -296,20 +296,20 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   /** The peer stands still until the regions under its snapshot have given way. */
-  private void clearFor(Peer peer, RaftMessage message) {
-    if (clearing.isWaiting(peer.regionId())) {
+  private void resolveOverlaps(Peer peer, RaftMessage message) {
+    if (overlaps.isWaiting(peer.regionId())) {
       dropSnapshot(message);
       return;
     }
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
-    List<RegionImage> others = filter.inTheWay(peer.regionId(), region);
+    List<RegionImage> others = filter.overlapping(peer.regionId(), region);
     if (others.isEmpty() // gone since they were seen: the next try will find the place free
         || !store.directory().claimRange(new RegionImage(region, peer.image().self()), others)) {
       dropSnapshot(message);
       return;
     }
     peer.freeze(true);
-    clearing.begin(
+    overlaps.begin(
         peer,
         message,
         others,
@@ -317,14 +317,14 @@ public final class StoreLoop implements Agent, PeerHost {
         mailbox);
   }
 
-  private void onCleared(SnapshotClearing.Wait wait) {
+  private void onOverlapsResolved(SnapshotOverlaps.Wait wait) {
     RaftMessage message = wait.message;
     Peer peer = wait.peer;
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
     boolean alive = peer.equals(peers.get(peer.regionId()));
     peer.freeze(false);
     if (alive && wait.isCleared() && store.directory().isVacant(peer.image().with(region))) {
-      peer.takeOver(wait.gone);
+      peer.setReplacedRegions(wait.gone);
       step(peer, message);
     } else {
       if (alive) {
@@ -335,28 +335,28 @@ public final class StoreLoop implements Agent, PeerHost {
     if (!peer.isRestoring()) {
       for (RegionLocalState gone : wait.gone) {
         long id = gone.getRegion().getId();
-        StoreCommand revive = new StoreCommand.Revive(id, gone.getMergeState().getTarget());
+        StoreCommand reload = new StoreCommand.ReloadPeer(id, gone.getMergeState().getTarget());
         // The revived peer reads its log, which must have everything that the stopped one wrote.
-        links.logWriter().offer(new LogCommand.Barrier(() -> post(id, revive)));
+        links.logWriter().offer(new LogCommand.Barrier(() -> post(id, reload)));
       }
     }
   }
 
-  private void revive(StoreCommand.Revive revive) {
-    long regionId = revive.regionId();
+  private void reload(StoreCommand.ReloadPeer reload) {
+    long regionId = reload.regionId();
     RegionLocalState state = Objects.requireNonNull(links.starts().stored(regionId));
     if (LocalRecords.isBeingRemoved(state, store.storeId())) {
       store
           .workers()
           .background(() -> {
-            PeerBurial.bury(store.engine(), state.getRegion());
+            PeerRemoval.writeTombstone(store.engine(), state.getRegion());
             dropLog(regionId);
           });
       return;
     }
     load(links.starts().restarted(state, index));
     onRemoved(regionId);
-    peers.get(regionId).onMergedElsewhere(revive.mergedInto());
+    peers.get(regionId).onMergedElsewhere(reload.mergedInto());
   }
 
   private void dropSnapshot(RaftMessage message) {
@@ -364,7 +364,7 @@ public final class StoreLoop implements Agent, PeerHost {
     store.workers().background(() -> store.snapshotRegistry().discard(key));
   }
 
-  private @Nullable Peer create(RaftMessage message) {
+  private @Nullable Peer createUninitialized(RaftMessage message) {
     PeerStart start = links.starts().created(message, index);
     if (start == null) {
       return null;
@@ -376,10 +376,10 @@ public final class StoreLoop implements Agent, PeerHost {
 
   private void onPersisted(List<LogAppend> written) {
     for (LogAppend append : written) {
-      for (RaftMessage promise : append.onDurable()) {
-        outbound.add(promise);
+      for (RaftMessage message : append.onDurable()) {
+        outbound.add(message);
       }
-      if (append.awaitedByOwner()) {
+      if (append.isAwaited()) {
         Peer owner = peers.get(append.regionId()); // a destroyed peer awaits nothing
         current = owner;
         owner.onPersisted();
@@ -394,7 +394,7 @@ public final class StoreLoop implements Agent, PeerHost {
         current = peer;
         peer.onApplied(result);
       } else {
-        Splits.foundOrphans(store, this, result);
+        Splits.onOrphanedResult(store, this, result);
       }
     }
   }
@@ -404,16 +404,16 @@ public final class StoreLoop implements Agent, PeerHost {
     return peer != null && peer.peerId() == peerId ? peer : null;
   }
 
-  private void found(Region region, boolean campaign) {
+  private void createPeer(Region region, boolean campaign) {
     if (removing.contains(region.getId())) { // an earlier peer's log has yet to be deleted
-      foundAfterRemoval.put(region.getId(), new StoreCommand.Found(region, campaign));
+      createAfterRemoval.put(region.getId(), new StoreCommand.CreatePeer(region, campaign));
       return;
     }
     Peer early = peers.remove(region.getId());
     if (early != null) {
       early.destroy();
     }
-    PeerStart start = links.starts().founded(region, index);
+    PeerStart start = links.starts().afterSplit(region, index);
     Peer peer = newPeer(start);
     if (early != null && early.peerId() == peer.peerId()) {
       peer.inheritPromises(early);
@@ -423,10 +423,10 @@ public final class StoreLoop implements Agent, PeerHost {
     store.directory().releaseRange(region.getId());
     store.directory().releaseClaim(region.getId());
     store.observers().forEach(observer -> observer.onRegionChange(region));
-    if (campaign || peer.isLoneVoter()) {
+    if (campaign || peer.isOnlyVoter()) {
       peer.campaign();
     }
-    awaited.retry();
+    mergeSources.retry();
     RaftMessage vote = filter.takeEarlyVote(region.getId());
     if (vote != null && !campaign) {
       onMessage(vote);
@@ -434,8 +434,8 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public long turnNanos() {
-    return turnNanos;
+  public long iterationNanos() {
+    return iterationNanos;
   }
 
   @Override
@@ -481,13 +481,13 @@ public final class StoreLoop implements Agent, PeerHost {
 
   @Override
   public void buildSnapshot(long regionId) {
-    long wished = store.clock().monotonicNanos();
+    long requestedNanos = store.clock().monotonicNanos();
     store
         .workers()
         .build(() ->
             mailbox.offer(
                 new PeerCommand.SnapshotBuilt(
-                    regionId, SnapshotBuilds.run(store, regionId, wished))));
+                    regionId, SnapshotBuilds.run(store, regionId, requestedNanos))));
   }
 
   @Override
@@ -496,26 +496,26 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   private void destroy(Peer peer, boolean sameRange) {
-    if (!peer.putOffRemoval()) {
-      PeerBurial.Rows rows = PeerBurial.rowsOf(store, peer, sameRange);
-      forget(peer, PeerBurial.prepare(store, peer.image(), rows));
+    if (!peer.deferRemoval()) {
+      PeerRemoval.Rows rows = PeerRemoval.rowsOf(store, peer, sameRange);
+      forget(peer, PeerRemoval.prepare(store, peer.image(), rows));
     }
   }
 
   /**
-   * Takes the peer out of everything in memory at once; {@code bury} runs in the background when
-   * all that it had committed is applied, and after it the peer's log goes.
+   * Takes the peer out of everything in memory at once; {@code writeTombstone} runs in the
+   * background when all that it had committed is applied, and after it the peer's log goes.
    */
-  private void forget(Peer peer, Runnable bury) {
+  private void forget(Peer peer, Runnable writeTombstone) {
     log.forget(peer.regionId());
-    stop(peer, inBackground(peer, bury));
+    stop(peer, inBackground(peer, writeTombstone));
   }
 
-  private Runnable inBackground(Peer peer, Runnable bury) {
+  private Runnable inBackground(Peer peer, Runnable writeTombstone) {
     long regionId = peer.regionId();
     Runnable task =
         () -> {
-          bury.run();
+          writeTombstone.run();
           dropLog(regionId);
         };
     return () -> store.workers().background(task);
@@ -571,7 +571,7 @@ public final class StoreLoop implements Agent, PeerHost {
 
     @Override
     public void requestTick() {
-      visits.requestTick(peer);
+      scheduler.requestTick(peer);
     }
 
     @Override
@@ -581,10 +581,11 @@ public final class StoreLoop implements Agent, PeerHost {
 
     @Override
     public void salvage() {
-      if (!peer.putOffRemoval()) {
-        Runnable bury = PeerBurial.prepare(store, peer.image(), PeerBurial.Rows.KEEP_WITH_LOG);
+      if (!peer.deferRemoval()) {
+        Runnable writeTombstone =
+            PeerRemoval.prepare(store, peer.image(), PeerRemoval.Rows.KEEP_WITH_LOG);
         // The removal reads the log, which must not change under it.
-        LogCommand barrier = new LogCommand.Barrier(inBackground(peer, bury));
+        LogCommand barrier = new LogCommand.Barrier(inBackground(peer, writeTombstone));
         log.forget(peer.regionId());
         stop(peer, () -> links.logWriter().offer(barrier));
       }
@@ -597,7 +598,7 @@ public final class StoreLoop implements Agent, PeerHost {
     }
 
     @Override
-    public void giveWay(Runnable done) {
+    public void yieldRange(Runnable done) {
       store.directory().beginDeparture(peer.image());
       stop(peer, done);
     }

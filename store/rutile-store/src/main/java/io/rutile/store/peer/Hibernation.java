@@ -8,9 +8,9 @@ import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.raft.core.RaftNode;
-import io.rutile.store.peer.admin.Membership;
-import io.rutile.store.peer.leadership.LeaderSupport;
+import io.rutile.store.peer.admin.ConfChanges;
 import io.rutile.store.peer.leadership.Leadership;
+import io.rutile.store.peer.leadership.LeaseKeeper;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.peer.request.PeerRequests;
 import java.util.List;
@@ -33,7 +33,7 @@ import java.util.concurrent.TimeUnit;
  *
  * <p>Hibernation is safe: a follower withholds its vote until it has been awake for an election
  * timeout, and the leader's lease ends before that. It could hide a dead leader, which {@link
- * Failover} and {@link LifeCheck} detect.
+ * Failover} and {@link HibernationWatchdog} detect.
  */
 final class Hibernation {
   /**
@@ -44,10 +44,10 @@ final class Hibernation {
 
   private final Replica replica;
   private final RaftNode node;
-  private final LeaderSupport support;
+  private final LeaseKeeper support;
   private final Leadership leadership;
   private final PeerRequests requests;
-  private final Membership membership;
+  private final ConfChanges confChanges;
 
   private long idleTicks;
   private long seenIndex;
@@ -72,14 +72,14 @@ final class Hibernation {
   private long askedByIndex;
 
   Hibernation(
-      Replica replica, Leadership leadership, PeerRequests requests, Membership membership) {
+      Replica replica, Leadership leadership, PeerRequests requests, ConfChanges confChanges) {
     this.replica = replica;
     this.node = replica.node();
     this.support = leadership.lease();
     this.leadership = leadership;
     this.requests = requests;
-    this.membership = membership;
-    this.seenReadsNanos = replica.host().turnNanos();
+    this.confChanges = confChanges;
+    this.seenReadsNanos = replica.host().iterationNanos();
   }
 
   /** Comes before the tick of a Raft node that is awake. */
@@ -106,12 +106,12 @@ final class Hibernation {
         && node.leaderTransferee() == 0
         && replica.state() == PeerState.Normal
         && replica.store().config().election().hibernateRegions()
-        && !leadership.groupCommit().catchesUp()
+        && !leadership.drMode().isCatchingUp()
         && !replica.isRecovering()
-        && !membership.isWaiting()
+        && !confChanges.isWaiting()
         && leadership.maxTsSynced()
         && !requests.hasQueuedWrites()
-        && !replica.adminQueue().hasInFlight();
+        && !replica.adminProposals().hasInFlight();
   }
 
   /** Whether an outgoing message carries the flag. */
@@ -146,13 +146,13 @@ final class Hibernation {
   }
 
   private boolean isReadOften() {
-    long elapsed = replica.host().turnNanos() - seenReadsNanos;
+    long elapsed = replica.host().iterationNanos() - seenReadsNanos;
     return replica.handle().load().reads() - seenReads > elapsed / BUSY_READ_INTERVAL_NANOS;
   }
 
   private void restartReadCount() {
     seenReads = replica.handle().load().reads();
-    seenReadsNanos = replica.host().turnNanos();
+    seenReadsNanos = replica.host().iterationNanos();
   }
 
   /** Starts to wait for the followers' consent, if the region could hibernate now. */
@@ -248,7 +248,7 @@ final class Hibernation {
   void afterDrive() {
     if (requestDue && tryAsk()) {
       idleTicks = 0;
-      replica.links().others().stream()
+      replica.messenger().others().stream()
           .filter(member -> isAsked(member.getId()))
           .forEach(member -> send(member, ExtraMessageType.MsgHibernateRequest, askedIndex));
     }
@@ -270,6 +270,8 @@ final class Hibernation {
   }
 
   private void send(Peer to, ExtraMessageType type, long index) {
-    replica.links().sendExtra(to, ExtraMessage.newBuilder().setType(type).setIndex(index).build());
+    replica
+        .messenger()
+        .sendExtra(to, ExtraMessage.newBuilder().setType(type).setIndex(index).build());
   }
 }

@@ -29,7 +29,7 @@ import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.leadership.Failover;
 import io.rutile.store.peer.leadership.Leadership;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.peer.repair.Repair;
 import io.rutile.store.peer.request.PeerRequests;
@@ -49,7 +49,7 @@ import java.util.List;
  * change or a restored snapshot, are passed on here.
  */
 public final class Peer {
-  private final ReadyHandler log;
+  private final PeerLog log;
   private final Leadership leadership;
   private final PeerRequests requests;
   private final AdminCommands admin;
@@ -65,7 +65,7 @@ public final class Peer {
   private boolean destroyed;
 
   public Peer(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
-    this.log = new ReadyHandler(store, host, slot, start);
+    this.log = new PeerLog(store, host, slot, start);
     this.replica = log.replica();
     this.leadership = new Leadership(log, start.mayOweLease(store));
     this.requests = new PeerRequests(replica, leadership);
@@ -73,8 +73,8 @@ public final class Peer {
     this.repair = new Repair(log, leadership, admin);
     this.node = replica.node();
     this.slot = slot;
-    this.hibernation = new Hibernation(replica, leadership, requests, admin.membership());
-    this.periods = new Periods(replica.regionId(), host.turnNanos());
+    this.hibernation = new Hibernation(replica, leadership, requests, admin.confChanges());
+    this.periods = new Periods(replica.regionId(), host.iterationNanos());
     this.config = store.config();
   }
 
@@ -106,10 +106,10 @@ public final class Peer {
   }
 
   public boolean isLeader() {
-    return leadership.leading();
+    return leadership.isLeading();
   }
 
-  public boolean isLoneVoter() {
+  public boolean isOnlyVoter() {
     return node.elections().isOnlyVoter();
   }
 
@@ -145,7 +145,7 @@ public final class Peer {
       case PeerCommand.ForRepair forRepair -> repair.on(forRepair);
       case PeerCommand.Evacuate _ -> {
         if (node.isLeader()) {
-          leadership.handover().evacuate();
+          leadership.transfer().evacuate();
         } else {
           requests.releaseStalled();
         }
@@ -160,7 +160,7 @@ public final class Peer {
     }
     settle();
     leadership.disks().onMessage(envelope);
-    replica.links().learn(envelope);
+    replica.messenger().learn(envelope);
     if (envelope.hasExtraMsg()) {
       onExtraMessage(envelope);
       return;
@@ -174,7 +174,7 @@ public final class Peer {
     }
     if (message.getMsgType() == MessageType.MsgTransferLeader) {
       leadership.onTransferMessage(message);
-    } else if (log.overflows(message)) {
+    } else if (log.isOverBacklog(message)) {
       replica.store().metrics().loops().dropped("log_backlog");
     } else {
       step(envelope, message);
@@ -199,11 +199,11 @@ public final class Peer {
     log.awaitLog();
     if (type == MessageType.MsgAppend || type == MessageType.MsgHeartbeat) {
       repair.onLeaderMessage(message.getFrom());
-      leadership.lifeCheck().onHeard(message.getFrom());
+      leadership.watchdog().onHeard(message.getFrom());
       log.onLeaderCommit(message.getCommit());
     } else {
-      leadership.reports().onHeard(message.getFrom());
-      admin.membership().advance();
+      leadership.heartbeat().onHeard(message.getFrom());
+      admin.confChanges().advance();
     }
     if (type != MessageType.MsgAppendResponse || node.hasReady()) {
       slot.markDirty();
@@ -225,7 +225,7 @@ public final class Peer {
       case MsgSnapGenPrecheckResponse ->
           log.onSnapshotPrecheck(from, extra.getSnapGenPrecheckPassed());
       case MsgCheckStalePeerResponse -> {
-        leadership.lifeCheck().onHeard(from);
+        leadership.watchdog().onHeard(from);
         repair.onExtraMessage(envelope);
       }
       default -> repair.onExtraMessage(envelope);
@@ -261,7 +261,7 @@ public final class Peer {
       admin.merge().advance();
       slot.setAwaited(requests.isWaiting() || admin.merge().awaitsApplied());
     }
-    log.follow(slot.isAwaited());
+    log.subscribe(slot.isAwaited());
     requestTick();
   }
 
@@ -274,7 +274,7 @@ public final class Peer {
       onRoleChanged();
     }
     for (Message message : ready.messages()) {
-      RaftMessage.Builder envelope = replica.links().address(message);
+      RaftMessage.Builder envelope = replica.messenger().address(message);
       if (envelope != null) {
         leadership.lease().stamp(envelope);
         log.send(envelope.setHibernate(hibernation.flags(message)).build());
@@ -315,7 +315,7 @@ public final class Peer {
         admin.merge().onRestored();
         requests.abandonWrites();
         leadership.publishView();
-        leadership.groupCommit().follow();
+        leadership.drMode().follow();
       }
       requests.onPersisted(durable);
       log.onPersisted(durable);
@@ -353,7 +353,7 @@ public final class Peer {
     if (destroyed) {
       return;
     }
-    log.applied(replica.appliedIndex());
+    log.advanceApplied(replica.appliedIndex());
     requests.onApplied();
     if (ownTermReached || changed || leadership.viewHasOldRange()) {
       leadership.publishView();
@@ -371,7 +371,7 @@ public final class Peer {
         && (!node.isQuiesced()
             || replica.appliedIndex() < node.commitIndex()
             || admin.merge().needsTicks()
-            || leadership.lifeCheck().isWaiting()
+            || leadership.watchdog().isWaiting()
             || admin.loadSplitter().isSampling())) {
       tickRequested = true;
       slot.requestTick();
@@ -382,7 +382,7 @@ public final class Peer {
     settle();
     admin.merge().tick();
     if (!slot.isFrozen()) {
-      leadership.lifeCheck().tick();
+      leadership.watchdog().tick();
       if (node.isQuiesced()) {
         tickHibernated();
       } else {
@@ -409,7 +409,7 @@ public final class Peer {
     node.tick();
     repair.tick();
     admin.loadSplitter().tick();
-    leadership.groupCommit().tick();
+    leadership.drMode().tick();
     requests.tick();
     sendHeartbeatIfDue();
     admin.tick(periods);
@@ -429,13 +429,13 @@ public final class Peer {
       admin.loadSplitter().tick();
       hibernation.wakeIfBusy();
     } else {
-      leadership.lifeCheck().review(periods.due(config.peers().staleCheck()));
+      leadership.watchdog().review(periods.due(config.peers().staleCheck()));
     }
   }
 
   /** Follows the clock, and changes of the settings and of the region's members. */
   private void beginTick() {
-    periods.advanceTo(replica.host().turnNanos());
+    periods.advanceTo(replica.host().iterationNanos());
     handle().publishHibernating(node.isQuiesced() && replica.appliedIndex() >= node.commitIndex());
     leadership.failover().tick();
     if (config != replica.store().config()) {
@@ -447,7 +447,7 @@ public final class Peer {
 
   private void sendHeartbeatIfDue() {
     if (node.isLeader() && periods.due(config.heartbeat().region())) {
-      leadership.reports().report();
+      leadership.heartbeat().report();
     }
   }
 
@@ -485,14 +485,14 @@ public final class Peer {
    * Such a peer can learn of a liveness change later: no client waits, and its bounds end its
    * lease.
    */
-  public boolean isIdleLeader() {
+  public boolean isHibernatedLeader() {
     return isLeader() && node.isQuiesced();
   }
 
   public void onUnreachable(long storeId) {
     var member = replica.image().peerOnStore(storeId);
     if (member != null) {
-      leadership.lifeCheck().onUnreachable(member.getId());
+      leadership.watchdog().onUnreachable(member.getId());
       node.reportUnreachable(member.getId());
     }
   }
@@ -503,12 +503,12 @@ public final class Peer {
 
   /** Follows a change of the DR auto-sync state. */
   public void onReplicationChanged() {
-    leadership.groupCommit().follow();
+    leadership.drMode().follow();
   }
 
   /** Sends a region heartbeat now, since PD may have lost the last one. */
-  public void reportAgain() {
-    leadership.reports().report();
+  public void sendHeartbeat() {
+    leadership.heartbeat().report();
   }
 
   /** Describes the peer to PD's unsafe recovery. */
@@ -542,13 +542,13 @@ public final class Peer {
   }
 
   /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
-  public void takeOver(List<RegionLocalState> gone) {
-    log.takeOver(gone);
+  public void setReplacedRegions(List<RegionLocalState> gone) {
+    log.setReplacedRegions(gone);
   }
 
   /** Whether the peer must stay for now, since it is being absorbed or is restoring a snapshot. */
-  public boolean putOffRemoval() {
-    return admin.merge().isHandedOver() || log.putOffRemoval();
+  public boolean deferRemoval() {
+    return admin.merge().isHandedOver() || log.deferRemoval();
   }
 
   /** Stops the peer and fails everything that waits in it. The loop deals with its data. */

@@ -10,7 +10,7 @@ class GroupCommitDelayTest {
   private static final long MS = 1_000_000;
 
   @Test
-  void itWaitsForEveryLoopButNotForLaterMail() {
+  void waitsForEveryLoopButNotForLaterCommands() {
     List<Mailbox<String>> loops = List.of(new Mailbox<>(), new Mailbox<>());
     loops.forEach(loop -> loop.passOn("persisted"));
     GroupCommitDelay delay = GroupCommitDelay.after(0, MS, loops);

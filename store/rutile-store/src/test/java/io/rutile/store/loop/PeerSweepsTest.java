@@ -26,7 +26,7 @@ class PeerSweepsTest {
   }
 
   @Test
-  void newsDuringASweepSharesOneMorePass() {
+  void requestsDuringASweepShareOneMorePass() {
     sweeps.start("news", 0, visited::add);
     sweeps.run(clock.monotonicNanos());
     IntStream.range(0, 50).forEach(_ -> sweeps.start("news", 0, visited::add));

@@ -118,7 +118,7 @@ class StoreLoopTest {
             loops,
             applies,
             logWriter,
-            new PeerStarts(STORE, engine, log, regions),
+            new PeerLoader(STORE, engine, log, regions),
             new NoTransport(),
             cut -> {},
             index -> {});
@@ -134,7 +134,7 @@ class StoreLoopTest {
 
   /** A heartbeat made a peer; before its write is reported a split founds the region anew. */
   @Test
-  void whatAnEarlierPeerWroteDoesNotVouchForTheNextOne() {
+  void replacedPeersWriteDoesNotCountForItsSuccessor() {
     StoreLoop loop = loop();
     RaftMessage heartbeat =
         RaftMessage.newBuilder()
@@ -152,7 +152,7 @@ class StoreLoopTest {
     turn(loop, new StoreCommand.Messages(List.of(heartbeat)));
     StoreCommand early = written();
     RecoveredRegions.writeEmpty(engine, REGION);
-    turn(loop, new StoreCommand.Found(REGION, true));
+    turn(loop, new StoreCommand.CreatePeer(REGION, true));
     StoreCommand vote = written();
     turn(loop, early);
     assertThat(view().leader()).as("its vote for itself is not durable").isFalse();
@@ -165,7 +165,7 @@ class StoreLoopTest {
    * loop hears of it. If that were lost, the region would have no leader for an election timeout.
    */
   @Test
-  void aVoteIsKeptUntilTheLoopHearsOfTheSplit() {
+  void voteRequestIsKeptUntilTheLoopSeesTheSplit() {
     StoreLoop loop = loop();
     Peer other = Peer.newBuilder().setId(11).setStoreId(STORE + 1).build();
     Region region = REGION.toBuilder().addPeers(other).build();
@@ -187,7 +187,7 @@ class StoreLoopTest {
             .build();
     turn(loop, new StoreCommand.Messages(List.of(vote)));
     assertThat(logWriter.poll()).as("written before there is a peer").isNull();
-    turn(loop, new StoreCommand.Found(region, false));
+    turn(loop, new StoreCommand.CreatePeer(region, false));
     assertThat(written()).isNotNull();
   }
 
@@ -196,7 +196,7 @@ class StoreLoopTest {
    * keeps its data, and takes part in its region.
    */
   @Test
-  void aPartOutlivesThePeerThatSplit() {
+  void splitRegionOutlivesItsRemovedParent() {
     StoreLoop loop = loop();
     Region whole = REGION.toBuilder().setId(8).build();
     RegionImage before = new RegionImage(whole, SELF);
@@ -221,7 +221,7 @@ class StoreLoopTest {
       engine.write(batch, false);
     }
 
-    PeerBurial.prepare(store(), before, PeerBurial.Rows.DELETE).run();
+    PeerRemoval.prepare(store(), before, PeerRemoval.Rows.DELETE).run();
     assertThat(engine.get(Cf.DEFAULT, kept)).isNotNull();
     assertThat(engine.get(Cf.DEFAULT, gone)).isNull();
 
@@ -239,7 +239,7 @@ class StoreLoopTest {
   void onlyASmallBatchWaitsForTheLoopsOfTheLastWrite(long bytes, boolean atOnce) {
     LogWriter writer = new LogWriter(store());
     StoreLoop first = loop();
-    writer.mailbox().passOn(append(first, LogWrites.BATCH_HEAP_BYTES));
+    writer.mailbox().passOn(append(first, LogWriteBatch.BATCH_HEAP_BYTES));
     writer.mailbox().passOn(append(loop(), bytes));
     writer.turn();
     assertThat(writer.lingers()).isEqualTo(!atOnce);
@@ -280,7 +280,7 @@ class StoreLoopTest {
     RegionImage incoming =
         new RegionImage(REGION.toBuilder().setId(REGION.getId() + 1).build(), SELF);
 
-    Runnable burial = PeerBurial.prepare(store, removed, PeerBurial.Rows.KEEP);
+    Runnable burial = PeerRemoval.prepare(store, removed, PeerRemoval.Rows.KEEP);
     assertThat(regions.claimRange(incoming, List.of())).isFalse();
 
     burial.run();

@@ -55,7 +55,7 @@ public final class ClusterMutants {
             insteadOfCall("Region$Builder", "setStartKey", CodeBuilder::pop)),
         new Mutant(
             "merge without the entries that the source misses",
-            STORE + "peer.admin.PeerMerge",
+            STORE + "peer.admin.MergeSource",
             "advance",
             insteadOfCall("RaftNode", "commitIndex", code -> code.pop().ldc(Long.MAX_VALUE))),
         new Mutant(
@@ -73,13 +73,13 @@ public final class ClusterMutants {
             doNothing()),
         new Mutant(
             "log written without sync, acknowledged all the same",
-            STORE + "loop.LogWrites",
+            STORE + "loop.LogWriteBatch",
             "write",
             beforeCall("RaftLog", "write", code -> code.pop().iconst_0())),
         new Mutant(
             "log cut before the engine is synced",
-            STORE + "loop.LogCuts",
-            "cut",
+            STORE + "loop.LogPurger",
+            "compact",
             insteadOfCall("KvEngine", "sync", CodeBuilder::pop)),
         new Mutant(
             "log not restarted behind what its leader had applied",

@@ -44,7 +44,7 @@ public final class RaftMutants {
         new Mutant(
             "cut tail vouched for by an older write",
             "io.rutile.raft.log.RaftLogView",
-            "cutFrom",
+            "truncateFrom",
             dropAssignment("lastIndex")),
         new Mutant("lease kept over a transfer", CORE + "LeaderLease", "revoke", doNothing()),
         new Mutant("lease never ends", CORE + "LeaderLease", "validAt", returnBoolean(true)),

@@ -41,7 +41,7 @@ class MutantsApplyTest {
     Mutant stale =
         new Mutant(
             "stale",
-            "io.rutile.store.peer.leadership.LeaderSupport",
+            "io.rutile.store.peer.leadership.LeaseKeeper",
             "onProgress",
             insteadOfCall("RaftNode", "noSuchMethod", code -> code.pop()));
 

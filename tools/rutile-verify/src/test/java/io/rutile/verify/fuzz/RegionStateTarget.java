@@ -13,7 +13,7 @@ import io.rutile.engine.memory.MemoryRaftLog;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.store.loop.PeerStarts;
+import io.rutile.store.loop.PeerLoader;
 import io.rutile.store.peer.api.PeerStart;
 import io.rutile.store.region.InitialStates;
 import io.rutile.store.region.LocalKeys;
@@ -59,7 +59,7 @@ final class RegionStateTarget implements FuzzTarget {
         MemoryRaftLog log = new MemoryRaftLog()) {
       write(engine, log, parts);
       RegionDirectory directory = new RegionDirectory();
-      PeerStarts starts = new PeerStarts(STORE, engine, log, directory);
+      PeerLoader starts = new PeerLoader(STORE, engine, log, directory);
       for (RegionLocalState state : starts.stored()) {
         checkStart(starts.restarted(state, 0), state, directory);
       }

@@ -125,12 +125,12 @@ class TraceTest {
   @Test
   @Tag("night")
   void aMergeThatIsGivenUpWhileItMaySucceedIsRefused() throws ReflectiveOperationException {
-    ClassDesc standing = ClassDesc.of("io.rutile.store.peer.admin.PeerMerge$Standing");
+    ClassDesc standing = ClassDesc.of("io.rutile.store.peer.admin.MergeSource$TargetState");
     Mutant fault =
         new Mutant(
             "target taken for changed",
-            "io.rutile.store.peer.admin.PeerMerge",
-            "standing",
+            "io.rutile.store.peer.admin.MergeSource",
+            "targetState",
             replaceBody(code -> code.getstatic(standing, "CHANGED", standing).areturn()));
     refused("RegionMergeTrace", clusterWith(fault, "merges"));
   }

@@ -15,8 +15,8 @@ import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.Periods;
 import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.leadership.Leadership;
-import io.rutile.store.peer.leadership.LockHandover;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.leadership.LockReplication;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.peer.request.PeerRequests;
 import io.rutile.store.region.RegionImage;
@@ -35,30 +35,30 @@ public final class AdminCommands {
    * How often a region is measured without writes. GC and range deletion shrink it too, and PD
    * merges it only when it learns of that.
    */
-  private static final Duration MEASURE_AGAIN = Duration.ofMinutes(10);
+  private static final Duration REMEASURE_INTERVAL = Duration.ofMinutes(10);
 
   private final Replica replica;
   private final Leadership leadership;
   private final AdminProposer proposer;
-  private final Membership membership;
+  private final ConfChanges confChanges;
   private final BucketKeeper buckets;
   private final Splits splits;
   private final LoadSplitter loadSplitter;
-  private final PeerMerge merge;
+  private final MergeSource merge;
   private final MergeTarget mergeTarget;
   private final LogGc logGc;
   private long awakeTicks;
 
   public AdminCommands(
-      ReadyHandler log, Leadership leadership, PeerRequests requests, RegionLocalState state) {
+      PeerLog log, Leadership leadership, PeerRequests requests, RegionLocalState state) {
     this.replica = log.replica();
     this.leadership = leadership;
     this.proposer = new AdminProposer(replica, leadership, requests);
-    this.membership = new Membership(replica, leadership);
+    this.confChanges = new ConfChanges(replica, leadership);
     this.buckets = new BucketKeeper(replica, leadership);
     this.splits = new Splits(replica, leadership, proposer, buckets);
     this.loadSplitter = new LoadSplitter(replica, leadership, splits);
-    this.merge = new PeerMerge(replica, state, proposer, leadership.reports());
+    this.merge = new MergeSource(replica, state, proposer, leadership.heartbeat());
     this.mergeTarget = new MergeTarget(replica, proposer, leadership, splits);
     this.logGc = new LogGc(replica, proposer, log, leadership.disks());
     this.awakeTicks = RegionSpread.indexOf(replica.regionId(), Integer.MAX_VALUE);
@@ -68,11 +68,11 @@ public final class AdminCommands {
     return proposer;
   }
 
-  public Membership membership() {
-    return membership;
+  public ConfChanges confChanges() {
+    return confChanges;
   }
 
-  public PeerMerge merge() {
+  public MergeSource merge() {
     return merge;
   }
 
@@ -82,16 +82,16 @@ public final class AdminCommands {
 
   public void on(PeerCommand.ForAdmin command) {
     switch (command) {
-      case PeerCommand.Order order -> onOrder(order.order());
-      case PeerCommand.ForceLogCut _ -> logGc.force();
+      case PeerCommand.OperatorStep order -> onOrder(order.order());
+      case PeerCommand.ForceLogGc _ -> logGc.force();
       case PeerCommand.Flashback request -> flashback(request);
       case PeerCommand.Split split -> splits.onSplit(split);
       case PeerCommand.SplitIds ids -> splits.onSplitIds(ids);
       case PeerCommand.SizeChecked checked -> splits.onSizeChecked(checked);
-      case PeerCommand.AskChanging request -> merge.tellChanging(request);
+      case PeerCommand.QueryEpochChange request -> merge.onQueryEpochChange(request);
       case PeerCommand.CommitMerge commit -> mergeTarget.propose(commit);
-      case PeerCommand.Thaw _ -> merge.onAbandoned();
-      case PeerCommand.GiveWay request -> merge.onGiveWay(request);
+      case PeerCommand.Unfreeze _ -> merge.onAbandoned();
+      case PeerCommand.YieldRange request -> merge.onYieldRange(request);
       case PeerCommand.Absorbed _ -> replica.slot().retire();
     }
   }
@@ -101,13 +101,13 @@ public final class AdminCommands {
       return;
     }
     if (order.hasChangePeer()) {
-      membership.onChangePeers(List.of(order.getChangePeer()));
+      confChanges.onChangePeers(List.of(order.getChangePeer()));
     } else if (order.hasChangePeerV2()) {
-      membership.onChangePeers(order.getChangePeerV2().getChangesList());
+      confChanges.onChangePeers(order.getChangePeerV2().getChangesList());
     } else if (order.hasTransferLeader()) {
-      leadership.handover().onTransferLeader(order.getTransferLeader());
+      leadership.transfer().onTransferLeader(order.getTransferLeader());
     } else if (order.hasMerge()) {
-      if (!LockHandover.delays(replica, new PeerCommand.Order(order))) {
+      if (!LockReplication.defers(replica, new PeerCommand.OperatorStep(order))) {
         merge.onOrder(order.getMerge().getTarget());
       }
     } else if (order.hasSplitRegion()) {
@@ -160,19 +160,19 @@ public final class AdminCommands {
    */
   public void onApplied(AdminOutcome outcome, RegionImage before) {
     switch (outcome) {
-      case AdminOutcome.PeersChanged changed -> membership.onApplied(changed, before);
+      case AdminOutcome.PeersChanged changed -> confChanges.onApplied(changed, before);
       case AdminOutcome.Split split -> splits.onApplied(split, before);
       case AdminOutcome.MergePrepared prepared -> merge.onPrepared(prepared);
       case AdminOutcome.MergeRolledBack _ -> merge.onRolledBack();
       case AdminOutcome.Merged merged -> mergeTarget.onApplied(merged);
-      case AdminOutcome.LogCompacted _ -> logGc.onCut();
+      case AdminOutcome.LogCompacted _ -> logGc.onCompacted();
       case AdminOutcome.LeadershipOffered offered -> leadership.onOfferApplied(offered);
       case AdminOutcome.Refused _,
           AdminOutcome.FlashbackChanged _,
           AdminOutcome.HashAsked _,
           AdminOutcome.HashTold _ -> {}
     }
-    replica.adminQueue().onApplied(outcome);
+    replica.adminProposals().onApplied(outcome);
   }
 
   public void tick(Periods periods) {
@@ -180,7 +180,7 @@ public final class AdminCommands {
     buckets.tick();
     if (replica.node().isLeader()
         && ++awakeTicks % replica.ticksOf(replica.store().config().log().gcTick()) == 0) {
-      logGc.cut(false);
+      logGc.compact(false);
     }
   }
 
@@ -192,13 +192,13 @@ public final class AdminCommands {
       buckets.report();
     }
     if (replica.node().isLeader() && periods.due(config.log().gcTick())) {
-      logGc.cutIfLong();
+      logGc.compactIfLong();
     }
   }
 
   private void checkSize(Periods periods) {
-    if (replica.node().isLeader() && periods.due(MEASURE_AGAIN)) {
-      splits.measureAgain();
+    if (replica.node().isLeader() && periods.due(REMEASURE_INTERVAL)) {
+      splits.invalidateSize();
     }
     if (replica.node().isLeader() && periods.due(replica.store().config().split().checkTick())) {
       splits.checkSize();

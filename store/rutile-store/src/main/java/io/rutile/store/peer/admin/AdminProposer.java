@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Proposes admin commands, if nothing that is under way forbids it. Owned by: store loop. Changes
- * of members take another way into the log, see {@link Membership#propose}.
+ * of members take another way into the log, see {@link ConfChanges#propose}.
  *
  * <p>A leader never applies a command ahead of its own log, except a log truncation, which is
  * frequent and only covers durable entries.
@@ -55,7 +55,7 @@ public final class AdminProposer {
       requests.flushWrites();
     }
     try {
-      replica.adminQueue().propose(command, done);
+      replica.adminProposals().propose(command, done);
       if (rule.changesVersion()) {
         leadership.publishView(); // before anybody hears of it
       }
@@ -100,7 +100,8 @@ public final class AdminProposer {
     if (replica.isRecovering()) {
       return RegionErrors.recoveryInProgress(region.getId());
     }
-    if ((rule.changesVersion() || rule.changesConfVer()) && replica.adminQueue().epochChanging()) {
+    if ((rule.changesVersion() || rule.changesConfVer())
+        && replica.adminProposals().isEpochChanging()) {
       return RegionErrors.serverIsBusy("another admin command is pending on the region");
     }
     return replica.state() == PeerState.Merging && type != AdminCmdType.RollbackMerge

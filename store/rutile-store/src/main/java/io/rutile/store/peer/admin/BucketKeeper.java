@@ -35,13 +35,13 @@ final class BucketKeeper {
   }
 
   /** Whether a look at the region is needed because its buckets are not known. */
-  boolean wantsLook() {
+  boolean needsScan() {
     return config().enabled() && replica.handle().buckets() == null;
   }
 
   /** A look at the region has found the bounds between its buckets. */
-  void onLook(List<byte[]> inner) {
-    if (!config().enabled() || !leadership.leading()) {
+  void onScanned(List<byte[]> inner) {
+    if (!config().enabled() || !leadership.isLeading()) {
       return;
     }
     RegionHandle handle = replica.handle();
@@ -63,7 +63,7 @@ final class BucketKeeper {
   void tick() {
     dropOutdated();
     if (config().enabled()
-        && replica.host().turnNanos() - reportedNanos >= config().reportInterval().toNanos()) {
+        && replica.host().iterationNanos() - reportedNanos >= config().reportInterval().toNanos()) {
       report();
     }
   }
@@ -71,7 +71,7 @@ final class BucketKeeper {
   void dropOutdated() {
     RegionBuckets known = replica.handle().buckets();
     if (known != null
-        && (!leadership.leading() || known.epochVersion() != replica.image().version())) {
+        && (!leadership.isLeading() || known.epochVersion() != replica.image().version())) {
       replica.handle().publishBuckets(null);
     }
   }
@@ -79,10 +79,10 @@ final class BucketKeeper {
   /** Tells the placement driver, if there is something to tell. */
   void report() {
     RegionBuckets known = replica.handle().buckets();
-    if (known == null || !leadership.leading()) {
+    if (known == null || !leadership.isLeading()) {
       return;
     }
-    long now = replica.host().turnNanos();
+    long now = replica.host().iterationNanos();
     long period = reportedNanos == 0 ? 0 : TimeUnit.NANOSECONDS.toMillis(now - reportedNanos);
     reportedNanos = now;
     replica

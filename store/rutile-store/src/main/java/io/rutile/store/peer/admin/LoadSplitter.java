@@ -20,7 +20,7 @@ import java.util.List;
  * that halves the sampled reads, if there is one. Then PD may move one of the parts.
  */
 public final class LoadSplitter {
-  private static final long LOOK_NANOS = 1_000_000_000L;
+  private static final long INTERVAL_NANOS = 1_000_000_000L;
   private static final long SAMPLES_PER_SECOND = 20;
 
   private final Replica replica;
@@ -37,7 +37,7 @@ public final class LoadSplitter {
     this.splits = splits;
     this.replica = replica;
     this.load = replica.handle().load();
-    this.seenNanos = replica.host().turnNanos();
+    this.seenNanos = replica.host().iterationNanos();
   }
 
   private RaftstoreConfig.LoadSplit config() {
@@ -50,13 +50,13 @@ public final class LoadSplitter {
   }
 
   public void tick() {
-    long now = replica.host().turnNanos();
+    long now = replica.host().iterationNanos();
     long elapsed = now - seenNanos;
     if (config().qpsThreshold() == 0) {
-      rest();
+      reset();
       return;
     }
-    if (elapsed < LOOK_NANOS) {
+    if (elapsed < INTERVAL_NANOS) {
       return;
     }
     if (rounds == 0 && load.reads() == seen.reads()) {
@@ -67,16 +67,16 @@ public final class LoadSplitter {
     RegionLoad.Totals fresh = totals.since(seen);
     seen = totals;
     seenNanos = now;
-    double seconds = elapsed / (double) LOOK_NANOS;
-    if (leadership.leading() && fresh.reads() > 0) {
+    double seconds = elapsed / (double) INTERVAL_NANOS;
+    if (leadership.isLeading() && fresh.reads() > 0) {
       replica.store().metrics().regionLoad(fresh.reads() / seconds, fresh.readBytes() / seconds);
     }
     boolean overloaded =
-        leadership.leading()
+        leadership.isLeading()
             && (fresh.reads() >= config().qpsThreshold() * seconds
                 || fresh.readBytes() >= config().byteThreshold() * seconds);
     if (!overloaded) {
-      rest();
+      reset();
       return;
     }
     LoopMetrics metrics = replica.store().metrics().loops();
@@ -87,7 +87,7 @@ public final class LoadSplitter {
     load.sampleEvery((long) (fresh.reads() / seconds / SAMPLES_PER_SECOND));
     if (++rounds >= config().detectTimes()) {
       byte[] key = SplitKeyChoice.choose(samples, config());
-      rest();
+      reset();
       metrics.overloaded(key == null ? LoopMetrics.LoadEvent.NO_KEY : LoopMetrics.LoadEvent.SPLITS);
       if (key != null) {
         byte[] at = SplitScan.userKey(key);
@@ -96,7 +96,7 @@ public final class LoadSplitter {
     }
   }
 
-  private void rest() {
+  private void reset() {
     rounds = 0;
     samples.clear();
     load.stopSampling();

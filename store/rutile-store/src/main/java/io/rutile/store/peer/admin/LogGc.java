@@ -6,7 +6,7 @@ import io.rutile.proto.raftcmdpb.CompactLogRequest;
 import io.rutile.raft.core.PeerProgress;
 import io.rutile.raft.core.RaftStatus;
 import io.rutile.store.peer.leadership.PeerDisks;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.util.Set;
@@ -27,12 +27,12 @@ final class LogGc {
 
   private final Replica replica;
   private final AdminProposer proposer;
-  private final ReadyHandler log;
+  private final PeerLog log;
   private final PeerDisks disks;
   private int skippedTicks;
-  private long bytesAtCut;
+  private long bytesAtCompaction;
 
-  LogGc(Replica replica, AdminProposer proposer, ReadyHandler log, PeerDisks disks) {
+  LogGc(Replica replica, AdminProposer proposer, PeerLog log, PeerDisks disks) {
     this.replica = replica;
     this.proposer = proposer;
     this.log = log;
@@ -42,22 +42,22 @@ final class LogGc {
   /** The store's log wants room: entries that a follower lacks go too. */
   void force() {
     if (replica.node().isLeader()) {
-      cut(true);
+      compact(true);
     }
   }
 
   /** For a hibernated leader, which the truncation wakes. */
-  void cutIfLong() {
+  void compactIfLong() {
     long entries = replica.appliedIndex() - replica.storage().firstIndex();
     RaftstoreConfig.Log config = replica.store().config().log();
     // A truncation leaves one entry, and adds its own.
     if (entries >= Math.max(2, Math.min(config.gcThreshold(), config.gcCountLimit()))
-        || log.appendedBytes() - bytesAtCut > HIBERNATED_BYTES_MAX) {
-      cut(false);
+        || log.appendedBytes() - bytesAtCompaction > HIBERNATED_BYTES_MAX) {
+      compact(false);
     }
   }
 
-  void cut(boolean force) {
+  void compact(boolean force) {
     RaftStatus status = replica.node().status();
     long slowest = replica.appliedIndex();
     for (var progress : status.progress()) {
@@ -65,15 +65,15 @@ final class LogGc {
     }
     replica.store().metrics().logLag(Math.max(0, replica.node().lastIndex() - slowest));
     replica.storage().evictCacheBelow(slowest + 1);
-    long cut =
-        cutIndex(
+    long bound =
+        compactIndex(
             replica.store().config().log(),
             status,
             replica.storage().firstIndex(),
             Math.min(replica.appliedIndex(), status.persisted()),
             log.appendedBytes(),
             force);
-    if (cut == 0 || replica.adminQueue().epochChanging()) {
+    if (bound == 0 || replica.adminProposals().isEpochChanging()) {
       return;
     }
     proposer.propose(
@@ -81,14 +81,14 @@ final class LogGc {
             .setCmdType(AdminCmdType.CompactLog)
             .setCompactLog(
                 CompactLogRequest.newBuilder()
-                    .setCompactIndex(cut)
-                    .setCompactTerm(replica.storage().term(cut)))
+                    .setCompactIndex(bound)
+                    .setCompactTerm(replica.storage().term(bound)))
             .build(),
         null);
   }
 
-  void onCut() {
-    bytesAtCut = log.appendedBytes();
+  void onCompacted() {
+    bytesAtCompaction = log.appendedBytes();
   }
 
   /**
@@ -97,7 +97,7 @@ final class LogGc {
    * @param appendedBytes that ever went to the log
    * @param force the store wants its disk back
    */
-  private long cutIndex(
+  private long compactIndex(
       RaftstoreConfig.Log config,
       RaftStatus status,
       long firstIndex,
@@ -111,13 +111,13 @@ final class LogGc {
         replicated = Math.min(replicated, Math.max(progress.match(), progress.pendingSnapshot()));
       }
     }
-    long cut;
+    long bound;
     if (force && replicated > firstIndex) {
-      cut = replicated;
+      bound = replicated;
     } else if (force
         || appliedIndex > firstIndex && appliedIndex - firstIndex >= config.gcCountLimit()
-        || appendedBytes - bytesAtCut >= config.gcSizeLimitBytes()) {
-      cut = Math.max(firstIndex + (appliedIndex - firstIndex) / 2, replicated);
+        || appendedBytes - bytesAtCompaction >= config.gcSizeLimitBytes()) {
+      bound = Math.max(firstIndex + (appliedIndex - firstIndex) / 2, replicated);
     } else if (replicated < firstIndex
         || replicated - firstIndex < Math.max(2, config.gcThreshold())) {
       skippedTicks++;
@@ -128,12 +128,12 @@ final class LogGc {
         replica.store().metrics().loops().cutSkipped();
         return 0;
       }
-      cut = replicated;
+      bound = replicated;
     } else {
-      cut = replicated;
+      bound = replicated;
     }
     skippedTicks = 0;
-    long kept = cut - 1;
+    long kept = bound - 1;
     return kept < firstIndex ? 0 : kept;
   }
 

@@ -47,7 +47,7 @@ final class MergeChecks {
     if (!node.isLeader() || replica.appliedTerm() != node.term()) {
       return "the leader has not applied an entry of its current term yet";
     }
-    if (replica.state() != PeerState.Normal || replica.adminQueue().epochChanging()) {
+    if (replica.state() != PeerState.Normal || replica.adminProposals().isEpochChanging()) {
       return "another admin command is pending";
     }
     if (node.replication().hasPendingConf()

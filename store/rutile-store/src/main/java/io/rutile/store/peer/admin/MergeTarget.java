@@ -5,14 +5,14 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.leadership.Leadership;
-import io.rutile.store.peer.leadership.LockHandover;
+import io.rutile.store.peer.leadership.LockReplication;
 import io.rutile.store.peer.log.Replica;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A merge as the region sees it that takes in its neighbour; {@link PeerMerge} tells how merges go.
- * Owned by: store loop.
+ * A merge as the region sees it that takes in its neighbour; {@link MergeSource} tells how merges
+ * go. Owned by: store loop.
  */
 final class MergeTarget {
   private static final Logger LOG = LoggerFactory.getLogger(MergeTarget.class);
@@ -36,7 +36,7 @@ final class MergeTarget {
         && replica.store().directory().handle(sourceId) != null // a recovery may have stopped it
         && replica.appliedTerm() == replica.node().term()
         && request.epoch().equals(replica.image().epoch())
-        && !LockHandover.delays(replica, request)) {
+        && !LockReplication.defers(replica, request)) {
       RegionErrorException error = proposer.propose(request.command(), null);
       if (error != null) {
         LOG.atInfo()
@@ -52,9 +52,9 @@ final class MergeTarget {
     FlightEvents.merge(replica.regionId(), merged.source().getId());
     long sourceId = merged.source().getId();
 
-    splits.measureAgain();
+    splits.invalidateSize();
     leadership.resyncMaxTs();
-    leadership.reports().report();
+    leadership.heartbeat().report();
     replica.host().post(sourceId, new PeerCommand.Absorbed(sourceId));
   }
 }

@@ -25,17 +25,17 @@ public final class RegionLookup {
   /** Asks everybody who may know what became of the region. */
   public static void askAll(Replica replica) {
     askMembers(replica);
-    askDriver(replica);
+    askPd(replica);
   }
 
   /** Asks the others whether this peer is still a member, and its region still alive. */
   public static void askMembers(Replica replica) {
     ExtraMessage question =
         ExtraMessage.newBuilder().setType(ExtraMessageType.MsgCheckStalePeer).build();
-    replica.links().others().forEach(other -> replica.links().sendExtra(other, question));
+    replica.messenger().others().forEach(other -> replica.messenger().sendExtra(other, question));
   }
 
-  public static void askDriver(Replica replica) {
+  public static void askPd(Replica replica) {
     if (!replica.image().initialized()) {
       return; // it has no data, and nothing but its leader can tell whether it is wanted
     }
@@ -49,7 +49,7 @@ public final class RegionLookup {
                 found.isPresent()
                     ? CompletableFuture.completedStage(List.of(found.get()))
                     : owners(pd, image, image.start(), new ArrayList<>())),
-        found -> host.post(regionId, new PeerCommand.Located(regionId, found)));
+        found -> host.post(regionId, new PeerCommand.RegionLookedUp(regionId, found)));
   }
 
   /** Who has the keys of a region from {@code key} on; nobody when some have no region. */

@@ -28,7 +28,7 @@ import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.leadership.Leadership;
-import io.rutile.store.peer.leadership.LockHandover;
+import io.rutile.store.peer.leadership.LockReplication;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.LocalRecords;
 import io.rutile.store.region.RegionImage;
@@ -76,7 +76,7 @@ public final class Splits {
   }
 
   /** The size that was found may not be the region's any more. */
-  void measureAgain() {
+  void invalidateSize() {
     measured = false;
   }
 
@@ -85,7 +85,7 @@ public final class Splits {
     if (!checkRunning
         && !replica.store().standstill().holds()
         && (!measured
-            || buckets.wantsLook()
+            || buckets.needsScan()
             || replica.handle().load().writtenBytes() - writtenAtCheck
                 >= config().checkDiffBytes())) {
       scan(false);
@@ -141,12 +141,12 @@ public final class Splits {
       return;
     }
     if (!checked.epoch().equals(replica.image().epoch())) {
-      measureAgain();
+      invalidateSize();
       return;
     }
-    leadership.reports().reporter().onMeasured(found.bytes(), found.keys());
+    leadership.heartbeat().reporter().onMeasured(found.bytes(), found.keys());
     if (found.splitKeys().isEmpty()) {
-      buckets.onLook(found.bucketKeys());
+      buckets.onScanned(found.bucketKeys());
     } else {
       askForIds(checked.epoch(), found.splitKeys(), SplitReason.SIZE, new CompletableFuture<>());
     }
@@ -155,7 +155,7 @@ public final class Splits {
   /** Splits at keys that lie inside the region, if they do, for a reason of the store's own. */
   void splitAt(List<byte[]> keys, SplitReason reason) {
     try {
-      SplitPlan.checkKeys(replica.image(), partsOf(keys, List.of()));
+      SplitPlan.checkKeys(replica.image(), splitRequests(keys, List.of()));
     } catch (RegionErrorException outside) {
       return; // what was read may have been read before the region's range changed
     }
@@ -164,7 +164,7 @@ public final class Splits {
 
   void onSplit(PeerCommand.Split request) {
     RegionImage image = replica.image();
-    List<byte[]> keys = betweenRows(request.keys());
+    List<byte[]> keys = truncateToRows(request.keys());
     RegionErrorException error = null;
     if (!replica.node().isLeader()) {
       error = RequestChecks.notLeader(image, replica.node().leaderId());
@@ -172,7 +172,7 @@ public final class Splits {
       error = RequestChecks.epochNotMatch(replica.store(), request.epoch().getVersion(), image);
     } else {
       try {
-        SplitPlan.checkKeys(image, partsOf(keys, List.of()));
+        SplitPlan.checkKeys(image, splitRequests(keys, List.of()));
       } catch (RegionErrorException e) {
         error = e;
       }
@@ -193,16 +193,16 @@ public final class Splits {
   }
 
   /** In order. The versions of a row stay together: what follows an encoded key does not count. */
-  private static List<byte[]> betweenRows(List<byte[]> keys) {
-    TreeSet<byte[]> places = new TreeSet<>(Bytes.ORDER);
+  private static List<byte[]> truncateToRows(List<byte[]> keys) {
+    TreeSet<byte[]> splitKeys = new TreeSet<>(Bytes.ORDER);
     for (byte[] key : keys) {
       try {
-        places.add(Arrays.copyOf(key, MemComparable.encodedEnd(key, 0, key.length)));
+        splitKeys.add(Arrays.copyOf(key, MemComparable.encodedEnd(key, 0, key.length)));
       } catch (CorruptionException e) {
-        places.add(key); // a raw one
+        splitKeys.add(key); // a raw one
       }
     }
-    return List.copyOf(places);
+    return List.copyOf(splitKeys);
   }
 
   private void askForIds(
@@ -237,7 +237,7 @@ public final class Splits {
       done.completeExceptionally(collision);
       return;
     }
-    if (LockHandover.delays(replica, command)) {
+    if (LockReplication.defers(replica, command)) {
       return;
     }
     AdminRequest split =
@@ -245,7 +245,7 @@ public final class Splits {
             .setCmdType(AdminCmdType.BatchSplit)
             .setSplits(
                 BatchSplitRequest.newBuilder()
-                    .addAllRequests(partsOf(command.keys(), command.ids()))
+                    .addAllRequests(splitRequests(command.keys(), command.ids()))
                     .setRightDerive(config().rightDerive()))
             .build();
     proposer.propose(
@@ -277,44 +277,45 @@ public final class Splits {
     return null;
   }
 
-  private static List<SplitRequest> partsOf(List<byte[]> keys, List<SplitID> ids) {
-    List<SplitRequest> parts = new ArrayList<>();
+  private static List<SplitRequest> splitRequests(List<byte[]> keys, List<SplitID> ids) {
+    List<SplitRequest> requests = new ArrayList<>();
     for (int i = 0; i < keys.size(); i++) {
-      SplitRequest.Builder part =
+      SplitRequest.Builder request =
           SplitRequest.newBuilder().setSplitKey(UnsafeByteOperations.unsafeWrap(keys.get(i)));
       if (i < ids.size()) {
-        part.setNewRegionId(ids.get(i).getNewRegionId())
+        request
+            .setNewRegionId(ids.get(i).getNewRegionId())
             .addAllNewPeerIds(ids.get(i).getNewPeerIdsList());
       }
-      parts.add(part.build());
+      requests.add(request.build());
     }
-    return parts;
+    return requests;
   }
 
   /** A split is applied: the parts other than this region begin to live. */
   void onApplied(AdminOutcome.Split split, RegionImage previous) {
-    int parts = split.plan().regions().size();
-    FlightEvents.split(replica.regionId(), parts);
+    int count = split.plan().regions().size();
+    FlightEvents.split(replica.regionId(), count);
     LOG.atInfo()
         .addKeyValue("region_id", replica.regionId())
-        .addKeyValue("regions", parts)
+        .addKeyValue("regions", count)
         .log("region split");
 
-    leadership.reports().reporter().onSplit(parts);
-    boolean leads = leadership.leading();
+    leadership.heartbeat().reporter().onSplit(count);
+    boolean leads = leadership.isLeading();
     if (!split.created().isEmpty()) {
-      found(replica.store(), replica.host(), split.created(), leads);
+      createPeers(replica.store(), replica.host(), split.created(), leads);
     }
     if (leads) {
       replica
           .node()
           .ping(); // the parts elect leaders only where the split is known to be committed
-      for (Region part : split.plan().regions()) {
-        if (part.getId() != replica.regionId()) {
-          leadership.reports().reporter().reportPart(part, replica.image().self().getStoreId());
+      for (Region region : split.plan().regions()) {
+        if (region.getId() != replica.regionId()) {
+          leadership.heartbeat().reporter().reportPart(region, replica.image().self().getStoreId());
         }
       }
-      leadership.reports().report();
+      leadership.heartbeat().report();
       replica.store().pd().reportBatchSplit(split.plan().regions());
     }
     if (previous.version() >= split.image().version()) {
@@ -326,13 +327,14 @@ public final class Splits {
    * The parts begin to live once the split is on disk: what they promise to others from then on
    * must not outlive the split that founded them.
    */
-  private static void found(StoreContext store, PeerHost host, List<Region> parts, boolean leads) {
+  private static void createPeers(
+      StoreContext store, PeerHost host, List<Region> regions, boolean leads) {
     store
         .workers()
         .background(() -> {
           store.engine().sync();
-          for (Region part : parts) {
-            host.post(part.getId(), new StoreCommand.Found(part, leads));
+          for (Region region : regions) {
+            host.post(region.getId(), new StoreCommand.CreatePeer(region, leads));
           }
         });
   }
@@ -342,10 +344,10 @@ public final class Splits {
    * their own, which may need their votes. If it applied a merge, the source's peer has to go, and
    * the source's data will be deleted with the target's.
    */
-  public static void foundOrphans(StoreContext store, PeerHost host, ApplyResult result) {
+  public static void onOrphanedResult(StoreContext store, PeerHost host, ApplyResult result) {
     for (AdminOutcome outcome : result.outcomes()) {
       if (outcome instanceof AdminOutcome.Split split && !split.created().isEmpty()) {
-        found(store, host, split.created(), false);
+        createPeers(store, host, split.created(), false);
       } else if (outcome instanceof AdminOutcome.Merged merged) {
         long sourceId = merged.source().getId();
         store.directory().beginDeparture(merged.image());

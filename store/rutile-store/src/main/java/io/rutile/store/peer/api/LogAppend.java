@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Once it is durable the loop sends the promises. Its peer learns of it when it is looked at for
  * another reason, since for most there is nothing to be done about it; where there is, the peer
- * {@link #awaitedByOwner awaits} it.
+ * {@link #isAwaited awaits} it.
  */
 public final class LogAppend {
   private final long regionId;
@@ -25,7 +25,7 @@ public final class LogAppend {
   private final long bytes;
   private long readyNumber;
   private long restartAt;
-  private List<RaftMessage> promises;
+  private List<RaftMessage> persistedMessages;
   private boolean awaited;
   private boolean durable;
   private long writeStartNanos;
@@ -43,14 +43,14 @@ public final class LogAppend {
       List<Entry> entries,
       @Nullable RaftLocalState state,
       @Nullable Snapshot snapshot,
-      List<RaftMessage> promises) {
+      List<RaftMessage> persistedMessages) {
     this.regionId = regionId;
     this.fromLeader = fromLeader;
     this.readyNumber = readyNumber;
     this.entries = entries;
     this.state = state;
     this.snapshot = snapshot;
-    this.promises = promises;
+    this.persistedMessages = persistedMessages;
     long size = 0;
     for (Entry entry : entries) {
       size += entry.getSerializedSize();
@@ -126,12 +126,12 @@ public final class LogAppend {
   }
 
   /** A later Ready has nothing to write: it is durable together with this one. */
-  public void join(long laterNumber, List<RaftMessage> laterPromises) {
+  public void join(long laterNumber, List<RaftMessage> laterMessages) {
     readyNumber = laterNumber;
-    if (!laterPromises.isEmpty()) {
-      List<RaftMessage> all = new ArrayList<>(promises);
-      all.addAll(laterPromises);
-      promises = all;
+    if (!laterMessages.isEmpty()) {
+      List<RaftMessage> all = new ArrayList<>(persistedMessages);
+      all.addAll(laterMessages);
+      persistedMessages = all;
     }
   }
 
@@ -140,21 +140,21 @@ public final class LogAppend {
     awaited = true;
   }
 
-  public boolean awaitedByOwner() {
+  public boolean isAwaited() {
     return awaited;
   }
 
   /** The peer is gone: nobody keeps its promises. */
   public void abandon() {
-    promises = List.of();
+    persistedMessages = List.of();
     awaited = false;
   }
 
   /** It is on disk, with all before it; the promises may leave. */
   public List<RaftMessage> onDurable() {
     durable = true;
-    List<RaftMessage> kept = promises;
-    promises = List.of();
+    List<RaftMessage> kept = persistedMessages;
+    persistedMessages = List.of();
     return kept;
   }
 

@@ -59,7 +59,7 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /** An order of the placement driver. May be lost: it orders again. */
-  record Order(RegionHeartbeatResponse order) implements ForAdmin {
+  record OperatorStep(RegionHeartbeatResponse order) implements ForAdmin {
     @Override
     public long regionId() {
       return order.getRegionId();
@@ -116,7 +116,7 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /** Somebody asks the leader whether the region's range or members are about to change. */
-  record AskChanging(long regionId, CompletableFuture<Boolean> done) implements ForAdmin {
+  record QueryEpochChange(long regionId, CompletableFuture<Boolean> done) implements ForAdmin {
     @Override
     public void refuse(RegionErrorException reason) {
       done.completeExceptionally(reason);
@@ -170,7 +170,7 @@ public sealed interface PeerCommand extends StoreCommand {
   record RequestLeadership(long regionId) implements ForLeadership {}
 
   /** The region that was to take this one in is not there any more. Never lost. */
-  record Thaw(long regionId) implements ForAdmin {}
+  record Unfreeze(long regionId) implements ForAdmin {}
 
   /**
    * A snapshot of {@code over} has keys of this region. Never lost.
@@ -178,7 +178,7 @@ public sealed interface PeerCommand extends StoreCommand {
    * @param answer hears the region's state once its peer is gone from memory and nothing of it is
    *     under way, or null when the region stays
    */
-  record GiveWay(long regionId, Region over, Consumer<@Nullable RegionLocalState> answer)
+  record YieldRange(long regionId, Region over, Consumer<@Nullable RegionLocalState> answer)
       implements ForAdmin {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -190,13 +190,13 @@ public sealed interface PeerCommand extends StoreCommand {
    * The placement driver's answer to where the region is now, or, if it is not any more, which
    * regions have its keys; none when some have no region. May be lost.
    */
-  record Located(long regionId, List<Region> regions) implements ForRepair {}
+  record RegionLookedUp(long regionId, List<Region> regions) implements ForRepair {}
 
   /**
    * The region's oldest entries keep the store's log from freeing files. May be lost: it is said
    * again.
    */
-  record ForceLogCut(long regionId) implements ForAdmin {}
+  record ForceLogGc(long regionId) implements ForAdmin {}
 
   /** The peer's range keeps a newer region from voting here. May be lost: the vote comes again. */
   record BlocksVote(long regionId) implements ForRepair {}
@@ -220,7 +220,7 @@ public sealed interface PeerCommand extends StoreCommand {
    *
    * @param mixed whether there are stores of others than Rutile
    */
-  record AskHashes(long regionId, boolean mixed, CompletableFuture<Void> done)
+  record ComputeHash(long regionId, boolean mixed, CompletableFuture<Void> done)
       implements ForRepair {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -260,7 +260,7 @@ public sealed interface PeerCommand extends StoreCommand {
   record DataMissing(long regionId) implements ForRepair {}
 
   /** The peer here has no part in what the region becomes: it goes, and leaves a remnant. */
-  record Bury(long regionId, Runnable done) implements ForRepair {
+  record Tombstone(long regionId, Runnable done) implements ForRepair {
     @Override
     public void refuse(RegionErrorException reason) {
       done.run();
@@ -270,12 +270,12 @@ public sealed interface PeerCommand extends StoreCommand {
   /**
    * The store stops: somebody else is to lead the region.
    *
-   * @param nobody runs when there is nobody who could
+   * @param noSuccessor runs when there is nobody who could
    */
-  record HandOver(long regionId, Runnable nobody) implements ForLeadership {
+  record DrainLeader(long regionId, Runnable noSuccessor) implements ForLeadership {
     @Override
     public void refuse(RegionErrorException reason) {
-      nobody.run();
+      noSuccessor.run();
     }
   }
 

@@ -11,7 +11,7 @@ import java.util.function.Consumer;
  */
 public interface PeerHost {
   /** The time at which this turn began. */
-  long turnNanos();
+  long iterationNanos();
 
   void send(RaftMessage message);
 

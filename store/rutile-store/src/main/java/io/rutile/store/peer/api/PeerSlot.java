@@ -69,5 +69,5 @@ public abstract class PeerSlot {
    * Unloads a peer whose range overlaps another region's snapshot. Its data and log stay, and it no
    * longer touches them once {@code done} runs.
    */
-  public abstract void giveWay(Runnable done);
+  public abstract void yieldRange(Runnable done);
 }

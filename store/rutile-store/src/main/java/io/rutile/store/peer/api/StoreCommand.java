@@ -17,14 +17,14 @@ public sealed interface StoreCommand
         StoreCommand.Messages,
         StoreCommand.Persisted,
         StoreCommand.Applied,
-        StoreCommand.Found,
+        StoreCommand.CreatePeer,
         StoreCommand.CatchUp,
-        StoreCommand.GaveWay,
-        StoreCommand.Revive,
+        StoreCommand.RangeYielded,
+        StoreCommand.ReloadPeer,
         StoreCommand.Removed,
         StoreCommand.ReportPeers,
-        StoreCommand.FoundRecovered,
-        StoreCommand.LeaveAll,
+        StoreCommand.CreateRegion,
+        StoreCommand.DrainLeaders,
         StoreCommand.ForAllPeers {
 
   /** The size of the Raft entries that the command keeps in memory while it is queued. */
@@ -70,13 +70,13 @@ public sealed interface StoreCommand
    *
    * @param campaign whether the parent led, so that this peer should lead too
    */
-  record Found(Region region, boolean campaign) implements StoreCommand {}
+  record CreatePeer(Region region, boolean campaign) implements StoreCommand {}
 
   /** The placement driver wants sleeping regions awake. May be lost: it says so again. */
   record Awaken() implements ForAllPeers {}
 
   /** The placement driver is another one, or was restarted: it needs the regions' reports. */
-  record ReportAgain() implements ForAllPeers {}
+  record ResendHeartbeats() implements ForAllPeers {}
 
   /**
    * The store's replication state is another one: all peers have to follow it. Never lost.
@@ -105,7 +105,7 @@ public sealed interface StoreCommand
    *
    * @param state of the region that is gone from memory, null when it stays
    */
-  record GaveWay(long regionId, long sourceId, @Nullable RegionLocalState state)
+  record RangeYielded(long regionId, long sourceId, @Nullable RegionLocalState state)
       implements StoreCommand {}
 
   /**
@@ -114,7 +114,7 @@ public sealed interface StoreCommand
    * @param mergedInto what it knew itself to be merged into, or else regions that give way by turns
    *     would wait for each other for ever
    */
-  record Revive(long regionId, Region mergedInto) implements StoreCommand {}
+  record ReloadPeer(long regionId, Region mergedInto) implements StoreCommand {}
 
   /** A removed peer's data and log are gone, so that the region may come back. Never lost. */
   record Removed(long regionId) implements StoreCommand {}
@@ -133,17 +133,17 @@ public sealed interface StoreCommand
    *
    * @param done runs when it is there, or when it cannot be
    */
-  record FoundRecovered(Region region, Runnable done) implements StoreCommand {}
+  record CreateRegion(Region region, Runnable done) implements StoreCommand {}
 
   /**
    * The store stops: other stores are to lead its regions.
    *
    * @param done runs when they do, or nobody can
    */
-  record LeaveAll(Runnable done) implements StoreCommand {}
+  record DrainLeaders(Runnable done) implements StoreCommand {}
 
   /** Probes the loop. If the store is not fit to lead, its peers act on that. Never lost. */
-  record Sweep(Consumer<Backlog> done) implements ForAllPeers {}
+  record HealthCheck(Consumer<Backlog> done) implements ForAllPeers {}
 
   /**
    * How far the followers of a returning store have come.

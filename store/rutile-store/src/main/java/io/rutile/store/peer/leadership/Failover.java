@@ -7,7 +7,7 @@ import io.rutile.proto.raftserverpb.RaftMessage;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.liveness.LivenessView.State;
-import io.rutile.store.peer.log.PeerLinks;
+import io.rutile.store.peer.log.PeerMessenger;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
@@ -36,7 +36,7 @@ public final class Failover {
 
   private final Replica replica;
   private final RaftNode node;
-  private final LeaderSupport lease;
+  private final LeaseKeeper lease;
   private LeaderStamp stamp = new LeaderStamp();
 
   /** Until then a leader may rely on what this peer acknowledged before it was restarted. */
@@ -50,7 +50,7 @@ public final class Failover {
   /** An election is in flight until then, and another campaign would only disturb it. */
   private long waitUntilNanos;
 
-  Failover(Replica replica, LeaderSupport lease, boolean mayOweLease) {
+  Failover(Replica replica, LeaseKeeper lease, boolean mayOweLease) {
     this.lease = lease;
     this.replica = replica;
     this.node = replica.node();
@@ -104,7 +104,7 @@ public final class Failover {
       return;
     }
     node.step(message);
-    if (PeerLinks.isFromLeader(type) && message.getTerm() == node.term()) {
+    if (PeerMessenger.isFromLeader(type) && message.getTerm() == node.term()) {
       stamp.onLeaderMessage(envelope);
     }
   }
@@ -113,7 +113,7 @@ public final class Failover {
     boolean free = releaseVote();
     node.step(request);
     if (!node.elections().outranks(request)) {
-      waitFor(turnNanos());
+      waitFor(staggerNanos());
     } else if (free && !isWaiting()) {
       campaign();
     }
@@ -130,7 +130,7 @@ public final class Failover {
   }
 
   /** A client has asked this peer for something that only a leader can do. */
-  void onTakenForLeader() {
+  void onMisdirectedRequest() {
     if (scheduled && !isWaiting() && rank() >= 0) {
       releaseVote();
       campaign();
@@ -141,7 +141,7 @@ public final class Failover {
    * Whether store liveness notices the failures that matter to this peer, even if it hibernates.
    */
   boolean isWatched() {
-    return lease.leading() ? lease.isCovered() : stamp.isWatched(view());
+    return lease.isLeading() ? lease.isCovered() : stamp.isWatched(view());
   }
 
   /** Whether the leader may be gone, as opposed to cut off from this store alone. */
@@ -173,7 +173,7 @@ public final class Failover {
    */
   public long schedule(boolean hasWritesInFlight) {
     node.elections().holdCampaigns(view().isStandingDown());
-    if (lease.leading()) {
+    if (lease.isLeading()) {
       lease.refresh();
       if (!node.isQuiesced()) {
         replica.markDirty();
@@ -188,7 +188,7 @@ public final class Failover {
     // With no failed leader to blame, an election may be in flight: it goes first.
     int turns = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
     // Among regions whose turn has come, the busy ones go first.
-    return now() + turns * turnNanos() - (node.isQuiesced() ? 0 : 1);
+    return now() + turns * staggerNanos() - (node.isQuiesced() ? 0 : 1);
   }
 
   /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */
@@ -237,7 +237,7 @@ public final class Failover {
   }
 
   private void campaign() {
-    waitFor(turnNanos() << Math.min(campaigns++, CAMPAIGNS_MAX));
+    waitFor(staggerNanos() << Math.min(campaigns++, CAMPAIGNS_MAX));
     node.campaign();
     replica.markDirty();
   }
@@ -294,12 +294,12 @@ public final class Failover {
   }
 
   /** The time that one voter gets to win before the next one tries. */
-  private long turnNanos() {
+  private long staggerNanos() {
     return replica.store().liveness().timeout().toNanos() / 2;
   }
 
   private long now() {
-    return replica.host().turnNanos();
+    return replica.host().iterationNanos();
   }
 
   private LivenessView view() {

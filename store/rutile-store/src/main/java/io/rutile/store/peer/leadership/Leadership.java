@@ -7,7 +7,7 @@ import io.rutile.raft.core.RaftNode;
 import io.rutile.region.observe.RegionObserver;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.api.PeerCommand;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionImage;
@@ -27,14 +27,14 @@ public final class Leadership {
 
   private final Replica replica;
   private final RaftNode node;
-  private final LeaderSupport lease;
-  private final RegionReports reports;
-  private final GroupCommit groupCommit;
+  private final LeaseKeeper lease;
+  private final RegionHeartbeat heartbeat;
+  private final DrCommitMode drMode;
   private final PeerDisks disks;
-  private final LeaderHandover handover;
-  private final LeaderOffers offers;
+  private final LeaderTransfer transfer;
+  private final TransferTarget offers;
   private final Failover failover;
-  private final LifeCheck lifeCheck;
+  private final HibernationWatchdog watchdog;
 
   /** Cleared by the thread on which a timestamp request fails, so that the next tick retries. */
   private final AtomicBoolean maxTsRequested = new AtomicBoolean();
@@ -46,64 +46,64 @@ public final class Leadership {
   private long publishedLeader;
   private boolean publishedRangeChanging;
 
-  public Leadership(ReadyHandler log, boolean mayOweLease) {
+  public Leadership(PeerLog log, boolean mayOweLease) {
     this.replica = log.replica();
     this.node = replica.node();
-    this.lease = new LeaderSupport(replica);
-    this.reports = new RegionReports(replica, lease);
-    this.groupCommit = new GroupCommit(replica, reports);
+    this.lease = new LeaseKeeper(replica);
+    this.heartbeat = new RegionHeartbeat(replica, lease);
+    this.drMode = new DrCommitMode(replica, heartbeat);
     this.disks = new PeerDisks(replica);
-    this.handover = new LeaderHandover(replica, disks);
-    this.offers = new LeaderOffers(replica, log);
+    this.transfer = new LeaderTransfer(replica, disks);
+    this.offers = new TransferTarget(replica, log);
     this.failover = new Failover(replica, lease, mayOweLease);
-    this.lifeCheck = new LifeCheck(replica, failover);
+    this.watchdog = new HibernationWatchdog(replica, failover);
   }
 
-  public LeaderSupport lease() {
+  public LeaseKeeper lease() {
     return lease;
   }
 
-  public RegionReports reports() {
-    return reports;
+  public RegionHeartbeat heartbeat() {
+    return heartbeat;
   }
 
-  public GroupCommit groupCommit() {
-    return groupCommit;
+  public DrCommitMode drMode() {
+    return drMode;
   }
 
   public PeerDisks disks() {
     return disks;
   }
 
-  public LeaderHandover handover() {
-    return handover;
+  public LeaderTransfer transfer() {
+    return transfer;
   }
 
   public Failover failover() {
     return failover;
   }
 
-  public LifeCheck lifeCheck() {
-    return lifeCheck;
+  public HibernationWatchdog watchdog() {
+    return watchdog;
   }
 
   /** Whether the peer acts as leader. Follows the Raft node's role at the next Ready. */
-  public boolean leading() {
-    return lease.leading();
+  public boolean isLeading() {
+    return lease.isLeading();
   }
 
   public void on(PeerCommand.ForLeadership command) {
     switch (command) {
       case PeerCommand.MaxTsSynced synced -> {
-        maxTsSynced |= leading() && synced.round() == maxTsRound;
+        maxTsSynced |= isLeading() && synced.round() == maxTsRound;
         publishView();
       }
       case PeerCommand.RequestLeadership _ -> offers.request();
       case PeerCommand.DataProbed _ -> offers.onDataProbed();
-      case PeerCommand.LocksReplicated locks -> handover.transferWithLocks(locks.successorId());
-      case PeerCommand.HandOver order -> {
-        if (!handover.leave()) {
-          order.nobody().run();
+      case PeerCommand.LocksReplicated locks -> transfer.transferWithLocks(locks.successorId());
+      case PeerCommand.DrainLeader order -> {
+        if (!transfer.drain()) {
+          order.noSuccessor().run();
         }
       }
     }
@@ -111,8 +111,8 @@ public final class Leadership {
 
   /** Handles {@code MsgTransferLeader}: an offer on a follower, and an acceptance on the leader. */
   public void onTransferMessage(Message message) {
-    if (leading()) {
-      handover.onAccepted(message);
+    if (isLeading()) {
+      transfer.onAccepted(message);
     } else {
       offers.onOffer(message);
     }
@@ -124,19 +124,19 @@ public final class Leadership {
   }
 
   /** Reacts to a client that takes this follower for the leader, which may have failed. */
-  public void onTakenForLeader() {
-    failover.onTakenForLeader();
-    lifeCheck.onTakenForLeader();
+  public void onMisdirectedRequest() {
+    failover.onMisdirectedRequest();
+    watchdog.onMisdirectedRequest();
   }
 
   /** Whether the Raft node leads in a term that the peer has not started acting in. */
   public boolean isNewlyElected() {
-    return node.isLeader() && !(leading() && lease.term() == node.term());
+    return node.isLeader() && !(isLeading() && lease.term() == node.term());
   }
 
   /** Whether the peer acts as leader of a term that its Raft node no longer leads. */
   public boolean isDeposed() {
-    return leading() && (!node.isLeader() || node.term() != lease.term());
+    return isLeading() && (!node.isLeader() || node.term() != lease.term());
   }
 
   public void becomeLeader() {
@@ -144,14 +144,14 @@ public final class Leadership {
     log("became leader");
     resyncMaxTs();
     notifyObservers();
-    reports.begin();
+    heartbeat.begin();
   }
 
   /** Revokes the lease. The caller fails the pending requests, and then notifies the observers. */
   public void becomeFollower() {
     resign();
     log("became follower");
-    groupCommit.onStepDown();
+    drMode.onStepDown();
   }
 
   /** Revokes the lease and stops acting as leader, without telling any other component. */
@@ -162,7 +162,7 @@ public final class Leadership {
 
   public void notifyObservers() {
     for (RegionObserver observer : replica.store().observers()) {
-      observer.onRoleChange(replica.image().region(), node.term(), leading());
+      observer.onRoleChange(replica.image().region(), node.term(), isLeading());
     }
   }
 
@@ -180,7 +180,7 @@ public final class Leadership {
 
   /** Makes a leader distrust max_ts until it has been raised to a timestamp requested now. */
   public void resyncMaxTs() {
-    if (leading()) {
+    if (isLeading()) {
       maxTsSynced = false;
       maxTsRound++;
       requestMaxTs();
@@ -188,7 +188,7 @@ public final class Leadership {
   }
 
   public void retryMaxTs() {
-    if (leading() && !maxTsSynced && !maxTsRequested.get()) {
+    if (isLeading() && !maxTsSynced && !maxTsRequested.get()) {
       requestMaxTs();
     }
   }
@@ -220,7 +220,7 @@ public final class Leadership {
           .publish(
               new ReadView(
                   image,
-                  leading(),
+                  isLeading(),
                   publishedRangeChanging,
                   node.term(),
                   publishedLeader,
@@ -242,6 +242,6 @@ public final class Leadership {
   }
 
   private boolean isRangeChanging() {
-    return replica.state() == PeerState.Merging || replica.adminQueue().versionChanging();
+    return replica.state() == PeerState.Merging || replica.adminProposals().isVersionChanging();
   }
 }

@@ -28,7 +28,7 @@ public final class PeerDisks {
   private final Replica replica;
 
   /** Peers whose disks are not as empty as they should be. */
-  private final Map<Long, Usage> filled = new HashMap<>();
+  private final Map<Long, Usage> lowSpace = new HashMap<>();
 
   PeerDisks(Replica replica) {
     this.replica = replica;
@@ -36,7 +36,7 @@ public final class PeerDisks {
 
   /** Another peer's message says how full its disk is; most say nothing, for it has room. */
   public void onMessage(RaftMessage message) {
-    if (message.getDiskUsageValue() == 0 && filled.isEmpty()) {
+    if (message.getDiskUsageValue() == 0 && lowSpace.isEmpty()) {
       return;
     }
     Usage usage =
@@ -46,9 +46,9 @@ public final class PeerDisks {
           case AlreadyFull -> Usage.ALREADY_FULL;
         };
     if (usage != Usage.NORMAL) {
-      filled.put(message.getFromPeer().getId(), usage);
+      lowSpace.put(message.getFromPeer().getId(), usage);
     } else {
-      filled.remove(message.getFromPeer().getId());
+      lowSpace.remove(message.getFromPeer().getId());
     }
   }
 
@@ -56,19 +56,20 @@ public final class PeerDisks {
   public @Nullable RegionErrorException refusal(DiskFull allowed) {
     StoreContext store = replica.store();
     Usage own = store.disk().usage();
-    if (!takes(own, allowed)) {
+    if (!allows(own, allowed)) {
 
       return RegionErrors.diskFull(
           List.of(store.storeId()),
           own == Usage.ALMOST_FULL ? "disk is almost full" : "disk is already full");
     }
-    if (filled.isEmpty() || replica.image().isMajority(member -> takes(usageOf(member), allowed))) {
+    if (lowSpace.isEmpty()
+        || replica.image().isMajority(member -> allows(usageOf(member), allowed))) {
       return null;
     }
     replica.wake(); // in its sleep it would never hear that there is room again
     List<Long> stores = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
-      if (!takes(usageOf(member), allowed)) {
+      if (!allows(usageOf(member), allowed)) {
         stores.add(member.getStoreId());
       }
     }
@@ -77,12 +78,12 @@ public final class PeerDisks {
 
   /** Whether this store's own disk is too full for such a write. */
   public boolean isLocalFull(DiskFull allowed) {
-    return !takes(replica.store().disk().usage(), allowed);
+    return !allows(replica.store().disk().usage(), allowed);
   }
 
   /** The other voters that are not short of space. */
   List<Peer> votersWithSpace() {
-    return replica.links().others().stream()
+    return replica.messenger().others().stream()
         .filter(member -> RegionImage.isVoter(member) && usageOf(member) == Usage.NORMAL)
         .toList();
   }
@@ -95,7 +96,7 @@ public final class PeerDisks {
 
   /** The other peers whose last message said that they are short of space. */
   public List<Peer> shortOfSpace() {
-    return filled.isEmpty()
+    return lowSpace.isEmpty()
         ? List.of()
         : replica.image().region().getPeersList().stream()
             .filter(member -> usageOf(member) != Usage.NORMAL)
@@ -108,10 +109,10 @@ public final class PeerDisks {
   }
 
   private Usage usageOf(Peer member) {
-    return filled.getOrDefault(member.getId(), Usage.NORMAL);
+    return lowSpace.getOrDefault(member.getId(), Usage.NORMAL);
   }
 
-  private static boolean takes(Usage usage, DiskFull allowed) {
+  private static boolean allows(Usage usage, DiskFull allowed) {
     return switch (usage) {
       case NORMAL -> true;
       case ALMOST_FULL -> allowed != DiskFull.NOT_ALLOWED;

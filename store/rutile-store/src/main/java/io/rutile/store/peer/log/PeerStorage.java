@@ -32,7 +32,7 @@ public final class PeerStorage implements RaftStorage {
 
   private final long regionId;
   private final RaftLog log;
-  private final PeerSnapshots snapshots;
+  private final SnapshotSender snapshots;
   private final EntryFetcher fetcher;
   private final EntryCache cache;
   private long commit;
@@ -54,7 +54,7 @@ public final class PeerStorage implements RaftStorage {
 
   private List<Entry> page = List.of();
 
-  PeerStorage(StoreContext store, PeerStart start, PeerSnapshots snapshots, EntryFetcher fetcher) {
+  PeerStorage(StoreContext store, PeerStart start, SnapshotSender snapshots, EntryFetcher fetcher) {
     this.regionId = start.image().id();
     this.log = store.raftLog();
     this.snapshots = snapshots;

@@ -40,9 +40,9 @@ public final class Replica {
   private final PeerStorage storage;
   private final RaftNode node;
   private final SafeTs safeTs;
-  private final PeerLinks links;
-  private final AdminQueue adminQueue;
-  private final PeerSnapshots snapshots;
+  private final PeerMessenger messenger;
+  private final AdminProposals adminProposals;
+  private final SnapshotSender snapshots;
   private final EntryFetcher fetcher;
   private RegionImage image;
   private PeerState state;
@@ -65,9 +65,9 @@ public final class Replica {
     this.safeTs = new SafeTs(handle::appliedIndex);
     this.image = start.image();
     this.state = start.state().getState();
-    this.links = new PeerLinks(this);
-    this.adminQueue = new AdminQueue(this);
-    this.snapshots = new PeerSnapshots(this);
+    this.messenger = new PeerMessenger(this);
+    this.adminProposals = new AdminProposals(this);
+    this.snapshots = new SnapshotSender(this);
     this.fetcher = new EntryFetcher(this);
     requireLog(start.applyState());
     this.storage = new PeerStorage(store, start, snapshots, fetcher);
@@ -142,15 +142,15 @@ public final class Replica {
     return slot;
   }
 
-  public PeerLinks links() {
-    return links;
+  public PeerMessenger messenger() {
+    return messenger;
   }
 
-  public AdminQueue adminQueue() {
-    return adminQueue;
+  public AdminProposals adminProposals() {
+    return adminProposals;
   }
 
-  PeerSnapshots snapshots() {
+  SnapshotSender snapshots() {
     return snapshots;
   }
 

@@ -24,9 +24,9 @@ final class SnapshotReceiver {
   private @Nullable Snapshot installing;
 
   /** The peer has to go as soon as it has restored its snapshot. */
-  private boolean doomed;
+  private boolean removalDeferred;
 
-  private List<RegionLocalState> takenOver = List.of();
+  private List<RegionLocalState> replacedRegions = List.of();
   private final List<LogAppend> held = new ArrayList<>();
 
   SnapshotReceiver(Replica replica) {
@@ -34,8 +34,8 @@ final class SnapshotReceiver {
   }
 
   /** The next snapshot covers these regions, whose peers here are gone from memory. */
-  void takeOver(List<RegionLocalState> regions) {
-    takenOver = regions;
+  void setReplacedRegions(List<RegionLocalState> regions) {
+    replacedRegions = regions;
   }
 
   /** The node has taken a snapshot: its data is put in place by the apply worker. */
@@ -47,8 +47,8 @@ final class SnapshotReceiver {
     long regionId = replica.regionId();
     long peerId = replica.peerId();
     PeerHost host = replica.host();
-    List<RegionLocalState> gone = takenOver;
-    takenOver = List.of();
+    List<RegionLocalState> gone = replacedRegions;
+    replacedRegions = List.of();
     host.apply(
         new ApplyCommand.Replace(
             regionId,
@@ -73,8 +73,8 @@ final class SnapshotReceiver {
    * While a snapshot is on its way into the engine nobody here knows yet what is to be removed with
    * the peer: it goes afterwards. Returns whether it has to wait.
    */
-  boolean putOffRemoval() {
-    doomed |= replica.isRestoring();
+  boolean deferRemoval() {
+    removalDeferred |= replica.isRestoring();
     return replica.isRestoring();
   }
 
@@ -94,8 +94,10 @@ final class SnapshotReceiver {
 
   /** Carries out a removal that was deferred while the snapshot was being restored. */
   void onRestored() {
-    if (doomed) {
-      replica.host().post(replica.regionId(), new PeerCommand.Bury(replica.regionId(), () -> {}));
+    if (removalDeferred) {
+      replica
+          .host()
+          .post(replica.regionId(), new PeerCommand.Tombstone(replica.regionId(), () -> {}));
     }
   }
 }

@@ -10,7 +10,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftcmdpb.ChangePeerRequest;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.apply.PeerChanges;
-import io.rutile.store.peer.admin.Membership;
+import io.rutile.store.peer.admin.ConfChanges;
 import io.rutile.store.peer.log.PeerStorage;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
@@ -40,13 +40,13 @@ final class ForcedLeadership {
   private static final Logger LOG = LoggerFactory.getLogger(ForcedLeadership.class);
 
   /** Election timeouts until what does not come to its end is given up. */
-  private static final int PATIENCE = 6;
+  private static final int STEP_ELECTION_TIMEOUTS = 6;
 
   /** Election timeouts without an order after which the driver has forgotten the recovery. */
-  private static final int FORGOTTEN = 60;
+  private static final int IDLE_ELECTION_TIMEOUTS = 60;
 
   private final Replica replica;
-  private final Membership membership;
+  private final ConfChanges confChanges;
   private final long maxTicks;
 
   /** Null without an order. An empty one only leaves the joint state. */
@@ -56,10 +56,11 @@ final class ForcedLeadership {
   private long ticks;
   private long idleTicks;
 
-  ForcedLeadership(Replica replica, Membership membership) {
-    this.membership = membership;
+  ForcedLeadership(Replica replica, ConfChanges confChanges) {
+    this.confChanges = confChanges;
     this.replica = replica;
-    this.maxTicks = (long) PATIENCE * replica.store().config().election().electionTicks();
+    this.maxTicks =
+        (long) STEP_ELECTION_TIMEOUTS * replica.store().config().election().electionTicks();
   }
 
   /** Whether the peer leads without the lost voters and has applied all that it inherited. */
@@ -90,7 +91,7 @@ final class ForcedLeadership {
         .log("unsafe recovery: entering force leader state");
     demoting = null;
 
-    standForElection(failed);
+    campaignWithout(failed);
     waitWith(done);
   }
 
@@ -175,7 +176,7 @@ final class ForcedLeadership {
       demoting = null;
       finish();
     }
-    if (++idleTicks > maxTicks / PATIENCE * FORGOTTEN) {
+    if (++idleTicks > maxTicks / STEP_ELECTION_TIMEOUTS * IDLE_ELECTION_TIMEOUTS) {
       LOG.atWarn()
           .addKeyValue("region_id", replica.regionId())
           .log("unsafe recovery: no further plan from PD, exiting force leader state");
@@ -186,7 +187,7 @@ final class ForcedLeadership {
   }
 
   private void advance() {
-    if (!leads() || replica.adminQueue().epochChanging()) {
+    if (!leads() || replica.adminProposals().isEpochChanging()) {
       return;
     }
     Set<Long> failed = demoting;
@@ -196,7 +197,7 @@ final class ForcedLeadership {
     }
     Region region = replica.image().region();
     if (PeerChanges.isJoint(region)) {
-      membership.propose(List.of());
+      confChanges.propose(List.of());
       return;
     }
     List<ChangePeerRequest> changes = new ArrayList<>();
@@ -223,7 +224,7 @@ final class ForcedLeadership {
       resign();
       finish();
     } else {
-      membership.propose(changes);
+      confChanges.propose(changes);
     }
   }
 
@@ -232,12 +233,12 @@ final class ForcedLeadership {
     if (replica.isRecovering()) {
       demoting = null;
 
-      standForElection(Set.of());
+      campaignWithout(Set.of());
     }
   }
 
-  private void standForElection(Set<Long> withoutVoters) {
-    replica.node().elections().giveUp(withoutVoters);
+  private void campaignWithout(Set<Long> withoutVoters) {
+    replica.node().elections().excludeLostVoters(withoutVoters);
     replica.node().campaign();
     replica.markDirty();
   }

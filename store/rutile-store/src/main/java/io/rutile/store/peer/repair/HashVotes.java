@@ -53,11 +53,16 @@ final class HashVotes {
   void onComputed(long index, byte[] hash) {
     Vote vote = new Vote(index, ByteString.copyFrom(hash));
     ExtraMessage extra = ExtraMessage.newBuilder().setType(MESSAGE).setIndex(index).build();
-    for (Peer other : replica.links().others()) {
+    for (Peer other : replica.messenger().others()) {
       replica
           .host()
           .send(
-              replica.links().envelope(other).setExtraMsg(extra).setExtraCtx(vote.hash()).build());
+              replica
+                  .messenger()
+                  .envelope(other)
+                  .setExtraMsg(extra)
+                  .setExtraCtx(vote.hash())
+                  .build());
     }
     record(replica.peerId(), vote);
   }
@@ -118,7 +123,7 @@ final class HashVotes {
   }
 
   private void onOutvoted(Vote mine) {
-    long now = replica.host().turnNanos();
+    long now = replica.host().iterationNanos();
     // Half, because the first hash may have taken longer than the second.
     long confirmNanos = replica.store().config().scrub().recheckDelay().toNanos() / 2;
     if (outvotedIndex == 0) {

@@ -7,7 +7,7 @@ import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.admin.AdminCommands;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.leadership.Leadership;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
@@ -19,32 +19,32 @@ import org.slf4j.LoggerFactory;
 public final class Repair {
   private static final Logger LOG = LoggerFactory.getLogger(Repair.class);
 
-  private final ReadyHandler log;
+  private final PeerLog log;
   private final Replica replica;
   private final Leadership leadership;
   private final AdminCommands admin;
-  private final LeaderWatch leaderWatch;
+  private final StalePeerCheck staleCheck;
   private final HashVotes votes;
-  private final Consistency consistency;
+  private final ConsistencyCheck consistency;
   private final ForcedLeadership forced;
 
-  public Repair(ReadyHandler log, Leadership leadership, AdminCommands admin) {
+  public Repair(PeerLog log, Leadership leadership, AdminCommands admin) {
     this.log = log;
     this.replica = log.replica();
     this.leadership = leadership;
     this.admin = admin;
-    this.leaderWatch = new LeaderWatch(replica, admin.merge());
+    this.staleCheck = new StalePeerCheck(replica, admin.merge());
     this.votes = new HashVotes(replica);
-    this.consistency = new Consistency(replica, admin.proposer(), votes);
-    this.forced = new ForcedLeadership(replica, admin.membership());
+    this.consistency = new ConsistencyCheck(replica, admin.proposer(), votes);
+    this.forced = new ForcedLeadership(replica, admin.confChanges());
   }
 
   public void on(PeerCommand.ForRepair command) {
     switch (command) {
-      case PeerCommand.Located located -> leaderWatch.onLocated(located.regions());
-      case PeerCommand.BlocksVote _ -> leaderWatch.onBlocksVote();
+      case PeerCommand.RegionLookedUp located -> staleCheck.onLookedUp(located.regions());
+      case PeerCommand.BlocksVote _ -> staleCheck.onBlocksVote();
       case PeerCommand.CheckConsistency check -> consistency.check(check);
-      case PeerCommand.AskHashes ask -> consistency.ask(ask);
+      case PeerCommand.ComputeHash ask -> consistency.ask(ask);
       case PeerCommand.HashComputed computed -> consistency.onComputed(computed);
       case PeerCommand.ForceLeader order -> forced.enter(order.failedStores(), order.done());
       case PeerCommand.DemoteFailed order -> forced.demote(order.failedVoters(), order.done());
@@ -53,7 +53,7 @@ public final class Repair {
         replica.wake();
         replaceMissingData();
       }
-      case PeerCommand.Bury order -> {
+      case PeerCommand.Tombstone order -> {
         replica.slot().salvage();
         order.done().run();
       }
@@ -63,23 +63,23 @@ public final class Repair {
   /** Handles the extra messages that concern repair, and ignores any other. */
   public void onExtraMessage(RaftMessage message) {
     switch (message.getExtraMsg().getType()) {
-      case MsgCheckStalePeer -> leaderWatch.answer(message);
-      case MsgCheckStalePeerResponse -> leaderWatch.onAnswer(message);
+      case MsgCheckStalePeer -> staleCheck.answer(message);
+      case MsgCheckStalePeerResponse -> staleCheck.onAnswer(message);
       case MsgAvailabilityRequest -> votes.onMessage(message);
       default -> {}
     }
   }
 
   public void onLeaderMessage(long leaderId) {
-    leaderWatch.onHeard(leaderId);
+    staleCheck.onHeard(leaderId);
   }
 
   public void onVerifyHash(AdminOutcome.HashTold outcome) {
-    consistency.onTold(outcome);
+    consistency.onLeaderHash(outcome);
   }
 
   public void tick() {
-    leaderWatch.tick();
+    staleCheck.tick();
     forced.tick();
     replaceMissingData();
   }
@@ -94,7 +94,7 @@ public final class Repair {
     }
     admin.merge().onDataMissing();
     if (replica.node().isLeader()) {
-      leadership.handover().leave();
+      leadership.transfer().drain();
       return;
     }
     try {
@@ -110,7 +110,7 @@ public final class Repair {
 
   /** Describes the peer to PD's unsafe recovery. */
   public PeerReport report() {
-    return PeerDescription.of(replica, forced.leads(), replica.adminQueue().epochChanging());
+    return RecoveryReport.of(replica, forced.leads(), replica.adminProposals().isEpochChanging());
   }
 
   public void exitForceLeader() {

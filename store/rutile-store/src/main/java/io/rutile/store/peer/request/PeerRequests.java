@@ -73,7 +73,7 @@ public final class PeerRequests {
     RegionErrorException error = refusal(request);
     if (error != null) {
       request.fail(error);
-    } else if (replica.adminQueue().versionChanging()) {
+    } else if (replica.adminProposals().isVersionChanging()) {
       if (heldBack.isEmpty()) {
         heldBack = new ArrayList<>();
       }
@@ -108,7 +108,7 @@ public final class PeerRequests {
     if (error == null) {
       error = leadership.disks().refusal(request.diskFull());
       if (error != null && leadership.disks().isLocalFull(request.diskFull())) {
-        leadership.handover().onDiskFull();
+        leadership.transfer().onDiskFull();
       }
     }
     if (error == null && replica.state() == PeerState.Merging) {
@@ -116,7 +116,7 @@ public final class PeerRequests {
     }
     if (error == null
         && request.context().deadlineNanos() != Long.MAX_VALUE
-        && replica.host().turnNanos() - request.context().deadlineNanos() >= 0) {
+        && replica.host().iterationNanos() - request.context().deadlineNanos() >= 0) {
       error = RegionErrors.deadlineExceeded();
     }
     return error;
@@ -128,7 +128,7 @@ public final class PeerRequests {
       request.fail(error);
       return;
     }
-    if (isSafe(request.guard()) || (leadership.leading() && leased())) {
+    if (isSafe(request.guard()) || (leadership.isLeading() && leased())) {
       serve(request);
       return;
     }
@@ -206,7 +206,7 @@ public final class PeerRequests {
   }
 
   private RegionErrorException notLeader() {
-    leadership.onTakenForLeader();
+    leadership.onMisdirectedRequest();
     return RequestChecks.notLeader(replica.image(), replica.node().leaderId());
   }
 
@@ -281,13 +281,13 @@ public final class PeerRequests {
 
   /** Passes the writes and reads of this loop iteration to the Raft node. */
   public void submit() {
-    if (!heldBack.isEmpty() && !replica.adminQueue().versionChanging()) {
+    if (!heldBack.isEmpty() && !replica.adminProposals().isVersionChanging()) {
       List<WriteRequest> released = heldBack;
       heldBack = List.of();
       released.forEach(this::write);
     }
     writes.release();
-    reads.ask(replica.node(), replica.host().turnNanos());
+    reads.ask(replica.node(), replica.host().iterationNanos());
   }
 
   /** Proposes the queued writes, unless they are worth batching for longer. */
@@ -309,7 +309,7 @@ public final class PeerRequests {
    */
   public List<PendingWrite> onCommitted(List<Entry> committed) {
     List<PendingWrite> decided = writes.takeUpTo(committed.getLast().getIndex());
-    writes.failOvertaken(committed.getLast().getTerm());
+    writes.failSuperseded(committed.getLast().getTerm());
     if (!decided.isEmpty()) {
       PendingWrite newest = decided.getLast();
       leadership.lease().onCommitted(newest.term(), newest.proposedNanos());
@@ -350,7 +350,7 @@ public final class PeerRequests {
 
   public void tick() {
     reads.tick(replica.node());
-    reads.expire(replica.host().turnNanos());
+    reads.expire(replica.host().iterationNanos());
   }
 
   public boolean hasReads() {
@@ -372,7 +372,7 @@ public final class PeerRequests {
 
   /** Repeats the pending ReadIndex requests, which the old leader will not answer. */
   public void onLeaderChanged() {
-    reads.askAgain(replica.node());
+    reads.retryAll(replica.node());
   }
 
   /** Fails what only a leader can complete. Proposed writes stay, since they may still commit. */
@@ -400,7 +400,7 @@ public final class PeerRequests {
   }
 
   private void failAdminCommands(RegionErrorException error) {
-    replica.adminQueue().failAll(error);
+    replica.adminProposals().failAll(error);
     heldBack.forEach(request -> request.fail(error));
     heldBack = List.of();
   }

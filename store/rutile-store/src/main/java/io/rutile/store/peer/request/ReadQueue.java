@@ -30,21 +30,24 @@ final class ReadQueue {
     final List<ReadRequest> requests;
 
     /** Those that the leader's transactions judge, in the order of the question. */
-    final List<ReadRequest> judged;
+    final List<ReadRequest> lockChecked;
 
     final ByteString context;
     final long askedNanos;
 
-    /** Those of {@link #judged} that a leader on TiKV has answered, one by one. */
+    /** Those of {@link #lockChecked} that a leader on TiKV has answered, one by one. */
     final BitSet answered = new BitSet();
 
     long index;
     int ticks;
 
     Round(
-        List<ReadRequest> requests, List<ReadRequest> judged, ByteString context, long askedNanos) {
+        List<ReadRequest> requests,
+        List<ReadRequest> lockChecked,
+        ByteString context,
+        long askedNanos) {
       this.requests = requests;
-      this.judged = judged;
+      this.lockChecked = lockChecked;
       this.context = context;
       this.askedNanos = askedNanos;
     }
@@ -91,16 +94,16 @@ final class ReadQueue {
       return;
     }
     long id = nextId++;
-    List<ReadRequest> judged = new ArrayList<>();
+    List<ReadRequest> lockChecked = new ArrayList<>();
     List<ReadGuard.Replica> guards = new ArrayList<>();
     for (ReadRequest read : waiting) {
       if (read.guard() instanceof ReadGuard.Replica replica && replica.startTs() != 0) {
-        judged.add(read);
+        lockChecked.add(read);
         guards.add(replica);
       }
     }
     ByteString context = ReadIndexContext.question(peerId, id, guards);
-    asked.put(id, new Round(waiting, judged, context, nowNanos));
+    asked.put(id, new Round(waiting, lockChecked, context, nowNanos));
     waiting = new ArrayList<>();
     node.readIndex(context);
   }
@@ -119,7 +122,7 @@ final class ReadQueue {
   }
 
   /** There is a new leader: questions to the old one will not be answered. */
-  void askAgain(RaftNode node) {
+  void retryAll(RaftNode node) {
     asked.values().forEach(round -> node.readIndex(round.context));
   }
 
@@ -144,7 +147,7 @@ final class ReadQueue {
     } else {
       refuseLocked(round, answer.part() - 1, answer.locks());
       round.answered.set(answer.part() - 1);
-      if (round.answered.cardinality() < round.judged.size()) {
+      if (round.answered.cardinality() < round.lockChecked.size()) {
         return Long.MIN_VALUE;
       }
     }
@@ -159,9 +162,9 @@ final class ReadQueue {
    * @param first the read that the first of the locks is about
    */
   private void refuseLocked(Round round, int first, List<@Nullable LockInfo> locks) {
-    for (int i = 0; i < Math.min(locks.size(), round.judged.size() - first); i++) {
+    for (int i = 0; i < Math.min(locks.size(), round.lockChecked.size() - first); i++) {
       LockInfo lock = locks.get(i);
-      ReadRequest read = round.judged.get(first + i);
+      ReadRequest read = round.lockChecked.get(first + i);
       if (lock != null && round.requests.remove(read)) {
         read.done().completeExceptionally(blocked.apply(lock));
       }

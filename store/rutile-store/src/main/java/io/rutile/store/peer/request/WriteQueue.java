@@ -118,7 +118,7 @@ final class WriteQueue {
 
   private void proposeBatch(List<WriteRequest> batch) {
     RegionImage image = replica.image();
-    long nowNanos = replica.host().turnNanos();
+    long nowNanos = replica.host().iterationNanos();
     List<byte[]> runs = new ArrayList<>(batch.size());
     List<CompletableFuture<Applied>> waiters = new ArrayList<>(batch.size());
     int bytes = 0;
@@ -240,7 +240,7 @@ final class WriteQueue {
    * terms that are left had their places behind it, where only entries of this term or later ones
    * can be. So they will never take effect.
    */
-  void failOvertaken(long term) {
+  void failSuperseded(long term) {
     while (!inFlight.isEmpty() && inFlight.getFirst().term() < term) {
       inFlight.removeFirst().fail(RegionErrors.staleCommand());
     }

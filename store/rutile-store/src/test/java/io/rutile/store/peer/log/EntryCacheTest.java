@@ -33,7 +33,7 @@ class EntryCacheTest {
   }
 
   @Test
-  void whatIsEvictedIsNotHeldAndNotCounted() {
+  void evictionReleasesEntriesAndBytes() {
     cache.append(entries(10, 40, 7));
     long full = bytes.get();
     cache.evictBelow(9);
@@ -52,7 +52,7 @@ class EntryCacheTest {
   }
 
   @Test
-  void itHoldsTheTailAfterAnyAppendsAndEvictions() {
+  void holdsTheTailAfterRandomAppendsAndEvictions() {
     SplittableRandom random = new SplittableRandom(SEED);
     TreeMap<Long, Entry> model = new TreeMap<>();
     for (int step = 0; step < 20_000; step++) {

@@ -19,7 +19,7 @@ import java.util.function.Consumer;
  * Schedules the work that concerns many peers of a loop: ticks, the patrol of hibernated peers, and
  * news for the whole store. Owned by: the store loop.
  */
-final class PeerVisits {
+final class PeerScheduler {
   /** How late a hibernated peer's periodic work may be. */
   private static final int PATROL_TICKS_MAX = 5;
 
@@ -35,19 +35,20 @@ final class PeerVisits {
   private final TickQueue<Peer> ticks;
   private final PeerSweeps<Peer> sweeps;
   private final FailoverQueue failovers = new FailoverQueue();
-  private final Evacuation evacuation;
+  private final UnfitStoreDrain unfitDrain;
   private int ticksSincePatrol;
 
   /**
    * @param enter runs a visit, unless the peer is gone by then
    */
-  PeerVisits(StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> enter) {
+  PeerScheduler(
+      StoreContext store, Collection<Peer> peers, BiConsumer<Peer, Consumer<Peer>> enter) {
     this.store = store;
     this.peers = peers;
     this.enter = enter;
     this.ticks = new TickQueue<>(store.clock(), store.config().election().baseTick());
     this.sweeps = new PeerSweeps<>(peers, store.clock(), enter);
-    this.evacuation = new Evacuation(store);
+    this.unfitDrain = new UnfitStoreDrain(store);
   }
 
   void requestTick(Peer peer) {
@@ -111,13 +112,14 @@ final class PeerVisits {
   void on(StoreCommand.ForAllPeers command) {
     switch (command) {
       case StoreCommand.Awaken _ -> sweeps.start(command, PACE_NANOS, Peer::awaken);
-      case StoreCommand.ReportAgain _ -> sweeps.start(command, PACE_NANOS, Peer::reportAgain);
+      case StoreCommand.ResendHeartbeats _ ->
+          sweeps.start(command, PACE_NANOS, Peer::sendHeartbeat);
       case StoreCommand.ReplicationChanged change ->
           sweeps.start(command, 0, Peer::onReplicationChanged, change.taken());
       case StoreCommand.LivenessChanged _ -> onLivenessChanged();
       case StoreCommand.Unreachable lost ->
           sweeps.start(command, 0, peer -> peer.onUnreachable(lost.storeId()));
-      case StoreCommand.Sweep sweep -> onHealthCheck(sweep);
+      case StoreCommand.HealthCheck sweep -> onHealthCheck(sweep);
     }
     sweeps.run(store.clock().monotonicNanos());
   }
@@ -131,7 +133,7 @@ final class PeerVisits {
         "failover",
         0,
         peer -> {
-          if (!peer.isIdleLeader()) {
+          if (!peer.isHibernatedLeader()) {
             failovers.onLivenessChanged(peer);
           }
         });
@@ -152,8 +154,8 @@ final class PeerVisits {
     return peers.size() / PeerSweeps.BATCH + 1;
   }
 
-  private void onHealthCheck(StoreCommand.Sweep sweep) {
-    evacuation.sweep(peers, ticks::waiting);
+  private void onHealthCheck(StoreCommand.HealthCheck sweep) {
+    unfitDrain.sweep(peers, ticks::waiting);
     if (store.health().condition() != Condition.RETURNING) {
       sweep.done().accept(Backlog.NONE);
       return;

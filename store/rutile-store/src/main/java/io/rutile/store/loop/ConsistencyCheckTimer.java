@@ -15,13 +15,13 @@ import org.jspecify.annotations.Nullable;
  * raftstore.consistency-check-interval}, the one that was checked longest ago. Owned by: the first
  * store loop, on whose ticks it runs.
  */
-final class ConsistencyRounds {
+final class ConsistencyCheckTimer {
   private final StoreContext store;
   private final Consumer<PeerCommand> toPeer;
   private Map<Long, Long> checkedNanos = new HashMap<>();
   private long lastNanos;
 
-  ConsistencyRounds(StoreContext store, Consumer<PeerCommand> toPeer) {
+  ConsistencyCheckTimer(StoreContext store, Consumer<PeerCommand> toPeer) {
     this.store = store;
     this.toPeer = toPeer;
     this.lastNanos = store.clock().monotonicNanos();

@@ -23,13 +23,13 @@ import org.jspecify.annotations.Nullable;
  * Reads what peers begin with from the engine and the log. Stateless besides these; used by the
  * thread that opens the store and by store loops.
  */
-public final class PeerStarts {
+public final class PeerLoader {
   private final long storeId;
   private final KvEngine engine;
   private final RaftLog log;
   private final RegionDirectory directory;
 
-  public PeerStarts(long storeId, KvEngine engine, RaftLog log, RegionDirectory directory) {
+  public PeerLoader(long storeId, KvEngine engine, RaftLog log, RegionDirectory directory) {
     this.storeId = storeId;
     this.engine = engine;
     this.log = log;
@@ -68,7 +68,7 @@ public final class PeerStarts {
   }
 
   /** The start of a peer of a region that a split made here. */
-  public PeerStart founded(Region region, int loopIndex) {
+  public PeerStart afterSplit(Region region, int loopIndex) {
     Peer self = peerHere(region);
     RegionHandle handle = new RegionHandle(region.getId(), self.getId(), loopIndex);
     directory.add(handle);

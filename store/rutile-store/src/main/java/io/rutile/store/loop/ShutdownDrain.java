@@ -13,15 +13,15 @@ import org.jspecify.annotations.Nullable;
  * <p>A transfer pauses writes, so the peers are asked in paced sweeps, until none leads. A region
  * that nobody else can lead, since its other peers are dead or it has none, is not waited for.
  */
-final class HandOver {
+final class ShutdownDrain {
   private final Set<Peer> leading = new HashSet<>();
-  private final PeerVisits visits;
+  private final PeerScheduler scheduler;
   private @Nullable Runnable done;
   private boolean sweeping;
   private boolean rechecked;
 
-  HandOver(PeerVisits visits) {
-    this.visits = visits;
+  ShutdownDrain(PeerScheduler scheduler) {
+    this.scheduler = scheduler;
   }
 
   /**
@@ -36,19 +36,19 @@ final class HandOver {
   void tick() {
     if (done != null && !sweeping) {
       sweeping = true;
-      visits.sweepSlowly(this, this::ask, () -> sweeping = false);
+      scheduler.sweepSlowly(this, this::drain, () -> sweeping = false);
     }
   }
 
-  private void ask(Peer peer) {
+  private void drain(Peer peer) {
     if (peer.isLeader()) {
       leading.add(peer);
-      peer.on(new PeerCommand.HandOver(peer.regionId(), () -> leading.remove(peer)));
+      peer.on(new PeerCommand.DrainLeader(peer.regionId(), () -> leading.remove(peer)));
     }
   }
 
   /** At the end of each turn, in which some may have ceased to lead. */
-  void look() {
+  void checkDone() {
     Runnable waiting = done;
     if (waiting == null || sweeping) {
       return;

@@ -16,13 +16,13 @@ import java.util.Map;
  * destroyed first, the target cannot apply the merge and needs a snapshot. Owned by: the sources'
  * store loop.
  */
-final class AwaitedSources {
+final class PendingMergeSources {
   private final StoreContext store;
   private final PeerHost host;
   private final Map<Long, Peer> peers;
   private final Map<Long, StoreCommand.CatchUp> requests = new HashMap<>();
 
-  AwaitedSources(StoreContext store, PeerHost host, Map<Long, Peer> peers) {
+  PendingMergeSources(StoreContext store, PeerHost host, Map<Long, Peer> peers) {
     this.store = store;
     this.host = host;
     this.peers = peers;

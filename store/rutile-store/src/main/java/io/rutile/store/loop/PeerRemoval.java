@@ -27,8 +27,8 @@ import org.slf4j.LoggerFactory;
  * crash in between finds either the whole peer or the tombstone. It may wait for a flush, so it
  * runs on a background worker. Stateless.
  */
-public final class PeerBurial {
-  private static final Logger LOG = LoggerFactory.getLogger(PeerBurial.class);
+public final class PeerRemoval {
+  private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
 
   /** What becomes of the peer's rows. */
   enum Rows {
@@ -38,7 +38,7 @@ public final class PeerBurial {
     DELETE
   }
 
-  private PeerBurial() {}
+  private PeerRemoval() {}
 
   /**
    * A corrupt replica that a live leader has removed must not hold up the repair.
@@ -68,7 +68,7 @@ public final class PeerBurial {
         LOG.atInfo()
             .addKeyValue("region_id", region.getId())
             .log("finishing interrupted peer removal");
-        bury(engine, region);
+        writeTombstone(engine, region);
       }
     }
   }
@@ -83,7 +83,7 @@ public final class PeerBurial {
       KvEngine engine = store.engine();
       Region region = orIfCorrupt(() -> newest(engine, image), image.region());
       Remnant applied = orIfCorrupt(() -> Remnants.of(engine, region), Remnants.of(region, 0, 0));
-      bury(
+      writeTombstone(
           engine,
           region,
           batch -> {
@@ -112,11 +112,11 @@ public final class PeerBurial {
     }
   }
 
-  static void bury(KvEngine engine, Region region) {
-    bury(engine, region, batch -> Remnants.keep(batch, Remnants.of(engine, region)));
+  static void writeTombstone(KvEngine engine, Region region) {
+    writeTombstone(engine, region, batch -> Remnants.keep(batch, Remnants.of(engine, region)));
   }
 
-  private static void bury(KvEngine engine, Region region, Consumer<WriteBatch> rows) {
+  private static void writeTombstone(KvEngine engine, Region region, Consumer<WriteBatch> rows) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       rows.accept(batch);
       batch.delete(Cf.RAFT, LocalKeys.applyState(region.getId()));

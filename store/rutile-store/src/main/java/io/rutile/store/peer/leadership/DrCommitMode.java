@@ -31,12 +31,12 @@ import java.util.Set;
  * needs a snapshot, and so lacks what was committed long ago, it knows that nothing was told, and
  * goes on by a majority until that has caught up.
  */
-public final class GroupCommit {
+public final class DrCommitMode {
   /** Entries that the other data centre may lack when commits begin to wait for it. */
   private static final long NEAR_ENTRIES = 50;
 
   private final Replica replica;
-  private final RegionReports reports;
+  private final RegionHeartbeat heartbeat;
   private ReplicationView view;
 
   /** In sync_recover: the other data centre has to catch up first. Only on a leader. */
@@ -45,8 +45,8 @@ public final class GroupCommit {
   /** Both data centres have all that this leader committed, and will. */
   private boolean complete;
 
-  GroupCommit(Replica replica, RegionReports reports) {
-    this.reports = reports;
+  DrCommitMode(Replica replica, RegionHeartbeat heartbeat) {
+    this.heartbeat = heartbeat;
     this.replica = replica;
     this.view = replica.store().replication().view();
     apply();
@@ -86,7 +86,7 @@ public final class GroupCommit {
 
   private void apply() {
     replica.node().replication().setCommitGroups(waits() ? groups() : CommitGroups.NONE);
-    reports
+    heartbeat
         .reporter()
         .onReplication(
             RegionReplicationStatus.newBuilder()
@@ -99,13 +99,13 @@ public final class GroupCommit {
   }
 
   /** Whether the region must stay awake: the placement driver waits for it to catch up. */
-  public boolean catchesUp() {
+  public boolean isCatchingUp() {
     return view.state() != DRAutoSyncState.ASYNC && !complete;
   }
 
   public void tick() {
     RaftNode node = replica.node();
-    if (!catchesUp() || !node.isLeader()) {
+    if (!isCatchingUp() || !node.isLeader()) {
       return;
     }
     if (waits()) {
@@ -116,7 +116,7 @@ public final class GroupCommit {
     }
     apply();
     if (complete) {
-      reports.report();
+      heartbeat.report();
     }
   }
 

@@ -22,7 +22,7 @@ import org.jspecify.annotations.Nullable;
  * they would only be refused at apply, without the client learning of the new regions. While one
  * that changes either half is under way, no other such command is proposed.
  */
-public final class AdminQueue {
+public final class AdminProposals {
   private record InFlight(
       long index, long term, Epochs.Rule rule, @Nullable Consumer<AdminOutcome> done) {}
 
@@ -30,7 +30,7 @@ public final class AdminQueue {
 
   private final Replica replica;
 
-  AdminQueue(Replica replica) {
+  AdminProposals(Replica replica) {
     this.replica = replica;
   }
 
@@ -79,7 +79,7 @@ public final class AdminQueue {
   }
 
   /** Whether a range change is under way, so that writes have to wait and leases do not hold. */
-  public boolean versionChanging() {
+  public boolean isVersionChanging() {
     if (inFlight.isEmpty()) {
       return false;
     }
@@ -95,7 +95,7 @@ public final class AdminQueue {
     return !inFlight.isEmpty();
   }
 
-  public boolean epochChanging() {
+  public boolean isEpochChanging() {
     for (InFlight command : inFlight) {
       if (command.rule().changesVersion() || command.rule().changesConfVer()) {
         return true;

@@ -14,7 +14,7 @@ import java.util.function.Consumer;
  *
  * @param toLoop sends a command to the loop of the region that it is for
  */
-record ApplyMessages(Consumer<StoreCommand> toLoop, Quarantine quarantine)
+record ApplyNotifier(Consumer<StoreCommand> toLoop, Quarantine quarantine)
     implements ApplyListener {
   @Override
   public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {
@@ -38,6 +38,6 @@ record ApplyMessages(Consumer<StoreCommand> toLoop, Quarantine quarantine)
 
   @Override
   public void thaw(long sourceId) {
-    toLoop.accept(new PeerCommand.Thaw(sourceId));
+    toLoop.accept(new PeerCommand.Unfreeze(sourceId));
   }
 }

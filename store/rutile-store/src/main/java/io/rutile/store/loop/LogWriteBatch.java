@@ -17,7 +17,7 @@ import java.util.List;
  * whichever regions it is for. Owned by one thread, that of the log writer or of a store loop that
  * writes by itself.
  */
-final class LogWrites {
+final class LogWriteBatch {
   /** A loop's batch ends once its entries hold this much heap, and so does a write of several. */
   static final long BATCH_HEAP_BYTES = 8L << 20;
 
@@ -30,7 +30,7 @@ final class LogWrites {
   private final List<LogAppend> appends = new ArrayList<>();
   private long heapBytes;
 
-  LogWrites(StoreContext store) {
+  LogWriteBatch(StoreContext store) {
     this.log = store.raftLog();
     this.batch = log.newBatch();
     this.disk = store.disk();
@@ -65,7 +65,7 @@ final class LogWrites {
   }
 
   /** As {@link #write}, but when the disk is full this waits until it is not. */
-  void writePatiently(boolean sync) {
+  void writeWhenSpaceAllows(boolean sync) {
     disk.persist(() -> write(sync));
   }
 

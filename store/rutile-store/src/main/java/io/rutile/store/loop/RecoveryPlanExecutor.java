@@ -47,8 +47,8 @@ import org.slf4j.LoggerFactory;
  * and for one that is done the peers are only reported again. An empty plan asks for the report and
  * ends forced leaderships; one that names forced leaders, if only none on this store, does not.
  */
-final class RecoveryPlans {
-  private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlans.class);
+final class RecoveryPlanExecutor {
+  private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlanExecutor.class);
 
   private final StoreContext store;
   private final List<Mailbox<StoreCommand>> loops;
@@ -62,7 +62,7 @@ final class RecoveryPlans {
    * @param loopOf finds the loop of a region
    * @param report takes each report, on any thread
    */
-  RecoveryPlans(
+  RecoveryPlanExecutor(
       StoreContext store,
       List<Mailbox<StoreCommand>> loops,
       LongFunction<Mailbox<StoreCommand>> loopOf,
@@ -83,42 +83,42 @@ final class RecoveryPlans {
       known = plan.equals(newest);
       newest = plan;
     }
-    List<Consumer<Runnable>> parts = known ? new ArrayList<>() : parts(plan);
+    List<Consumer<Runnable>> tasks = known ? new ArrayList<>() : tasks(plan);
     RangeReport.Builder ranges = RangeReport.newBuilder();
     if (plan.getChecksCount() > 0) {
-      parts.add(done -> store.workers().scan(() -> check(plan, ranges, done)));
+      tasks.add(done -> store.workers().scan(() -> check(plan, ranges, done)));
     }
-    if (!parts.isEmpty()) {
+    if (!tasks.isEmpty()) {
       LOG.atWarn()
           .addKeyValue("step", plan.getStep())
           .addKeyValue("plan", plan)
           .log("unsafe recovery: executing plan from PD");
     }
-    boolean empty = parts.isEmpty() && !plan.hasForceLeader();
-    Countdown all = new Countdown(parts.size(), () -> collect(plan, ranges, empty && !known));
-    parts.forEach(part -> part.accept(all::done));
+    boolean empty = tasks.isEmpty() && !plan.hasForceLeader();
+    Countdown all = new Countdown(tasks.size(), () -> collect(plan, ranges, empty && !known));
+    tasks.forEach(task -> task.accept(all::done));
   }
 
-  private List<Consumer<Runnable>> parts(RecoveryPlan plan) {
-    List<Consumer<Runnable>> parts = new ArrayList<>();
+  private List<Consumer<Runnable>> tasks(RecoveryPlan plan) {
+    List<Consumer<Runnable>> tasks = new ArrayList<>();
     Set<Long> failed = Set.copyOf(plan.getForceLeader().getFailedStoresList());
     for (long regionId : plan.getForceLeader().getEnterForceLeadersList()) {
-      parts.add(done -> offer(new PeerCommand.ForceLeader(regionId, failed, done)));
+      tasks.add(done -> offer(new PeerCommand.ForceLeader(regionId, failed, done)));
     }
     for (DemoteFailedVoters demote : plan.getDemotesList()) {
-      parts.add(done ->
+      tasks.add(done ->
           offer(
               new PeerCommand.DemoteFailed(
                   demote.getRegionId(), demote.getFailedVotersList(), done)));
     }
     for (long regionId : plan.getTombstonesList()) {
-      parts.add(done -> offer(new PeerCommand.Bury(regionId, done)));
+      tasks.add(done -> offer(new PeerCommand.Tombstone(regionId, done)));
     }
     for (Region region : plan.getCreatesList()) {
-      parts.add(done ->
-          loopOf.apply(region.getId()).offer(new StoreCommand.FoundRecovered(region, done)));
+      tasks.add(
+          done -> loopOf.apply(region.getId()).offer(new StoreCommand.CreateRegion(region, done)));
     }
-    return parts;
+    return tasks;
   }
 
   private void check(RecoveryPlan plan, RangeReport.Builder ranges, Runnable done) {
@@ -237,10 +237,10 @@ final class RecoveryPlans {
     private final Runnable after;
     private int left;
 
-    Countdown(int parts, Runnable after) {
+    Countdown(int tasks, Runnable after) {
       this.after = after;
-      this.left = parts;
-      if (parts == 0) {
+      this.left = tasks;
+      if (tasks == 0) {
         after.run();
       }
     }

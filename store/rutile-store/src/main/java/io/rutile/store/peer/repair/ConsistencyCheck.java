@@ -44,22 +44,22 @@ import org.slf4j.LoggerFactory;
  * <p>UnsafeDestroyRange bypasses Raft and makes sound replicas differ for a while, so the scrub
  * never uses VerifyHash.
  */
-final class Consistency {
-  private static final Logger LOG = LoggerFactory.getLogger(Consistency.class);
+final class ConsistencyCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(ConsistencyCheck.class);
 
   /** A hash of the data after the entry at {@code index}. */
-  private record Hashed(long index, RegionHash hash) {}
+  private record LocalHash(long index, RegionHash hash) {}
 
   /** The leader's hash after that entry. */
-  private record Told(long index, byte[] hash) {}
+  private record LeaderHash(long index, byte[] hash) {}
 
   private final Replica replica;
   private final AdminProposer proposer;
   private final HashVotes votes;
-  private @Nullable Hashed own;
-  private @Nullable Told told;
+  private @Nullable LocalHash localHash;
+  private @Nullable LeaderHash leaderHash;
 
-  Consistency(Replica replica, AdminProposer proposer, HashVotes votes) {
+  ConsistencyCheck(Replica replica, AdminProposer proposer, HashVotes votes) {
     this.votes = votes;
     this.proposer = proposer;
     this.replica = replica;
@@ -82,12 +82,12 @@ final class Consistency {
                 RegionErrors.serverIsBusy("the store list is not available from PD"));
             return;
           }
-          boolean mixed = !stores.stream().allMatch(Consistency::isRutile);
+          boolean mixed = !stores.stream().allMatch(ConsistencyCheck::isRutile);
           if (mixed && check.scrub()) {
             done.completeExceptionally(
                 RegionErrors.serverIsBusy("the cluster has stores other than Rutile's"));
           } else {
-            host.post(regionId, new PeerCommand.AskHashes(regionId, mixed, done));
+            host.post(regionId, new PeerCommand.ComputeHash(regionId, mixed, done));
           }
         });
   }
@@ -96,15 +96,15 @@ final class Consistency {
     return StoreProgram.of(store.getGitHash(), "").isRutile();
   }
 
-  void ask(PeerCommand.AskHashes ask) {
+  void ask(PeerCommand.ComputeHash ask) {
     CompletableFuture<Void> done = ask.done();
     OptionalLong collected = replica.store().hooks().collectedUpTo();
     if (collected.isEmpty()) {
       done.completeExceptionally(RegionErrors.serverIsBusy("the GC safe point is not known yet"));
       return;
     }
-    String tikvs = replica.store().config().peers().consistencyMethod();
-    ByteString context = HashMethod.context(collected.getAsLong(), ask.mixed(), tikvs);
+    String tikvMethod = replica.store().config().peers().consistencyMethod();
+    ByteString context = HashMethod.context(collected.getAsLong(), ask.mixed(), tikvMethod);
     proposer.propose(
         AdminRequest.newBuilder()
             .setCmdType(AdminCmdType.ComputeHash)
@@ -118,8 +118,8 @@ final class Consistency {
     if (computed.peerId() != replica.peerId()) {
       return;
     }
-    Hashed mine = new Hashed(computed.index(), computed.hash());
-    own = mine;
+    LocalHash mine = new LocalHash(computed.index(), computed.hash());
+    localHash = mine;
     compare();
     if (computed.hash().isExchanged()) {
       votes.onComputed(mine.index(), mine.hash().hash());
@@ -145,14 +145,14 @@ final class Consistency {
   }
 
   /** The leader's hash arrived by the log. */
-  void onTold(AdminOutcome.HashTold outcome) {
-    told = new Told(outcome.hashedIndex(), outcome.hash());
+  void onLeaderHash(AdminOutcome.HashTold outcome) {
+    leaderHash = new LeaderHash(outcome.hashedIndex(), outcome.hash());
     compare();
   }
 
   private void compare() {
-    Hashed mine = own;
-    Told theirs = told;
+    LocalHash mine = localHash;
+    LeaderHash theirs = leaderHash;
     if (mine == null || theirs == null || mine.index() != theirs.index()) {
       return;
     }
@@ -178,7 +178,7 @@ final class Consistency {
         .addKeyValue("region_id", replica.regionId())
         .addKeyValue("index", mine.index())
         .log("consistency check passed");
-    own = null;
-    told = null;
+    localHash = null;
+    leaderHash = null;
   }
 }

@@ -11,19 +11,19 @@ import io.rutile.store.heal.Quarantine;
 import io.rutile.store.pd.Admission;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
-import io.rutile.store.peer.log.ReadyHandler;
+import io.rutile.store.peer.log.PeerLog;
 import io.rutile.store.peer.log.Replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a leader that offers its region to this peer; {@link LeaderHandover} is the other side.
+ * Answers a leader that offers its region to this peer; {@link LeaderTransfer} is the other side.
  * Owned by: store loop.
  *
  * <p>A store that is not fit to lead does not answer, nor does a replica with corrupt or missing
  * data. Any other proves that it could serve: its acceptance waits for a write to the data engine,
  * behind the entries that it has yet to apply, and then for a sync of its Raft log.
  */
-final class LeaderOffers {
+final class TransferTarget {
   /** Priority of an offer by a leader whose disk is stalled: any working disk is better. */
   static final long URGENT = 1;
 
@@ -41,19 +41,21 @@ final class LeaderOffers {
   private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
 
   private final Replica replica;
-  private final ReadyHandler log;
+  private final PeerLog log;
 
   /** The latest offer, while the data disk is being probed. */
   private @Nullable Message pending;
 
-  LeaderOffers(Replica replica, ReadyHandler log) {
+  TransferTarget(Replica replica, PeerLog log) {
     this.replica = replica;
     this.log = log;
   }
 
   void request() {
     if (replica.node().leaderId() != 0 && !replica.node().isLeader()) {
-      replica.links().send(acceptance(ByteString.EMPTY).toBuilder().setPriority(REQUEST).build());
+      replica
+          .messenger()
+          .send(acceptance(ByteString.EMPTY).toBuilder().setPriority(REQUEST).build());
     }
   }
 
@@ -107,7 +109,7 @@ final class LeaderOffers {
     if (offered.peerId() == replica.peerId()
         && offered.term() == replica.node().term()
         && !replica.node().isLeader()) {
-      replica.links().send(acceptance(AFTER_LOCKS));
+      replica.messenger().send(acceptance(AFTER_LOCKS));
     }
   }
 

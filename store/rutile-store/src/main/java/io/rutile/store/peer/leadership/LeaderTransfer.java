@@ -25,7 +25,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The leader's side of a leader transfer; {@link LeaderOffers} is the other. Owned by: store loop.
+ * The leader's side of a leader transfer; {@link TransferTarget} is the other. Owned by: store
+ * loop.
  *
  * <p>A transfer blocks writes until it completes or times out. So the leader first offers the
  * region to its possible successors, as TiKV does, and transfers it only to one that accepts.
@@ -37,8 +38,8 @@ import org.slf4j.LoggerFactory;
  * <p>A leader with missing data waits neither for its admin commands nor for its in-memory locks,
  * since it will never apply them.
  */
-public final class LeaderHandover {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderHandover.class);
+public final class LeaderTransfer {
+  private static final Logger LOG = LoggerFactory.getLogger(LeaderTransfer.class);
 
   /** An offer that the store makes on its own is repeated after this long. */
   private static final long REPEAT_NANOS = TimeUnit.MILLISECONDS.toNanos(500);
@@ -57,7 +58,7 @@ public final class LeaderHandover {
   private boolean offeredForSpace;
   private long offeredForSpaceNanos;
 
-  LeaderHandover(Replica replica, PeerDisks disks) {
+  LeaderTransfer(Replica replica, PeerDisks disks) {
     this.replica = replica;
     this.disks = disks;
   }
@@ -86,7 +87,7 @@ public final class LeaderHandover {
 
   /** Offers the region to the voters that have disk space, so that it can take writes again. */
   public void onDiskFull() {
-    long now = replica.host().turnNanos();
+    long now = replica.host().iterationNanos();
     if (offeredForSpace && now - offeredForSpaceNanos < DISK_FULL_REPEAT_NANOS) {
       return;
     }
@@ -117,7 +118,7 @@ public final class LeaderHandover {
    * The store stops. If no follower accepts the region, the closest one gets it anyway, which beats
    * an election. Returns false when no other voter follows; one that lags has time to catch up.
    */
-  public boolean leave() {
+  public boolean drain() {
     Optional<PeerProgress> closest =
         closest(progress -> progress.state() == ProgressState.REPLICATE);
     Offer open = openOffer();
@@ -137,19 +138,19 @@ public final class LeaderHandover {
     }
     boolean lastResort =
         openOffer() != null && replica.store().quarantine().isProvenCorrupt(replica.image());
-    long priority = lastResort ? LeaderOffers.CORRUPT : 0;
+    long priority = lastResort ? TransferTarget.CORRUPT : 0;
     long term = replica.node().term();
-    offer = new Offer(successors, term, urgent, replica.host().turnNanos(), new HashMap<>());
+    offer = new Offer(successors, term, urgent, replica.host().iterationNanos(), new HashMap<>());
     for (long successor : successors) {
       replica
-          .links()
+          .messenger()
           .send(
               Message.newBuilder()
                   .setMsgType(MessageType.MsgTransferLeader)
                   .setFrom(replica.peerId())
                   .setTo(successor)
                   .setLogTerm(term)
-                  .setPriority(urgent ? LeaderOffers.URGENT : priority)
+                  .setPriority(urgent ? TransferTarget.URGENT : priority)
                   .build());
     }
     return true;
@@ -157,7 +158,7 @@ public final class LeaderHandover {
 
   void onAccepted(Message answer) {
     Offer open = openOffer();
-    if (answer.getPriority() == LeaderOffers.REQUEST) {
+    if (answer.getPriority() == TransferTarget.REQUEST) {
       if (open == null) {
         onTransferLeader(
             TransferLeader.newBuilder().setPeer(Peer.newBuilder().setId(answer.getFrom())).build());
@@ -195,7 +196,7 @@ public final class LeaderHandover {
         closest(progress -> progress.id() == successorId && isReady(progress));
     if (successor.isPresent()
         && (replica.isDataMissing()
-            || !LockHandover.delays(
+            || !LockReplication.defers(
                 replica, new PeerCommand.LocksReplicated(replica.regionId(), successorId)))) {
       transferTo(successor.get());
     }
@@ -219,7 +220,7 @@ public final class LeaderHandover {
   }
 
   private long age(Offer sent) {
-    return replica.host().turnNanos() - sent.sentNanos();
+    return replica.host().iterationNanos() - sent.sentNanos();
   }
 
   private Optional<PeerProgress> closest(Predicate<PeerProgress> qualifies) {
@@ -264,6 +265,6 @@ public final class LeaderHandover {
         && replica.node().lastIndex() - successor.match() <= maxLag
         && replica.state() != PeerState.Merging
         && !replica.isRecovering()
-        && (replica.isDataMissing() || !replica.adminQueue().epochChanging());
+        && (replica.isDataMissing() || !replica.adminProposals().isEpochChanging());
   }
 }

@@ -31,7 +31,7 @@ import org.jspecify.annotations.Nullable;
  * engine, nothing of this peer goes to the log: were the log to begin anew before the engine knows
  * of the snapshot, a crash in between would leave a hole.
  */
-final class PeerSnapshots {
+final class SnapshotSender {
   private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int UNANSWERED_MAX = 3;
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -54,7 +54,7 @@ final class PeerSnapshots {
   private @Nullable Snapshot built;
   private long builtNanos;
 
-  PeerSnapshots(Replica replica) {
+  SnapshotSender(Replica replica) {
     this.replica = replica;
   }
 
@@ -76,8 +76,8 @@ final class PeerSnapshots {
       outrun =
           to == builtFor
               && truncatedIndex > builtIndex
-              && replica.host().turnNanos() - builtNanos < RECENT_NANOS;
-      askForPlace(to);
+              && replica.host().iterationNanos() - builtNanos < RECENT_NANOS;
+      sendPrecheck(to);
     }
     throw new SnapshotTemporarilyUnavailableException(
         "a snapshot of region " + replica.regionId() + " is being generated");
@@ -113,20 +113,20 @@ final class PeerSnapshots {
 
   /** A region that has just woken up has not counted the ticks of silence. */
   private boolean isStoreDown(long peerId) {
-    Peer peer = replica.links().find(peerId);
+    Peer peer = replica.messenger().find(peerId);
     return peer != null
         && replica.store().liveness().view().state(peer.getStoreId()) == LivenessView.State.DOWN;
   }
 
-  private void askForPlace(long to) {
-    long now = replica.host().turnNanos();
+  private void sendPrecheck(long to) {
+    long now = replica.host().iterationNanos();
     if (askedPeer == to && now - askedNanos < ASK_AGAIN_NANOS) {
       return;
     }
     if (!pace().tryAcquireSlot(replica.regionId()) && !outrun && !lacksRedundancy()) {
       return;
     }
-    Peer receiver = replica.links().find(to);
+    Peer receiver = replica.messenger().find(to);
     unanswered = askedPeer == to ? unanswered + 1 : 0;
     askedPeer = to;
     askedNanos = now;
@@ -134,7 +134,7 @@ final class PeerSnapshots {
       build();
     } else {
       replica
-          .links()
+          .messenger()
           .sendExtra(
               receiver,
               ExtraMessage.newBuilder()
@@ -170,7 +170,7 @@ final class PeerSnapshots {
     dropUnsent();
     built = snapshot;
     builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
-    builtNanos = replica.host().turnNanos();
+    builtNanos = replica.host().iterationNanos();
     if (snapshot != null && replica.node().isLeader()) {
       replica.node().ping(); // at the answer the node asks for the snapshot again
       replica.markDirty();
@@ -178,8 +178,8 @@ final class PeerSnapshots {
   }
 
   /** Lets go of a snapshot that nobody came for, since its receiver or the leadership is gone. */
-  void tidy() {
-    long age = replica.host().turnNanos() - builtNanos;
+  void dropExpired() {
+    long age = replica.host().iterationNanos() - builtNanos;
     boolean stale = age >= replica.store().config().snapshots().gcTimeout().toNanos();
     if (stale || !replica.node().isLeader()) {
       dropUnsent();

@@ -37,7 +37,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Most of what becomes durable or applied calls for nothing more. So nobody tells the peer: it
  * looks, by {@link #settle}, when it has something else to do. Where it waits for that, it says so.
  */
-public final class ReadyHandler {
+public final class PeerLog {
   private final Replica replica;
   private final RegionHandle handle;
   private final SnapshotReceiver receiver;
@@ -49,9 +49,9 @@ public final class ReadyHandler {
   private @Nullable LogAppend newest;
   private long appendedBytes;
   private int events;
-  private boolean following;
+  private boolean subscribed;
 
-  public ReadyHandler(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
+  public PeerLog(StoreContext store, PeerHost host, PeerSlot slot, PeerStart start) {
     this.replica = new Replica(store, host, slot, start);
     this.handle = start.handle();
     this.receiver = new SnapshotReceiver(replica);
@@ -113,7 +113,7 @@ public final class ReadyHandler {
   /** Frees an unsent snapshot that has expired, and a follower's applied entries. */
   public void tick(Periods periods) {
     if (periods.due(replica.store().config().snapshots().gcTick())) {
-      replica.snapshots().tidy();
+      replica.snapshots().dropExpired();
     }
     if (!replica.node().isLeader()) {
       replica.storage().evictCacheBelow(replica.appliedIndex() + 1);
@@ -143,7 +143,7 @@ public final class ReadyHandler {
     if (snapshot != null) {
       receiver.install(snapshot);
     }
-    List<RaftMessage> promises = replica.links().address(ready.persistedMessages());
+    List<RaftMessage> persistedMessages = replica.messenger().address(ready.persistedMessages());
     if (ready.mustSync() || storeState) {
       RaftLocalState state = storeState ? raftState() : null;
       write(
@@ -154,12 +154,12 @@ public final class ReadyHandler {
               ready.entries(),
               state,
               snapshot,
-              promises));
+              persistedMessages));
     } else if (newest == null) {
       replica.node().onPersisted(ready.number());
-      promises.forEach(replica.host()::send);
+      persistedMessages.forEach(replica.host()::send);
     } else {
-      newest.join(ready.number(), promises);
+      newest.join(ready.number(), persistedMessages);
     }
   }
 
@@ -169,7 +169,7 @@ public final class ReadyHandler {
 
   /** Sends a message once the log has synced a write, which shows that its disk responds. */
   public void sendAfterSync(Message message) {
-    List<RaftMessage> promise = replica.links().address(List.of(message));
+    List<RaftMessage> addressed = replica.messenger().address(List.of(message));
     write(
         new LogAppend(
             replica.regionId(),
@@ -178,7 +178,7 @@ public final class ReadyHandler {
             List.of(),
             raftState(),
             null,
-            promise)); // belongs to no Ready
+            addressed)); // belongs to no Ready
   }
 
   private void write(LogAppend append) {
@@ -207,7 +207,7 @@ public final class ReadyHandler {
   }
 
   /** Whether a message brings entries that would only pile up in front of a slow disk. */
-  public boolean overflows(Message message) {
+  public boolean isOverBacklog(Message message) {
     StoreContext store = replica.store();
     return message.getMsgType() == MessageType.MsgAppend
         && message.getEntriesCount() > 0
@@ -263,13 +263,13 @@ public final class ReadyHandler {
   }
 
   /** Tells the next snapshot which regions it replaces. Their peers are already unloaded. */
-  public void takeOver(List<RegionLocalState> gone) {
-    receiver.takeOver(gone);
+  public void setReplacedRegions(List<RegionLocalState> gone) {
+    receiver.setReplacedRegions(gone);
   }
 
   /** Returns true if a snapshot is being restored. The peer is then removed once that is done. */
-  public boolean putOffRemoval() {
-    return receiver.putOffRemoval();
+  public boolean deferRemoval() {
+    return receiver.deferRemoval();
   }
 
   /** What the node has just learnt may need no more than that its own log is durable. */
@@ -303,7 +303,7 @@ public final class ReadyHandler {
                 replica.regionId(),
                 committed,
                 writes,
-                replica.host().turnNanos(),
+                replica.host().iterationNanos(),
                 replica.node().replication().persistedIndex()));
   }
 
@@ -314,7 +314,7 @@ public final class ReadyHandler {
     long index = handle.appliedIndex(); // before the events that it may include
     boolean advanced = index > replica.appliedIndex() && handle.events() == events;
     if (advanced) {
-      applied(index);
+      advanceApplied(index);
     }
     window.settle(); // a snapshot may have replaced what was in flight
     return advanced;
@@ -348,7 +348,7 @@ public final class ReadyHandler {
    * Entries up to {@code index} are applied. Those that everybody holds are not read again in
    * general: let go at once they are cheap for the collector, which else moves them about.
    */
-  public void applied(long index) {
+  public void advanceApplied(long index) {
     replica.setApplied(index);
     RaftNode node = replica.node();
     node.advanceApplied(index);
@@ -370,14 +370,14 @@ public final class ReadyHandler {
    *
    * @param awaited whether something has to be done once more is applied
    */
-  public void follow(boolean awaited) {
+  public void subscribe(boolean awaited) {
     boolean forApplied = awaited || window.isFull();
     if (oldest != null
         && replica.node().commitIndex() > replica.node().replication().persistedIndex()) {
       awaitLog();
     }
-    if (following != forApplied) {
-      following = forApplied;
+    if (subscribed != forApplied) {
+      subscribed = forApplied;
       handle.follow(forApplied);
       if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
         replica.markDirty(); // it was applied before the worker could know

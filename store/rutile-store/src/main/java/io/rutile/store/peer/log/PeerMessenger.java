@@ -20,16 +20,16 @@ import org.jspecify.annotations.Nullable;
  * Addresses a peer's messages. Owned by: store loop. Besides the region's members it knows those
  * that wrote to it, for a peer without data knows no members.
  */
-public final class PeerLinks {
+public final class PeerMessenger {
   private final Replica replica;
   private final PeerHost host;
 
   /** Those that wrote and are no members, but for the last one that wrote. */
-  private final Map<Long, Peer> learnt = new HashMap<>();
+  private final Map<Long, Peer> nonMembers = new HashMap<>();
 
   private @Nullable Peer lastSender;
 
-  PeerLinks(Replica replica) {
+  PeerMessenger(Replica replica) {
     this.replica = replica;
     this.host = replica.host();
   }
@@ -41,7 +41,7 @@ public final class PeerLinks {
     if (before != null
         && before.getId() != sender.getId()
         && !replica.image().isMember(before.getId())) {
-      learnt.put(before.getId(), before);
+      nonMembers.put(before.getId(), before);
     }
     if (before == null || before.getId() != sender.getId()) {
       // A long-lived peer that kept each message's copy would make work for the garbage collector.
@@ -57,7 +57,7 @@ public final class PeerLinks {
           .filter(member -> member.getId() != replica.peerId())
           .toList();
     }
-    Map<Long, Peer> known = new HashMap<>(learnt);
+    Map<Long, Peer> known = new HashMap<>(nonMembers);
     Peer last = lastSender;
     if (last != null) {
       known.put(last.getId(), last);
@@ -71,7 +71,7 @@ public final class PeerLinks {
       return member;
     }
     Peer last = lastSender;
-    return last != null && last.getId() == peerId ? last : learnt.get(peerId);
+    return last != null && last.getId() == peerId ? last : nonMembers.get(peerId);
   }
 
   public void send(Message message) {

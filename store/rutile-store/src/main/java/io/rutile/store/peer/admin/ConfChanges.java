@@ -44,8 +44,8 @@ import org.slf4j.LoggerFactory;
  *
  * <p>An order that is invalid or unsafe is logged and dropped; PD repeats it.
  */
-public final class Membership {
-  private static final Logger LOG = LoggerFactory.getLogger(Membership.class);
+public final class ConfChanges {
+  private static final Logger LOG = LoggerFactory.getLogger(ConfChanges.class);
 
   /** How long the acknowledgments of a probe count as fresh. */
   private static final long PROBE_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -66,7 +66,7 @@ public final class Membership {
   private final Leadership leadership;
   private @Nullable Probe probe;
 
-  Membership(Replica replica, Leadership leadership) {
+  ConfChanges(Replica replica, Leadership leadership) {
     this.replica = replica;
     this.leadership = leadership;
   }
@@ -116,7 +116,8 @@ public final class Membership {
     try {
       long index = node.propose(ByteString.EMPTY, ByteString.EMPTY);
       probe =
-          new Probe(changes, image.epoch(), after, node.term(), index, replica.host().turnNanos());
+          new Probe(
+              changes, image.epoch(), after, node.term(), index, replica.host().iterationNanos());
     } catch (ProposalDroppedException e) {
       logRejected(e.getMessage());
       return;
@@ -140,7 +141,7 @@ public final class Membership {
         mayCostRoom
             && before.isMajority(voter -> answered.contains(voter.getId()) && disks.hasRoom(voter));
     // A voter that is to leave may only be slower to answer than those that stay.
-    long waitedNanos = replica.host().turnNanos() - pending.sentNanos();
+    long waitedNanos = replica.host().iterationNanos() - pending.sentNanos();
     boolean undecided = mayCostRoom && !costsRoom && waitedNanos < ANSWER_NANOS;
     if (undecided || !isAcknowledged(pending, answered)) {
 
@@ -167,7 +168,7 @@ public final class Membership {
         || replica.node().term() != pending.term()
         || !replica.image().epoch().equals(pending.epoch())) {
       probe = null;
-    } else if (replica.host().turnNanos() - pending.sentNanos() > PROBE_NANOS) {
+    } else if (replica.host().iterationNanos() - pending.sentNanos() > PROBE_NANOS) {
       probe = null;
       logRejected("a voter that the new configuration needs is down or lagging");
     }
@@ -205,7 +206,7 @@ public final class Membership {
   }
 
   private @Nullable String refusal(List<ChangePeerRequest> changes) {
-    if (replica.adminQueue().epochChanging() || replica.state() == PeerState.Merging) {
+    if (replica.adminProposals().isEpochChanging() || replica.state() == PeerState.Merging) {
       return "another admin command is pending";
     }
     if (replica.isRecovering()) {
@@ -258,7 +259,7 @@ public final class Membership {
               .setNodeId(single.getPeer().getId()));
     }
     try {
-      replica.adminQueue().proposeConfChange(command, change);
+      replica.adminProposals().proposeConfChange(command, change);
       replica.store().metrics().loops().proposed("conf_change");
     } catch (ProposalDroppedException e) {
       logRejected(e.getMessage());
@@ -280,18 +281,18 @@ public final class Membership {
     boolean leads = replica.node().isLeader(); // it may be this peer that goes
 
     replica.node().applyConfChange(changed.change());
-    leadership.groupCommit().follow();
+    leadership.drMode().follow();
     if (leads) {
       for (var member : before.region().getPeersList()) {
         if (member.getId() != replica.peerId() && changed.image().peer(member.getId()) == null) {
-          replica.links().sendTombstone(member);
+          replica.messenger().sendTombstone(member);
         }
       }
       // Only a heartbeat makes a store create a new peer.
       replica.node().ping();
       replica.markDirty();
     }
-    leadership.reports().report();
+    leadership.heartbeat().report();
     if (changed.image().peer(replica.peerId()) == null) {
       replica.slot().destroy();
     }

@@ -19,8 +19,8 @@ import org.slf4j.LoggerFactory;
  * takes more of the disk than is left for writes: an absent follower then needs snapshots, but the
  * others keep serving. Safe for use by any thread.
  */
-final class LogCuts {
-  private static final Logger LOG = LoggerFactory.getLogger(LogCuts.class);
+final class LogPurger {
+  private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
   private static final int TICKS = 2;
 
   /** A cut needs a few ticks to free anything, so nobody is asked more often. */
@@ -35,14 +35,14 @@ final class LogCuts {
   /**
    * @param force has a region cut its log, if it is led here
    */
-  LogCuts(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer force) {
+  LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer force) {
     this.store = store;
     this.logWriter = logWriter;
     this.force = force;
   }
 
-  synchronized void add(LogCommand.Compact cut) {
-    gathered.add(cut);
+  synchronized void add(LogCommand.Compact compaction) {
+    gathered.add(compaction);
   }
 
   synchronized void tick() {
@@ -50,21 +50,21 @@ final class LogCuts {
       return;
     }
     boolean forceDue = ticks % FORCE_TICKS == 0;
-    List<LogCommand.Compact> cuts = gathered;
+    List<LogCommand.Compact> compactions = gathered;
     gathered = new ArrayList<>();
     store
         .workers()
         .background(() -> {
-          if (!cuts.isEmpty()) {
-            cut(cuts);
+          if (!compactions.isEmpty()) {
+            compact(compactions);
           }
           purge(forceDue);
         });
   }
 
-  private void cut(List<LogCommand.Compact> cuts) {
+  private void compact(List<LogCommand.Compact> compactions) {
     store.engine().sync();
-    cuts.forEach(logWriter::offer);
+    compactions.forEach(logWriter::offer);
   }
 
   /** What is moved to free a file needs room itself: on a full disk the next pass tries again. */

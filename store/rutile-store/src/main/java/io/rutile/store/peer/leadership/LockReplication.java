@@ -10,13 +10,13 @@ import java.util.concurrent.CompletableFuture;
  * Holds a leader transfer, split or merge back until the pessimistic locks that the leader has in
  * memory are replicated. Called on the store loop.
  */
-public final class LockHandover {
-  private LockHandover() {}
+public final class LockReplication {
+  private LockReplication() {}
 
   /**
    * Returns true if the caller must stop: {@code retry} is posted once the locks are replicated.
    */
-  public static boolean delays(Replica replica, PeerCommand retry) {
+  public static boolean defers(Replica replica, PeerCommand retry) {
     CompletableFuture<?> replicated =
         replica.store().hooks().handOverLocks(replica.regionId()).toCompletableFuture();
     if (replicated.isDone()) {

@@ -14,7 +14,7 @@ import io.rutile.store.settings.ElectionConfig;
  * <p>A follower that is awake and hears no leader wakes it. A live leader then puts the region back
  * to sleep before any election.
  */
-public final class LifeCheck {
+public final class HibernationWatchdog {
   private final Replica replica;
   private final RaftNode node;
   private final Failover failover;
@@ -22,7 +22,7 @@ public final class LifeCheck {
   private long silentTicks;
   private boolean leaderUnreachable;
 
-  LifeCheck(Replica replica, Failover failover) {
+  HibernationWatchdog(Replica replica, Failover failover) {
     this.replica = replica;
     this.node = replica.node();
     this.failover = failover;
@@ -91,9 +91,9 @@ public final class LifeCheck {
    * A client takes this peer for the leader, maybe because it cannot reach the leader. All peers
    * wake, so that their vote embargoes expire together.
    */
-  void onTakenForLeader() {
+  void onMisdirectedRequest() {
     if (node.isQuiesced()) {
-      replica.links().others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
+      replica.messenger().others().forEach(other -> send(other, ExtraMessageType.MsgRegionWakeUp));
       replica.wake();
     }
   }
@@ -107,6 +107,6 @@ public final class LifeCheck {
   }
 
   private void send(Peer to, ExtraMessageType type) {
-    replica.links().sendExtra(to, ExtraMessage.newBuilder().setType(type).build());
+    replica.messenger().sendExtra(to, ExtraMessage.newBuilder().setType(type).build());
   }
 }

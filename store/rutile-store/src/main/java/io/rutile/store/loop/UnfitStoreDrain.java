@@ -18,7 +18,7 @@ import java.util.function.Supplier;
  * store without PD, leave in batches that grow only while transfers succeed: a short stall wakes
  * nothing, and an outage of PD itself costs a few messages.
  */
-final class Evacuation {
+final class UnfitStoreDrain {
   private static final int BATCH_MIN = 32;
   private static final int BATCH_MAX = 1_024;
 
@@ -26,7 +26,7 @@ final class Evacuation {
   private final ArrayDeque<Peer> waiting = new ArrayDeque<>();
   private final List<Peer> batch = new ArrayList<>();
 
-  Evacuation(StoreContext store) {
+  UnfitStoreDrain(StoreContext store) {
     this.store = store;
   }
 
@@ -36,7 +36,7 @@ final class Evacuation {
   void sweep(Collection<Peer> peers, Supplier<List<Peer>> active) {
     Condition condition = store.health().condition();
     if (condition.isDiskStalled()) {
-      active.get().stream().filter(peer -> !peer.isDestroyed()).forEach(Evacuation::evacuate);
+      active.get().stream().filter(peer -> !peer.isDestroyed()).forEach(UnfitStoreDrain::evacuate);
     }
     if (condition == Condition.HUNG || condition == Condition.WITHOUT_PD) {
       nextBatch(peers);

@@ -5,12 +5,12 @@ import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.log.Replica;
 
 /** The region's heartbeats to the placement driver. Owned by: store loop. */
-public final class RegionReports {
+public final class RegionHeartbeat {
   private final Replica replica;
-  private final LeaderSupport lease;
+  private final LeaseKeeper lease;
   private final RegionReporter reporter;
 
-  RegionReports(Replica replica, LeaderSupport lease) {
+  RegionHeartbeat(Replica replica, LeaseKeeper lease) {
     StoreContext store = replica.store();
     this.replica = replica;
     this.lease = lease;
@@ -20,7 +20,7 @@ public final class RegionReports {
             replica.handle(),
             store.config().election().baseTick(),
             () -> store.config().peers().maxPeerDown(),
-            storeId -> store.liveness().view().downFor(storeId, replica.host().turnNanos()));
+            storeId -> store.liveness().view().downFor(storeId, replica.host().iterationNanos()));
   }
 
   public RegionReporter reporter() {
@@ -35,7 +35,7 @@ public final class RegionReports {
 
   /** Tells the placement driver of the region as it is; followers say nothing. */
   public void report() {
-    if (!lease.leading()) {
+    if (!lease.isLeading()) {
       return;
     }
     reporter.report(

@@ -7,7 +7,7 @@ import io.rutile.raft.core.LeaseBound;
 import io.rutile.raft.core.RaftNode;
 import io.rutile.store.liveness.LivenessView;
 import io.rutile.store.liveness.LivenessView.State;
-import io.rutile.store.peer.log.PeerLinks;
+import io.rutile.store.peer.log.PeerMessenger;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.RegionImage;
 import java.util.ArrayList;
@@ -26,7 +26,7 @@ import org.jspecify.annotations.Nullable;
  * stamps. So a lease rests only on messages with the current stamps, and a follower can tell those
  * from older ones.
  */
-public final class LeaderSupport {
+public final class LeaseKeeper {
   private final Replica replica;
   private LeaderLease lease;
   private boolean leading;
@@ -42,7 +42,7 @@ public final class LeaderSupport {
   /** The promises of the other members' stores; empty unless covered. */
   private List<LeaseBound> bounds = List.of();
 
-  LeaderSupport(Replica replica) {
+  LeaseKeeper(Replica replica) {
     this.replica = replica;
     this.lease = newLease();
     this.view = replica.store().liveness().view();
@@ -50,7 +50,7 @@ public final class LeaderSupport {
   }
 
   /** Whether the peer acts as leader. Follows the Raft node's role at the next Ready. */
-  boolean leading() {
+  boolean isLeading() {
     return leading;
   }
 
@@ -85,11 +85,11 @@ public final class LeaderSupport {
     view = replica.store().liveness().view();
     image = replica.image();
     revision = 0;
-    covered = takesPart() && hasQuorum();
+    covered = allStoresTakePart() && hasQuorum();
     down = downMembers();
-    bounds = promises();
+    bounds = supportBounds();
     if (covered) {
-      bind(replica.host().turnNanos());
+      bind(replica.host().iterationNanos());
     }
   }
 
@@ -108,7 +108,7 @@ public final class LeaderSupport {
 
   /** Notes the start of a heartbeat round, which extends the lease once a quorum answers it. */
   public void onRoundSent(long number) {
-    lease.onRoundSent(number, replica.host().turnNanos());
+    lease.onRoundSent(number, replica.host().iterationNanos());
   }
 
   /**
@@ -116,7 +116,7 @@ public final class LeaderSupport {
    */
   public void onProgress() {
     if (leading) {
-      lease.onProgress(replica.node(), replica.host().turnNanos());
+      lease.onProgress(replica.node(), replica.host().iterationNanos());
     }
   }
 
@@ -134,11 +134,11 @@ public final class LeaderSupport {
     }
     LivenessView current = replica.store().liveness().view();
     if ((current != view || replica.image() != image) && replica.node().isLeader()) {
-      follow(current);
+      update(current);
     }
   }
 
-  private void follow(LivenessView current) {
+  private void update(LivenessView current) {
     RaftNode node = replica.node();
     LivenessView before = view;
     boolean wasCovered = covered;
@@ -151,15 +151,15 @@ public final class LeaderSupport {
       node.elections().stepDown();
       return;
     }
-    covered = takesPart() && hasQuorum();
+    covered = allStoresTakePart() && hasQuorum();
     down = downMembers();
-    bounds = promises();
+    bounds = supportBounds();
     if (covered != wasCovered
         || !bounds.equals(oldBounds)
         || !down.equals(wasDown)
         || (covered && membersChanged)) {
       // Messages of this turn may have left with the old stamps.
-      bind(replica.host().turnNanos() + 1);
+      bind(replica.host().iterationNanos() + 1);
     }
     if (covered != wasCovered || (covered && hasNewEpoch(before))) {
       node.ping(); // followers need the new stamps, and one that is back has to catch up
@@ -177,13 +177,13 @@ public final class LeaderSupport {
 
   /** Stamps a message if it imposes a vote embargo on its recipient. */
   public void stamp(RaftMessage.Builder message) {
-    if (PeerLinks.isFromLeader(message.getMessage().getMsgType())) {
+    if (PeerMessenger.isFromLeader(message.getMessage().getMsgType())) {
       long epoch = covered ? view.heldEpoch(message.getToPeer().getStoreId()) : 0;
       message.setSupportRevision(revision).setSupportEpoch(epoch);
     }
   }
 
-  private boolean takesPart() {
+  private boolean allStoresTakePart() {
     return !replica.node().elections().isOnlyVoter()
         && !hasMember(State.LEGACY)
         && !hasMember(State.PENDING);
@@ -208,7 +208,7 @@ public final class LeaderSupport {
     return covered ? List.copyOf(members(State.DOWN)) : List.of();
   }
 
-  private List<LeaseBound> promises() {
+  private List<LeaseBound> supportBounds() {
     List<LeaseBound> found = new ArrayList<>();
     for (Peer member : image.region().getPeersList()) {
       if (covered && supports(member)) {

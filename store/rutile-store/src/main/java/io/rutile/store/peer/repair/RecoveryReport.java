@@ -18,8 +18,8 @@ import io.rutile.store.peer.log.Replica;
 import java.util.List;
 
 /** What people and recoveries have to know of one replica. Stateless. */
-final class PeerDescription {
-  private PeerDescription() {}
+final class RecoveryReport {
+  private RecoveryReport() {}
 
   /**
    * For unsafe recovery. PD ranks the survivors by term, then by index, so the term is that of the

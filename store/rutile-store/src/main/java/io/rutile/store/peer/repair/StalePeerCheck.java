@@ -5,7 +5,7 @@ import io.rutile.proto.metapb.Region;
 import io.rutile.proto.raftserverpb.ExtraMessage;
 import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.RaftMessage;
-import io.rutile.store.peer.admin.PeerMerge;
+import io.rutile.store.peer.admin.MergeSource;
 import io.rutile.store.peer.admin.RegionLookup;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.log.Replica;
@@ -30,14 +30,14 @@ import org.slf4j.LoggerFactory;
  * with later versions, the region was merged: one that lives keeps some of its keys, and nobody
  * else has had those since.
  */
-final class LeaderWatch {
-  private static final Logger LOG = LoggerFactory.getLogger(LeaderWatch.class);
+final class StalePeerCheck {
+  private static final Logger LOG = LoggerFactory.getLogger(StalePeerCheck.class);
 
   /** Election timeouts after which a leader that keeps silent is none. */
-  private static final int SILENCE = 3;
+  private static final int SILENT_ELECTION_TIMEOUTS = 3;
 
   private final Replica replica;
-  private final PeerMerge merge;
+  private final MergeSource merge;
   private final long silenceTicks;
   private long missingTicks;
   private long silentTicks;
@@ -45,10 +45,11 @@ final class LeaderWatch {
   /** Who has spoken as a leader since the last tick, 0 for nobody. */
   private long heardLeader;
 
-  LeaderWatch(Replica replica, PeerMerge merge) {
+  StalePeerCheck(Replica replica, MergeSource merge) {
     this.merge = merge;
     this.replica = replica;
-    this.silenceTicks = (long) SILENCE * replica.store().config().election().electionTicks();
+    this.silenceTicks =
+        (long) SILENT_ELECTION_TIMEOUTS * replica.store().config().election().electionTicks();
   }
 
   void onHeard(long leader) {
@@ -79,7 +80,7 @@ final class LeaderWatch {
           .log(
               "leader missing longer than max-leader-missing-duration, asking PD whether this peer"
                   + " is stale");
-      RegionLookup.askDriver(replica);
+      RegionLookup.askPd(replica);
     }
   }
 
@@ -106,7 +107,7 @@ final class LeaderWatch {
   void answer(RaftMessage question) {
     if (replica.image().initialized()) {
       replica
-          .links()
+          .messenger()
           .sendExtra(
               question.getFromPeer(),
               ExtraMessage.newBuilder()
@@ -130,7 +131,7 @@ final class LeaderWatch {
   }
 
   /** The region as the placement driver knows it, or, if it knows it no more, who has its keys. */
-  void onLocated(List<Region> found) {
+  void onLookedUp(List<Region> found) {
     if (found.isEmpty() || replica.isFrozen()) {
       return;
     }

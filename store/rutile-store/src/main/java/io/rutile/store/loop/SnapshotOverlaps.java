@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * the snapshot stands still, so that it cannot in the meantime come to need one of them for a merge
  * of its own.
  */
-final class SnapshotClearing {
+final class SnapshotOverlaps {
   /** One snapshot that waits. */
   static final class Wait {
     final Peer peer;
@@ -61,7 +61,7 @@ final class SnapshotClearing {
       Peer peer,
       RaftMessage message,
       List<RegionImage> others,
-      Consumer<PeerCommand.GiveWay> ask,
+      Consumer<PeerCommand.YieldRange> ask,
       Mailbox<StoreCommand> own) {
     long target = message.getRegionId();
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
@@ -70,10 +70,10 @@ final class SnapshotClearing {
     others.forEach(other -> wait.open.add(other.id()));
     for (RegionImage other : others) {
       ask.accept(
-          new PeerCommand.GiveWay(
+          new PeerCommand.YieldRange(
               other.id(),
               region,
-              state -> own.offer(new StoreCommand.GaveWay(target, other.id(), state))));
+              state -> own.offer(new StoreCommand.RangeYielded(target, other.id(), state))));
     }
   }
 
@@ -82,7 +82,7 @@ final class SnapshotClearing {
   }
 
   /** Takes an answer; returns the snapshot when it was the last one. */
-  @Nullable Wait onAnswer(StoreCommand.GaveWay answer) {
+  @Nullable Wait onAnswer(StoreCommand.RangeYielded answer) {
     Wait wait = waits.get(answer.regionId());
     if (wait == null || !wait.open.remove(answer.sourceId())) {
       return null;

@@ -21,7 +21,7 @@ import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.api.StoreCommand;
-import io.rutile.store.peer.leadership.RegionReports;
+import io.rutile.store.peer.leadership.RegionHeartbeat;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalRecords;
@@ -59,14 +59,14 @@ import org.slf4j.LoggerFactory;
  * CommitMerge or with a snapshot, or was removed. It cannot always tell which peer that is, so a
  * target that finds its source destroyed requests a snapshot.
  */
-public final class PeerMerge {
-  private static final Logger LOG = LoggerFactory.getLogger(PeerMerge.class);
+public final class MergeSource {
+  private static final Logger LOG = LoggerFactory.getLogger(MergeSource.class);
   private static final int CHECKS_UNTIL_STUCK = 5;
 
   /** What the peer of another region on this store shows about an expected epoch of it. */
-  private enum Standing {
+  private enum TargetState {
     /** It is at that epoch. */
-    HERE,
+    MATCHES,
     /** It has not come so far, or is not there yet. */
     BEHIND,
     /** It has left that epoch behind, or was itself merged into another. */
@@ -75,7 +75,7 @@ public final class PeerMerge {
 
   private final Replica replica;
   private final AdminProposer proposer;
-  private final RegionReports reports;
+  private final RegionHeartbeat heartbeat;
   private final long checkTicks;
   private final Set<Long> rollbackWanted = new HashSet<>();
   private long ticks;
@@ -86,22 +86,23 @@ public final class PeerMerge {
   private StoreCommand.@Nullable CatchUp catchUp;
   private @Nullable Region mergedInto;
 
-  PeerMerge(
-      Replica replica, RegionLocalState start, AdminProposer proposer, RegionReports reports) {
+  MergeSource(
+      Replica replica, RegionLocalState start, AdminProposer proposer, RegionHeartbeat heartbeat) {
     this.replica = replica;
     this.proposer = proposer;
-    this.reports = reports;
+    this.heartbeat = heartbeat;
     this.checkTicks = replica.ticksOf(replica.store().config().peers().mergeCheck());
     this.state = start.getState() == PeerState.Merging ? start.getMergeState() : null;
   }
 
   /** A merge is such a change until it is over; so is what waits in the log. */
-  void tellChanging(PeerCommand.AskChanging request) {
+  void onQueryEpochChange(PeerCommand.QueryEpochChange request) {
     RaftNode node = replica.node();
     if (node.isLeader()) {
       request
           .done()
-          .complete(replica.adminQueue().epochChanging() || replica.state() == PeerState.Merging);
+          .complete(
+              replica.adminProposals().isEpochChanging() || replica.state() == PeerState.Merging);
     } else {
       request.refuse(RequestChecks.notLeader(replica.image(), node.leaderId()));
     }
@@ -149,14 +150,14 @@ public final class PeerMerge {
     if (mergedInto == null) {
       check();
     }
-    reports.report();
+    heartbeat.report();
   }
 
   void onRolledBack() {
 
     state = null;
     rollbackWanted.clear();
-    reports.report();
+    heartbeat.report();
   }
 
   /** A merging region builds no snapshots, so any merge that this peer knew of was rolled back. */
@@ -193,33 +194,33 @@ public final class PeerMerge {
       return;
     }
     if (into != null) {
-      leaveIfTargetLeft(into);
+      destroyIfTargetRemoved(into);
     } else if (merging != null) {
-      switch (standing(merging.getTarget())) {
-        case HERE -> offer(merging);
+      switch (targetState(merging.getTarget())) {
+        case MATCHES -> requestCommitMerge(merging);
         case CHANGED -> wantRollback(merging);
         case BEHIND -> {}
       }
     }
   }
 
-  private Standing standing(Region expected) {
+  private TargetState targetState(Region expected) {
     RegionEpoch current = null;
     ReadView view = viewOf(expected.getId());
     if (view != null) {
       current = view.image().epoch();
     } else {
-      RegionLocalState buried = buried(expected.getId());
-      if (buried != null) {
-        RegionEpoch last = buried.getRegion().getRegionEpoch();
-        boolean over = buried.hasMergeState() || Epochs.isStale(expected.getRegionEpoch(), last);
-        return over ? Standing.CHANGED : Standing.BEHIND;
+      RegionLocalState tombstone = tombstone(expected.getId());
+      if (tombstone != null) {
+        RegionEpoch last = tombstone.getRegion().getRegionEpoch();
+        boolean over = tombstone.hasMergeState() || Epochs.isStale(expected.getRegionEpoch(), last);
+        return over ? TargetState.CHANGED : TargetState.BEHIND;
       }
     }
     if (current == null || Epochs.isStale(current, expected.getRegionEpoch())) {
-      return Standing.BEHIND;
+      return TargetState.BEHIND;
     }
-    return current.equals(expected.getRegionEpoch()) ? Standing.HERE : Standing.CHANGED;
+    return current.equals(expected.getRegionEpoch()) ? TargetState.MATCHES : TargetState.CHANGED;
   }
 
   private @Nullable ReadView viewOf(long regionId) {
@@ -227,13 +228,13 @@ public final class PeerMerge {
     return handle == null ? null : handle.view();
   }
 
-  private @Nullable RegionLocalState buried(long regionId) {
+  private @Nullable RegionLocalState tombstone(long regionId) {
     RegionLocalState stored = LocalRecords.regionState(replica.store().engine(), regionId);
     return stored != null && stored.getState() == PeerState.Tombstone ? stored : null;
   }
 
   /** Shows the end of the log to the target, if its leader is on this store. */
-  private void offer(MergeState merging) {
+  private void requestCommitMerge(MergeState merging) {
     ReadView target = viewOf(merging.getTarget().getId());
     if (target == null || !target.leader()) {
       attractLeader(merging.getTarget().getId());
@@ -283,14 +284,14 @@ public final class PeerMerge {
   }
 
   private boolean changedBeforeRemoval(Region target) {
-    RegionLocalState buried = buried(target.getId());
-    if (buried == null) {
+    RegionLocalState tombstone = tombstone(target.getId());
+    if (tombstone == null) {
       return false;
     }
-    if (buried.getMergeState().getCommit() != 0) {
+    if (tombstone.getMergeState().getCommit() != 0) {
       return true; // absorbed by a CommitMerge, so it had applied its whole log
     }
-    RegionEpoch last = buried.getRegion().getRegionEpoch();
+    RegionEpoch last = tombstone.getRegion().getRegionEpoch();
     return Epochs.isStale(target.getRegionEpoch(), last)
         && last.getVersion() >= target.getRegionEpoch().getVersion();
   }
@@ -308,7 +309,7 @@ public final class PeerMerge {
     Peer leader = replica.image().peer(replica.node().leaderId());
     if (leader != null) {
       replica
-          .links()
+          .messenger()
           .sendExtra(
               leader,
               ExtraMessage.newBuilder()
@@ -340,7 +341,7 @@ public final class PeerMerge {
     }
     if (agreed > voters / 2
         && (failureProven || agreed == voters)
-        && !replica.adminQueue().epochChanging()) {
+        && !replica.adminProposals().isEpochChanging()) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .log("merge can no longer succeed, rolling back");
@@ -449,7 +450,7 @@ public final class PeerMerge {
    * late or gone, so that it may know when the snapshot comes again. It stays while the target's
    * peer here has yet to take it in.
    */
-  void onGiveWay(PeerCommand.GiveWay request) {
+  void onYieldRange(PeerCommand.YieldRange request) {
     Region into = mergedInto;
     if (into == null) {
       RegionLookup.askAll(replica);
@@ -466,7 +467,7 @@ public final class PeerMerge {
         .addKeyValue("overlapping_region_id", request.over().getId())
         .log("destroying merge source peer, another region is taking over its range");
     Region known = replica.image().region();
-    replica.slot().giveWay(() -> request.answer().accept(lastState(known, into)));
+    replica.slot().yieldRange(() -> request.answer().accept(lastState(known, into)));
   }
 
   /** Runs on the apply worker, which may just have split off regions that must keep their data. */
@@ -503,13 +504,14 @@ public final class PeerMerge {
    * store was removed, or there was none. A merge joins regions with peers on the same stores, so
    * in that case this peer had been removed before the merge.
    */
-  private void leaveIfTargetLeft(Region target) {
+  private void destroyIfTargetRemoved(Region target) {
     if (viewOf(target.getId()) != null) {
       return;
     }
-    RegionLocalState buried = buried(target.getId());
+    RegionLocalState tombstone = tombstone(target.getId());
     long expected = localPeerId(target);
-    if (expected == 0 || (buried != null && isRemoved(buried.getRegion(), target, expected))) {
+    if (expected == 0
+        || (tombstone != null && isRemoved(tombstone.getRegion(), target, expected))) {
       LOG.atInfo()
           .addKeyValue("region_id", replica.regionId())
           .addKeyValue("target_region_id", target.getId())
