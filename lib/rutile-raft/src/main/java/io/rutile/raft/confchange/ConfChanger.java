@@ -10,11 +10,11 @@ import java.util.List;
 import java.util.TreeSet;
 
 /**
- * Computes the configuration that a change leads to.
+ * Computes the configuration that results from a conf change.
  *
- * <p>A change of one member is done in one step, because any two majorities of configurations that
- * differ by one voter overlap. Larger changes, and those whose transition says so, go through a
- * joint configuration, which a change without members leaves.
+ * <p>A single change takes one step, because majorities of configurations that differ by one voter
+ * always overlap. Several changes, or an explicit transition, enter a joint configuration, and an
+ * empty change leaves it.
  */
 public final class ConfChanger {
   private final TreeSet<Long> incoming;
@@ -37,20 +37,18 @@ public final class ConfChanger {
     return set;
   }
 
-  /** Whether the change ends a joint phase. */
   public static boolean leavesJoint(ConfChangeV2 change) {
     return change.getChangesCount() == 0 && change.getTransition() == ConfChangeTransition.Auto;
   }
 
-  /** Whether the change begins a joint phase. */
   public static boolean entersJoint(ConfChangeV2 change) {
     return change.getTransition() != ConfChangeTransition.Auto || change.getChangesCount() > 1;
   }
 
   /**
-   * The configuration after the change.
+   * Returns the configuration after the change.
    *
-   * @throws ConfChangeException when the change does not fit
+   * @throws ConfChangeException if the change is invalid
    */
   public static Configuration apply(Configuration from, ConfChangeV2 change) {
     if (leavesJoint(change)) {

@@ -7,13 +7,13 @@ import java.util.Collection;
 import java.util.TreeSet;
 
 /**
- * The members of a group. Immutable and always valid.
+ * A Raft group's voters and learners. Immutable, and always valid.
  *
- * <p>In a joint configuration {@code voters.outgoing()} is the set that is being left; a member of
- * {@code learnersNext} votes in it for the last time and becomes a learner when the joint phase
- * ends. The sets of learners use {@link Majority} merely as a sorted set of ids.
+ * <p>In a joint configuration, {@code voters.outgoing()} is the old voter set, and {@code
+ * learnersNext} holds those of its members that become learners when the joint state ends. The
+ * learner sets use {@link Majority} only as a sorted set of IDs.
  *
- * @param autoLeave whether the leader ends the joint phase by itself
+ * @param autoLeave whether the leader leaves the joint state automatically
  */
 public record Configuration(
     JointQuorum voters, Majority learners, Majority learnersNext, boolean autoLeave) {
@@ -43,9 +43,9 @@ public record Configuration(
   }
 
   /**
-   * The configuration as it was stored.
+   * Restores a stored configuration.
    *
-   * @throws ConfChangeException when it is no possible configuration
+   * @throws ConfChangeException if it is invalid
    */
   public static Configuration from(ConfState state) {
     return new Configuration(
@@ -89,7 +89,7 @@ public record Configuration(
     return isVoter(id) || learners.contains(id);
   }
 
-  /** Ids of all members, ascending. */
+  /** The IDs of all members, in ascending order. */
   public long[] members() {
     TreeSet<Long> all = new TreeSet<>();
     for (Majority part : new Majority[] {voters.incoming(), voters.outgoing(), learners}) {

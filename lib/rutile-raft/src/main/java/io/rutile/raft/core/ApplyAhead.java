@@ -17,7 +17,7 @@ final class ApplyAhead {
   private long lastBarrier;
 
   /**
-   * @param inherited the last index of the log that the leader was elected with
+   * @param inherited the leader's last index at its election
    */
   ApplyAhead(long inherited) {
     this.lastBarrier = inherited;

@@ -16,7 +16,7 @@ public final class ApplyControl {
   /**
    * Lets a leader apply up to this many committed entries that its own log does not hold durably
    * yet; 0 at the start of each term. After a crash the state machine may then be ahead of the log,
-   * and the driver has to restart the log behind the applied index, as it does after a snapshot.
+   * and the driver has to restart the log after the applied index, as it does after a snapshot.
    */
   public void setApplyAheadLimit(long entries) {
     if (peer.role instanceof Leader leader) {

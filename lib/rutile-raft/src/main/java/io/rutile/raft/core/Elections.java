@@ -15,24 +15,27 @@ import java.util.List;
 import java.util.function.LongPredicate;
 
 /**
- * Changes of role and term: timeouts, campaigns, votes (paper 5.2, 5.4.1; thesis 4.2.3, 9.6).
+ * Leader election: timeouts, campaigns and votes (paper 5.2, 5.4.1; thesis 4.2.3, 9.6). The public
+ * methods let a driver steer elections.
  *
- * <p>Why a candidate's own vote waits: {@code MsgRequestVote} leaves only after term, vote and log
- * are durable, and the vote for itself counts only then. A peer that crashes in between can so
- * never collect answers to a request that it does not remember, nor lead in a term that it may
- * enter a second time.
+ * <p>{@code MsgRequestVote} is sent, and a candidate's own vote counted, only once its term, vote
+ * and log are durable. So a peer that crashes cannot collect votes for a request that it has
+ * forgotten, or lead a term that it may enter again.
+ *
+ * <p>A peer that has heard from a leader grants no vote for an election timeout. Leases rely on
+ * this <em>vote embargo</em>.
  */
 public final class Elections {
-  /** Marks the campaign of a peer that was asked to take over. Peers of TiKV use the same bytes. */
+  /** The context of a campaign for a leader transfer. TiKV uses the same bytes. */
   static final ByteString TRANSFER = ByteString.copyFromUtf8("CampaignTransfer");
 
-  /** Between the elections that two voters begin when they lose the leader; a vote takes less. */
+  /** The gap between two voters' campaigns after they lose the leader. An election takes less. */
   private static final int STAGGER_TICKS = 2;
 
-  /** How long a peer that granted a pre-vote leaves the field to the other. */
+  /** How long a peer delays its own campaign after granting a pre-vote. */
   private static final int YIELD_TICKS = STAGGER_TICKS + 1;
 
-  /** So long before votes are free pre-votes are asked for, when the leader is out of reach. */
+  /** How long before the embargo ends pre-votes are requested, if the leader is unreachable. */
   private static final int EARLY_TICKS = 2;
 
   /** A recovery skips the terms that lost voters may have led without this peer's knowledge. */
@@ -47,7 +50,7 @@ public final class Elections {
     restartElectionTimeout();
   }
 
-  /** A leader becomes a follower in its term. */
+  /** Makes a leader a follower in the same term. */
   public void stepDown() {
     peer.wake();
     if (peer.role instanceof Leader) {
@@ -55,7 +58,7 @@ public final class Elections {
     }
   }
 
-  /** While campaigns are held this peer votes, but stands in no election. */
+  /** While campaigns are held, this peer votes but does not campaign. */
   public void holdCampaigns(boolean held) {
     peer.campaignsHeld = held;
   }
@@ -65,34 +68,33 @@ public final class Elections {
     return peer.embargoTicks;
   }
 
-  /** Whether this peer's log or priority is a reason to refuse that request for a vote. */
+  /** Whether this peer would reject that vote request because of its log or priority. */
   public boolean outranks(Message request) {
     return !isEligible(request);
   }
 
-  /** Whether the given voters decide, in both halves of a joint configuration. */
+  /** Whether the given voters form a quorum, in both halves of a joint configuration. */
   public boolean isQuorum(LongPredicate voters) {
     return peer.quorum().vote(id -> voters.test(id) ? Vote.YES : Vote.NO) == VoteResult.WON;
   }
 
-  /** Whether this peer alone decides: it is the one voter, and no joint phase is under way. */
+  /** Whether this peer is the only voter, and the configuration is not joint. */
   public boolean isOnlyVoter() {
     return peer.isOnlyVoter();
   }
 
-  /** Whether this peer is a voter that can campaign. */
+  /** Whether this peer is eligible to lead, and is not restoring a snapshot. */
   public boolean promotable() {
     return peer.promotable();
   }
 
   /**
-   * Gives voters up for lost: elections and commits are decided by a majority of the others, until
-   * this is called again with none. A leader steps down, so that nothing that it knows of one
-   * quorum counts with the other. Meanwhile this peer may lead even as a learner.
+   * Excludes voters from the quorum, until it is called again with none. A leader steps down, so
+   * that acknowledgments from one quorum never count in the other. Meanwhile this peer may lead
+   * even as a learner, and holds no lease.
    *
-   * <p>This breaks what Raft promises: entries that only the lost voters had are gone, and if one
-   * of them lives on, it may have committed otherwise. It is for a region whose majority is
-   * destroyed, at a person's word. While voters are given up the leader has no lease.
+   * <p>This breaks Raft's guarantees, and is only for unsafe recovery: entries that only the lost
+   * voters had are gone, and any of them that survives may have committed different ones.
    */
   public void excludeLostVoters(Collection<Long> voters) {
     peer.wake();
@@ -122,16 +124,19 @@ public final class Elections {
   }
 
   /**
-   * Keeps a request that comes before votes are free: for a pre-vote on purpose, see {@link
-   * #onLeaderUnreachable}, or because clocks of peers are not in step; for a vote of this term when
-   * another peer had told of the term. Whoever asks would otherwise wait for a whole timeout before
-   * it asks again.
+   * Keeps a vote request until the embargo ends, so that the candidate need not wait a whole
+   * timeout to retry. A pre-vote may come early on purpose (see {@link #onLeaderUnreachable}), or
+   * because the peers' ticks are not aligned. A vote comes early when another peer has already
+   * announced its term.
    */
   void deferRequest(Message request) {
     peer.deferredRequest = request;
   }
 
-  /** No lease relies on this peer any more, so it may vote and campaign at once. */
+  /**
+   * Lifts the vote embargo. Safe only if the driver knows that no lease relies on this peer any
+   * more; see {@link LeaderLease#restOn}.
+   */
   public void forgetLeader() {
     peer.wake();
     if (peer.role instanceof Role.Follower follower) {
@@ -157,7 +162,6 @@ public final class Elections {
     }
   }
 
-  /** Begins an election unless this peer must not, or must not yet. */
   void campaign() {
     if (peer.role.kind() == RaftRole.LEADER || mustDelayCampaign() || !mayCampaign()) {
       return;
@@ -169,21 +173,21 @@ public final class Elections {
     }
   }
 
-  /** Somebody may count on this peer, and it has no reason to ask for pre-votes early. */
+  /** Whether a lease may rely on this peer, and it has no reason to request pre-votes early. */
   private boolean mustDelayCampaign() {
     boolean leaderGone = peer.unreachableLeader != 0 && peer.config.preVote();
     return owesLease() && !leaderGone;
   }
 
-  /** Whether somebody may count on this peer not to stand yet. */
+  /** Whether a lease may rely on this peer not to campaign. */
   private boolean owesLease() {
     return withholdsVote() && !peer.isOnlyVoter();
   }
 
   /**
-   * The leader asks this peer to take over. There is no pre-vote: nothing is partitioned. When the
-   * log has gone on since, the leader has given that up, and may count on its lease again. A leader
-   * of TiKV does not say where its log ends; it writes nothing until its successor leads.
+   * Campaigns for a leader transfer, without a pre-vote. A request is ignored if the log has grown
+   * since: the leader has aborted that transfer, and may rely on its lease again. A TiKV leader
+   * sends no index, but appends nothing until its successor leads.
    */
   void onTimeoutNow(Message order) {
     boolean isCurrent = order.getIndex() == 0 || order.getIndex() == peer.log.lastIndex();
@@ -192,7 +196,7 @@ public final class Elections {
     }
   }
 
-  /** A peer that has yet to apply a conf change may count votes by the wrong members. */
+  /** A peer with an unapplied conf change might count votes against the wrong configuration. */
   private boolean mayCampaign() {
     return peer.promotable() && !peer.campaignsHeld && !hasUnappliedConfChange();
   }
@@ -241,16 +245,15 @@ public final class Elections {
   }
 
   /**
-   * The link to the leader broke, as it does at once when the leader's process dies. The election
-   * then begins as soon as those who heard of that leader may vote again, not at a random later
-   * tick; voters take turns by their ids, far enough apart that a vote is not split. Pre-votes are
-   * asked for a little before, so that the answers are there by then: who is asked keeps the
-   * question until its votes are free, and a pre-candidate stands only when its own is.
+   * Brings the election forward when the connection to the leader breaks, as it does at once if its
+   * process dies. Voters campaign as soon as the embargo ends, staggered by ID to avoid a split
+   * vote. Pre-votes are requested slightly earlier: each recipient defers its answer until its own
+   * embargo ends, and a pre-candidate waits for its own too.
    *
-   * <p>A leader that lives is heard again before, and nothing comes of it but that this peer's
-   * timeout stays short until the next election: its last message may arrive after the link was
-   * seen to break, so hearing it once more proves nothing. While the link stays broken that is told
-   * again and again; the first time counts, or it would undo {@link #yieldTo}.
+   * <p>A live leader is heard from before then, and the only effect is a short timeout until the
+   * next election. The timeout stays short because the leader's last message may arrive after the
+   * break, so one more message proves nothing. A broken connection is reported repeatedly; only the
+   * first report counts, or it would undo {@link #yieldTo}.
    */
   void onLeaderUnreachable(long leaderId) {
     if (peer.unreachableLeader == leaderId) {
@@ -293,7 +296,7 @@ public final class Elections {
     }
   }
 
-  /** This peer's vote in {@code term} is durable. */
+  /** Counts a candidate's own vote, which is now durable. */
   void onVoteDurable(long term, long vote) {
     if (peer.role instanceof Role.Candidate candidate && term == peer.term() && vote == peer.id) {
       candidate.votes.record(peer.id, true);
@@ -301,22 +304,21 @@ public final class Elections {
     }
   }
 
-  /** Whether a leader that was heard of may count on this peer not to vote. */
+  /** Whether the vote embargo holds. */
   boolean withholdsVote() {
     return peer.config.checkQuorum()
         && (peer.embargoTicks > 0 || peer.role.kind() == RaftRole.LEADER);
   }
 
   /**
-   * Whether the leader wants this candidate to take over. It does not any more when there are
-   * entries that the candidate lacks.
+   * Whether the request belongs to a leader transfer. That is void if the candidate lacks entries.
    */
   boolean isForced(Message request) {
     return request.getContext().equals(TRANSFER)
         && peer.log.isUpToDate(request.getIndex(), request.getLogTerm());
   }
 
-  /** Grants or refuses a vote or pre-vote; the request's term is not below ours. */
+  /** Grants or rejects a vote or pre-vote. The request's term is at least ours. */
   void onVoteRequest(Message request) {
     boolean pre = request.getMsgType() == MessageType.MsgRequestPreVote;
     if (mayVoteFor(request, pre) && isEligible(request)) {
@@ -336,9 +338,9 @@ public final class Elections {
   }
 
   /**
-   * Lets the one stand first who has just been told that it may win: two candidates of one term
-   * would split the votes, and a random timeout would pass before the next try. Of two that ask
-   * each other at the same time, the one with the smaller id goes on.
+   * Delays this peer's campaign after it grants a pre-vote. Two candidates in one term would split
+   * the vote, and wait a random timeout to retry. If two pre-candidates ask each other at once, the
+   * lower ID continues.
    */
   private void yieldTo(long other) {
     switch (peer.role) {
@@ -358,8 +360,8 @@ public final class Elections {
   }
 
   /**
-   * Whether the candidate may win as far as this peer is concerned. One of lower priority may when
-   * it has more to offer, or when a leader chose it.
+   * Whether the candidate's log and priority qualify it. A lower priority does if its log is
+   * longer, or in a leader transfer.
    */
   private boolean isEligible(Message request) {
     long theirs =
@@ -370,7 +372,7 @@ public final class Elections {
             || isForced(request));
   }
 
-  /** A refusal says what is committed, see {@link #learnCommit}. */
+  /** A rejection carries the commit index; see {@link #learnCommit}. */
   void refuse(Message request, boolean pre) {
     long committed = peer.log.committed();
     peer.outbox.send(
@@ -382,9 +384,9 @@ public final class Elections {
   }
 
   /**
-   * Takes over the commit index of a peer that refused a vote, if this log holds the same entry
-   * there. Without it a group could be stuck: a peer that does not know that a joint phase has
-   * ended needs the vote of one that has left and whose log is longer, and neither can lead.
+   * Adopts the commit index from a vote rejection, if this log has the same entry there. Otherwise
+   * a group could deadlock: a peer that does not know that the joint state has ended needs the vote
+   * of a removed peer with a longer log, and neither can lead.
    */
   private void learnCommit(Message response) {
     boolean known =
@@ -404,7 +406,7 @@ public final class Elections {
     return pre ? MessageType.MsgRequestPreVoteResponse : MessageType.MsgRequestVoteResponse;
   }
 
-  /** An answer to a vote or pre-vote; stale ones are for a role that is over. */
+  /** Counts a vote or pre-vote response, unless it is for an earlier role. */
   void onVoteResponse(Message response) {
     boolean pre = response.getMsgType() == MessageType.MsgRequestPreVoteResponse;
     if (pre && peer.role instanceof Role.PreCandidate preCandidate) {
@@ -459,7 +461,7 @@ public final class Elections {
     replication.lead();
   }
 
-  /** A live leader was heard of: elections wait, and so do votes. */
+  /** Restarts the election timeout and the vote embargo. */
   void onLeaderHeard(Role.Follower follower, long leaderId) {
     if (follower.leaderId != 0 && follower.leaderId != leaderId) {
       throw new RaftInvariantException(

@@ -11,7 +11,7 @@ import io.rutile.raft.log.RaftInvariantException;
 import java.util.List;
 
 /**
- * What a follower does at its leader's word: append, heartbeat, snapshot, and the way of its own
+ * The follower's side of replication: handles appends, heartbeats and snapshots, and forwards
  * requests to the leader (paper 5.3, 7).
  */
 final class Following {
@@ -23,7 +23,7 @@ final class Following {
     this.elections = elections;
   }
 
-  /** A message that only the leader of the current term sends. */
+  /** Handles an append, heartbeat or snapshot of the current term. */
   void onLeaderMessage(Message message) {
     Role.Follower follower = followerOf(message);
     elections.onLeaderHeard(follower, message.getFrom());
@@ -76,7 +76,9 @@ final class Following {
             .build());
   }
 
-  /** Tells the leader the last entry that may match, so that it probes once for each term. */
+  /**
+   * Rejects with a hint of the last index that may match, so that the leader probes once per term.
+   */
   private void reject(Message append) {
     long hint =
         peer.log.lastIndexWithTermUpTo(
@@ -92,8 +94,8 @@ final class Following {
   }
 
   /**
-   * The leader tells no commit index beyond what this peer has acknowledged, so a greater one shows
-   * that acknowledged entries were lost.
+   * A heartbeat's commit index never exceeds what this peer has acknowledged, so one beyond the log
+   * shows that acknowledged entries were lost.
    */
   private void onHeartbeat(Message heartbeat) {
     peer.log.commitTo(heartbeat.getCommit());
@@ -140,7 +142,7 @@ final class Following {
    * Asks the leader for a snapshot because this peer's data is unusable. The request ends with the
    * term.
    *
-   * @throws RaftException when it cannot ask now
+   * @throws RaftException if it cannot ask now
    */
   void requestSnapshot() {
     long leader = peer.leaderId();
@@ -169,12 +171,7 @@ final class Following {
             .build());
   }
 
-  /**
-   * Takes entries that are known to be committed, from another source than the leader, and commits
-   * up to {@code commit}. Nothing is acknowledged to anybody.
-   *
-   * @return false when this log does not reach up to them yet, or a snapshot is being restored
-   */
+  /** Implements {@link RaftNode#catchUp}. Sends no acknowledgment. */
   boolean catchUp(List<Entry> entries, long commit) {
     if (peer.log.hasPendingSnapshot()) {
       return false;
@@ -200,7 +197,6 @@ final class Following {
     return true;
   }
 
-  /** Passes a read index request on to the leader, if one is known. */
   void forwardReadIndex(ByteString context) {
     long leader = peer.leaderId();
     if (leader != 0) {
@@ -212,8 +208,8 @@ final class Following {
   }
 
   /**
-   * The leader confirmed a read. It does so only once it has committed in its term, so the entry at
-   * the index it names is committed; if this log holds it in that term, it is the same entry.
+   * A leader confirms reads only after it has committed in its term, so the read index is
+   * committed. If this log has an entry of that term there, it is the same entry.
    */
   void onReadIndexResponse(Message response) {
     if (response.getEntriesCount() != 1) {
@@ -225,7 +221,6 @@ final class Following {
     }
   }
 
-  /** Passes the wish for another leader on to the leader, if one is known. */
   void forwardTransfer(long transferee) {
     long leader = peer.leaderId();
     if (leader != 0) {

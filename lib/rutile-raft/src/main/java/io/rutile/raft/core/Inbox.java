@@ -6,8 +6,8 @@ import io.rutile.raft.readonly.ReadRequest;
 import io.rutile.raft.tracker.Progress;
 
 /**
- * Takes peers' messages: first what a message's term means (paper 5.1), then what its type means to
- * the current role. A message that means nothing is dropped, like one that the network lost.
+ * Dispatches incoming messages: first by term (paper 5.1), then by type and role. An irrelevant
+ * message is dropped, as if the network had lost it.
  */
 final class Inbox {
   private final PeerState peer;
@@ -34,7 +34,7 @@ final class Inbox {
 
   void step(Message message) {
     switch (message.getMsgType()) {
-      case MsgHup, // what a message without a type is read as
+      case MsgHup, // the default when the type is unset
           MsgBeat,
           MsgUnreachable,
           MsgSnapStatus,
@@ -63,7 +63,7 @@ final class Inbox {
     }
   }
 
-  /** A later term ends the role; only its leader's messages say who leads it. */
+  /** Becomes a follower of a later term. Only a message from its leader identifies that leader. */
   private void enterTermOf(Message message) {
     boolean preVoteGranted =
         message.getMsgType() == MessageType.MsgRequestPreVoteResponse && !message.getReject();
@@ -80,8 +80,8 @@ final class Inbox {
   }
 
   /**
-   * A leader of an old term is told of the new one, or it would not learn of it from a peer that
-   * withholds its votes.
+   * Tells a stale leader of the new term, which it would not learn from a peer under a vote
+   * embargo.
    */
   private void answerOldTerm(Message message) {
     MessageType type = message.getMsgType();
@@ -114,8 +114,8 @@ final class Inbox {
   }
 
   /**
-   * Whether an answer could be the first to help somebody lead a later term than the leader that
-   * was heard of. The request's term may be ours already, by a message that told of it after that.
+   * Whether granting the request could help elect a successor to the last leader heard from. The
+   * request's term may already be ours, if another message announced it since.
    */
   private boolean wouldPromise(Message request, boolean pre) {
     return request.getTerm() > peer.term() || (!pre && peer.vote() == 0 && peer.leaderId() == 0);

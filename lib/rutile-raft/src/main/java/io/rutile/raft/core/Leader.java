@@ -7,7 +7,7 @@ import io.rutile.raft.tracker.ProgressTable;
 
 /** The state of one term of leadership. */
 final class Leader implements Role {
-  /** Index of the entry that began the term: what is committed from here on is of this term. */
+  /** The index of this term's first entry. */
   final long termStartIndex;
 
   final ProgressTable progress = new ProgressTable();
@@ -21,13 +21,15 @@ final class Leader implements Role {
   /** Target of a leadership transfer, 0 for none. */
   long transferee;
 
-  /** A peer was told to take over and may still do so, which overrides what leases rest on. */
+  /**
+   * A {@code MsgTimeoutNow} may still take effect. It overrides the vote embargo, and so the lease.
+   */
   boolean timeoutNowOutstanding;
 
-  /** Where the log ended when a peer was last told to take over, 0 for never. */
+  /** The last index when {@code MsgTimeoutNow} was last sent, or 0. */
   long timeoutNowIndex;
 
-  /** A conf change may be in the log, unapplied, up to here. */
+  /** The log may hold an unapplied conf change up to this index. */
   long pendingConfIndex;
 
   long uncommittedBytes;
@@ -41,7 +43,7 @@ final class Leader implements Role {
   /** A heartbeat round is to be sent with the next Ready. */
   boolean heartbeatOwed;
 
-  /** Some progress may owe an append. */
+  /** Some follower may be due an append. */
   boolean appendsOwed;
 
   Leader(long termStartIndex) {

@@ -4,23 +4,22 @@ import java.util.ArrayDeque;
 import java.util.List;
 
 /**
- * The time until which the leader of a term may read and act without asking its group (thesis
- * 6.4.1). Stores, PD and the simulator keep it in this form.
+ * A leader lease: the time until which a leader may serve reads without contacting a quorum (thesis
+ * 6.4.1). Stores, PD and the simulator all use it.
  *
- * <p>A quorum that has heard of this leader after some moment will neither vote for another nor let
- * itself be elected until an election timeout later (pre-vote and check-quorum hold). So the lease
- * runs from a moment <em>before</em> the confirmed message left, on a clock that goes on while the
- * process stands still, for less than the election timeout; the difference covers clocks that run
- * at different rates.
+ * <p>A quorum that has received a message from this leader neither votes nor campaigns for an
+ * election timeout, given pre-vote and check-quorum. So the lease starts <em>before</em> that
+ * message was sent, on a clock that keeps running while the process is paused. It is shorter than
+ * the election timeout, to allow for clock drift.
  *
- * <p>Two kinds of evidence extend it: a heartbeat round that a quorum answered, and an own proposal
- * that was committed. An only voter needs none.
+ * <p>A heartbeat round that a quorum has answered extends it, and so does the commit of this
+ * leader's own proposal. A sole voter needs neither.
  *
- * <p>Where voters may end their embargo early, the lease {@linkplain #restOn rests on} bounds that
- * end before they do. It then outlasts its length for as long as all bounds report that the
+ * <p>If voters may end their embargo early, the lease {@linkplain #restOn rests on} bounds that
+ * expire before they do. It then outlasts its length for as long as all bounds report that the
  * embargoes hold.
  *
- * <p>Threads: {@link #validAt} is for any thread, all else for the one that owns the node.
+ * <p>Threads: any thread may call {@link #validAt}; the rest is for the node's owner.
  */
 public final class LeaderLease {
   private static final long NONE = Long.MIN_VALUE;
@@ -51,24 +50,25 @@ public final class LeaderLease {
   }
 
   /**
-   * How long a leader may count on having been heard. Voters hold still for {@code electionTicks}
-   * ticks, the first of which may come at once; and their clocks may be faster by a tenth.
+   * The longest safe lease. The embargo lasts {@code electionTicks} ticks, the first of which may
+   * come at once, and a voter's clock may be 10% fast.
    */
   public static long length(int electionTicks, long tickNanos) {
     return tickNanos * (electionTicks - 1) / 10 * 9;
   }
 
-  /** Counts from the next message on that renews the lease. */
+  /** Takes effect at the next renewal. */
   public void setLength(long nanos) {
     lengthNanos = nanos;
   }
 
-  /** The leadership that it belongs to. */
   public long term() {
     return term;
   }
 
-  /** The bounds are read twice, so that an expiry is never paired with bounds of another time. */
+  /**
+   * Reads the bounds twice, so that an expiry is never paired with bounds from before or after it.
+   */
   public boolean validAt(long nowNanos) {
     LeaseBound[] limits = bounds;
     long held = expiryNanos;
@@ -103,15 +103,15 @@ public final class LeaderLease {
   }
 
   /**
-   * A round of heartbeats is about to leave, see {@link Ready#heartbeatRound()}.
+   * Records a heartbeat round; see {@link Ready#heartbeatRound()}.
    *
-   * @param sentNanos a moment before {@link RaftNode#ready()} was called
+   * @param sentNanos a time before {@link RaftNode#ready()} was called
    */
   public void onRoundSent(long number, long sentNanos) {
     rounds.add(new Round(number, sentNanos));
   }
 
-  /** Looks at what the node, which leads in this term, has learnt since. */
+  /** Extends or revokes the lease according to the node's progress. The node leads in this term. */
   public void onProgress(RaftNode node, long nowNanos) {
     if (node.leaseRevoked()) {
       revoke();
@@ -145,8 +145,8 @@ public final class LeaderLease {
   }
 
   /**
-   * A proposal that this leader made at {@code proposedNanos} was committed. That proves nothing
-   * while some peers are ignored, since they may have been part of the quorum.
+   * Extends the lease for a committed proposal of this leader. That proves nothing while some peers
+   * are ignored, since they may have been part of the quorum.
    */
   public void onCommitted(RaftNode node, long proposedNanos) {
     if (!node.leaseRevoked() && uncounted.isEmpty()) {
@@ -166,7 +166,7 @@ public final class LeaderLease {
     }
   }
 
-  /** Ends the lease at once. What was sent before does not renew it. */
+  /** Ends the lease at once. Messages that were already sent do not renew it. */
   public void revoke() {
     revoked = true;
     expiryNanos = NONE;

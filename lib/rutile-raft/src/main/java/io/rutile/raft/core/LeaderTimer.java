@@ -7,7 +7,7 @@ import io.rutile.raft.quorum.VoteResult;
 import io.rutile.raft.tracker.Progress;
 import java.util.function.Predicate;
 
-/** What a leader does as time passes: heartbeats, giving up on transfers, stepping down. */
+/** A leader's timers: heartbeats, the transfer timeout and check-quorum. */
 final class LeaderTimer {
   private final PeerState peer;
   private final Elections elections;
@@ -52,7 +52,7 @@ final class LeaderTimer {
     }
   }
 
-  /** Whether a quorum was heard of since the last check (thesis 6.2). */
+  /** Whether a quorum has responded within the last election timeout (thesis 6.2). */
   private boolean quorumWasActive(Leader leader) {
     return isQuorum(leader, peer::isActive);
   }

@@ -6,7 +6,7 @@ import org.jspecify.annotations.Nullable;
  * A deadline that many {@link LeaderLease}s share: none of them is valid past it. One write extends
  * or ends them all.
  *
- * <p>It stands for one other store, and also tells whether the followers there still withhold their
+ * <p>It represents one other store, and also tells whether the followers there still withhold their
  * votes. While they do, a lease needs no messages of its own.
  *
  * <p>Threads: one thread writes, any thread reads.

@@ -13,11 +13,10 @@ import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.Progress.Owed;
 
 /**
- * Changes of members: proposed one at a time, taken over when applied (thesis, chapter 4).
+ * Conf changes, which are proposed one at a time and take effect when applied (thesis, chapter 4).
  *
- * <p>At most one change may be in the log and not applied; the leader refuses to append another. A
- * new leader does not know what its log holds, so it counts the whole log as a possible change
- * until that is applied.
+ * <p>The log may hold at most one unapplied change. A new leader does not scan its log, so it
+ * assumes that there is one until everything that it inherited is applied.
  */
 final class Membership {
   private final PeerState peer;
@@ -51,8 +50,8 @@ final class Membership {
   }
 
   /**
-   * Takes over an applied change. One that comes while a snapshot is on its way to the disk was
-   * handed over before it, and the snapshot's configuration has it already.
+   * Adopts an applied change. If a snapshot is pending, the change precedes it, and the snapshot's
+   * configuration already includes it.
    */
   ConfState apply(ConfChangeV2 change) {
     if (peer.log.hasPendingSnapshot()) {
@@ -81,7 +80,9 @@ final class Membership {
     }
   }
 
-  /** A new member counts as alive, so that it may get a snapshot and does not fail the quorum. */
+  /**
+   * A new member counts as active, so that it can get a snapshot and does not fail check-quorum.
+   */
   private void addNewMembers(Leader leader, Configuration configuration) {
     for (long id : configuration.members()) {
       if (leader.progress.get(id) == null) {
@@ -104,8 +105,8 @@ final class Membership {
   }
 
   /**
-   * A leader that is no longer a voter steps down (thesis 4.2.2). Before, it tells the others what
-   * is committed: the change is, and they need not wait for the next leader to learn of it.
+   * A leader that is no longer a voter steps down (thesis 4.2.2). It first broadcasts the commit
+   * index, so that the others can apply the change without waiting for the next leader.
    */
   private void stepDown(Leader leader, Configuration configuration) {
     leader.oweAll(Owed.APPEND);
@@ -114,7 +115,7 @@ final class Membership {
     elections.becomeFollower(peer.term(), 0);
   }
 
-  /** A joint phase ends by itself once its beginning is applied, if it was begun so. */
+  /** Leaves an auto-leave joint configuration once the change that entered it is applied. */
   void onApplied(Leader leader) {
     if (peer.configuration.autoLeave() && peer.log.applied() >= leader.pendingConfIndex) {
       leader.pendingConfIndex =

@@ -6,9 +6,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Messages until the driver takes them, in two classes. Promises (an accepted append, a vote, and
- * the request for votes, which stands for a vote of its own and for a log position) wait until what
- * they promise is durable; everything else may leave at once.
+ * Holds outgoing messages until the next Ready. Append responses, granted votes and vote requests
+ * vouch for durable state, so they wait for the Ready's write. All others may be sent at once.
  */
 final class Outbox {
   private List<Message> now = List.of();
@@ -21,10 +20,7 @@ final class Outbox {
     now.add(message);
   }
 
-  /**
-   * Queues a promise. An acceptance of a longer log takes the place of the last one in the queue,
-   * which it implies.
-   */
+  /** Queues a message behind the write. A later acknowledgment replaces the one that it implies. */
   void sendAfterWrite(Message message) {
     if (afterWrite.isEmpty()) {
       afterWrite = new ArrayList<>();

@@ -4,17 +4,15 @@ import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.ProgressState;
 
 /**
- * What a leader knows about one peer, itself included, at one moment.
+ * An immutable copy of the leader's progress for one member, which may be the leader itself.
  *
- * @param match highest index known to be durable there
- * @param next first index to send next
- * @param committed highest commit index the peer has reported
- * @param pendingSnapshot index of the snapshot on its way, 0 for none
- * @param recentActive whether it was heard of within the last election timeout
- * @param silentTicks ticks since it was heard of, or, if it never was, since the leadership began
- * @param inflightMessages appends sent and not acknowledged
- * @param inflightBytes their payload
- * @param learner whether it has no vote
+ * @param match the highest index known to be durable there
+ * @param next the next index to send
+ * @param committed the highest commit index that the peer has reported
+ * @param pendingSnapshot the index of the snapshot in flight, or 0
+ * @param recentActive whether it has responded within the last election timeout
+ * @param silentTicks ticks since its last response or, without one, since the leader began to track
+ *     it
  */
 public record PeerProgress(
     long id,

@@ -17,15 +17,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What all parts of a node share: identity, term and vote, role, log, configuration, and the
- * messages and read states that wait for the next Ready. The parts ({@link Elections}, {@link
- * Following}, {@link Replication}, {@link Reads}, {@link Transfers}, {@link Membership}) hold the
- * rules and no state of their own.
+ * The state of a Raft node: term, vote, role, log, configuration, and the output for the next
+ * Ready. {@link Elections}, {@link Following}, {@link Replication}, {@link Reads}, {@link
+ * Transfers} and {@link Membership} implement the rules, and have no state of their own.
  */
 final class PeerState {
   final long id;
 
-  /** Replaced when limits of appends change. */
+  /** Replaced when the append limits change. */
   RaftConfig config;
 
   final RaftLogView log;
@@ -38,13 +37,13 @@ final class PeerState {
   /** The driver does not want this peer to become leader. */
   boolean campaignsHeld;
 
-  /** Voters given up for lost, who are not counted; empty but for a recovery. */
+  /** The voters that unsafe recovery has excluded from the quorum. Normally empty. */
   Majority lost = Majority.EMPTY;
 
-  /** A commit has to be in two of these groups; none when a majority is enough. */
+  /** An entry must reach two of these groups to commit. Empty if a majority is enough. */
   CommitGroups groups = CommitGroups.NONE;
 
-  /** Ticks that the node has seen. */
+  /** The logical clock, in ticks. */
   long now;
 
   /** Ticks since the election timeout began. */
@@ -52,21 +51,16 @@ final class PeerState {
 
   int electionTimeout;
 
-  /**
-   * Ticks for which no vote is granted, because a leader that was heard of may count on that. Only
-   * a leader's request to take over overrides it.
-   */
+  /** The remaining ticks of the vote embargo. Only a leader transfer or the driver overrides it. */
   int embargoTicks;
 
-  /** The followed leader, when the link to it was seen to break since it was heard of; else 0. */
+  /** The leader's ID if the connection to it broke after its last message, otherwise 0. */
   long unreachableLeader;
 
-  /**
-   * The last request for a vote or pre-vote that came while votes were withheld, for after that.
-   */
+  /** The last vote or pre-vote request that arrived during the embargo. */
   @Nullable Message deferredRequest;
 
-  /** This follower asks for a snapshot at this index or later, 0 for none. */
+  /** The minimum index of the snapshot that this follower has requested, or 0. */
   long requestedSnapshot;
 
   private long term;
@@ -96,7 +90,7 @@ final class PeerState {
     return vote;
   }
 
-  /** Enters a term, without a vote in it. */
+  /** Enters a term. A new term clears the vote. */
   void enterTerm(long newTerm) {
     if (newTerm < term) {
       throw new RaftInvariantException("term regressed from " + term + " to " + newTerm);
@@ -108,7 +102,6 @@ final class PeerState {
     }
   }
 
-  /** Votes in the current term; there is one vote. */
   void voteFor(long candidate) {
     if (vote != 0 && vote != candidate) {
       throw new RaftInvariantException(
@@ -143,7 +136,7 @@ final class PeerState {
     }
   }
 
-  /** Whether a leader has heard of the peer within the last election timeout. */
+  /** Whether the peer has responded within the last election timeout. */
   boolean isActive(Progress progress) {
     return progress.isActive(now, config.electionTicks());
   }
@@ -152,7 +145,7 @@ final class PeerState {
     return role instanceof Leader leader ? leader.progress.get(peerId) : null;
   }
 
-  /** Whose votes and acknowledgements decide: the voters, but for those given up for lost. */
+  /** The voters that count: all except the lost ones. */
   JointQuorum quorum() {
     JointQuorum voters = configuration.voters();
     if (lost.isEmpty()) {
@@ -170,7 +163,7 @@ final class PeerState {
     return lost.isEmpty() ? configuration.isVoter(id) : configuration.isMember(id);
   }
 
-  /** The highest index that is committed when members have acknowledged so much. */
+  /** The highest index that these acknowledgments commit. */
   long committedBy(IndexLookup acked) {
     return groups.isEmpty() ? quorum().committed(acked) : quorum().committed(acked, groups);
   }

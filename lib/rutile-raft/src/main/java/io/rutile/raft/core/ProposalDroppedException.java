@@ -4,19 +4,18 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** A proposal was not appended, for certain. Carries no stack trace: it is an ordinary outcome. */
+/**
+ * Thrown when a proposal was definitely not appended. That is routine, so it has no stack trace.
+ */
 public final class ProposalDroppedException extends RutileException {
-  /** Why the proposal was refused. */
   public enum Reason {
-    /** This peer is not the leader. */
     NOT_LEADER,
-    /** Leadership is being handed over. */
     TRANSFERRING_LEADER,
-    /** Entries that wait for commitment have reached {@code maxUncommittedSize}. */
+    /** The uncommitted entries have reached {@code maxUncommittedSize}. */
     TOO_MUCH_UNCOMMITTED,
     /** A configuration change is in the log and not yet applied. */
     CONF_CHANGE_PENDING,
-    /** The configuration is joint and the change is not its end, or the other way round. */
+    /** The change must leave the joint configuration, or tries to leave one that is not joint. */
     WRONG_JOINT_STATE,
     /** The change cannot be applied to the current configuration. */
     INVALID_CONF_CHANGE

@@ -3,30 +3,30 @@ package io.rutile.raft.core;
 import java.util.random.RandomGenerator;
 
 /**
- * How one node behaves. Immutable; defaults are TiKV's.
+ * The configuration of a Raft node. Immutable; the defaults are TiKV's.
  *
  * @param id of this peer, not 0
- * @param electionTicks a follower that has not heard of its leader for this long may start an
+ * @param electionTicks a follower that has not heard from its leader for this long may start an
  *     election; for this long it also grants no vote, which is what leases rest on
  * @param minElectionTicks lower bound, inclusive, of the randomized election timeout; at least
  *     {@code electionTicks}
  * @param maxElectionTicks upper bound, exclusive, of the randomized election timeout
  * @param heartbeatTicks between two heartbeats of a leader; less than {@code electionTicks}
- * @param applied index up to which the state machine holds the log already
+ * @param applied the state machine's applied index
  * @param maxSizePerMessage bytes of entries in one append; one entry always fits
- * @param maxInflightMessages appends on their way to one peer
+ * @param maxInflightMessages appends in flight to one peer
  * @param maxInflightBytes payload of these appends; one append always fits
  * @param maxUncommittedSize bytes of proposals in the leader's uncommitted tail; one always fits
  * @param maxCommittedSizePerReady bytes of committed entries in one Ready; one entry always fits
  * @param preVote ask before raising the term (thesis 9.6)
  * @param checkQuorum a leader that a quorum does not answer for an election timeout steps down, and
  *     followers with a live leader ignore vote requests (thesis 6.2)
- * @param skipBroadcastCommit do not send an append only to tell a new commit index
+ * @param skipBroadcastCommit do not send an append only to announce a new commit index
  * @param mayOweLease whether this peer may have acknowledged a leader before its process stopped.
  *     It then grants no vote for the first election timeout, since the leader may still read under
  *     a lease that counts on that. False for a peer that never ran
  * @param priority peers do not vote for one of lower priority unless its log is longer or a leader
- *     hands over to it
+ *     transfers leadership to it
  * @param random source of election jitter, owned by the node's thread
  */
 public record RaftConfig(
@@ -48,7 +48,6 @@ public record RaftConfig(
     long priority,
     RandomGenerator random) {
 
-  /** A limit that is never reached. */
   public static final long NO_LIMIT = Long.MAX_VALUE;
 
   public RaftConfig {
@@ -66,7 +65,6 @@ public record RaftConfig(
     require(maxCommittedSizePerReady > 0, "maxCommittedSizePerReady must be positive");
   }
 
-  /** The same with other limits of appends. */
   RaftConfig withAppends(long sizePerMessage, int inflightMessages, long inflightBytes) {
     return new RaftConfig(
         id,
@@ -98,7 +96,7 @@ public record RaftConfig(
     return new Builder(id, random);
   }
 
-  /** Collects settings; what is not set has TiKV's default. */
+  /** Builds a config. Unset values have TiKV's defaults. */
   public static final class Builder {
     private final long id;
     private final RandomGenerator random;

@@ -4,7 +4,10 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** The caller asked for what a node cannot do; the node's state is as before. */
+/**
+ * Thrown for an invalid config, or a request that the node cannot serve now. Its state is
+ * unchanged.
+ */
 public final class RaftException extends RutileException {
   private RaftException(String code, ErrorCategory category, String message) {
     super(code, category, message);

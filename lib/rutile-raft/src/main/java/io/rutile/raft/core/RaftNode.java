@@ -16,12 +16,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One peer of one Raft group: the interface of the core to its driver. See {@link Ready} for the
- * driver's duties.
+ * One member of a Raft group, as a state machine without threads, clock or I/O. It corresponds to
+ * etcd's {@code RawNode}. A driver feeds it ticks, messages and proposals, and carries out each
+ * {@link Ready}. Finer controls are in {@link #elections()}, {@link #replication()} and {@link
+ * #applyControl()}.
  *
- * <p>Owned by: one thread at a time. No method blocks, none does I/O but through {@link
- * RaftStorage}. When a method throws something else than its declared exceptions, an invariant
- * broke: the driver must stop the group.
+ * <p>Owned by: one thread at a time. No method blocks, and all reads go through {@link
+ * RaftStorage}. An undeclared exception means that an invariant is broken, and the driver must stop
+ * the group.
  */
 public final class RaftNode {
 
@@ -38,11 +40,10 @@ public final class RaftNode {
   private final ApplyControl applyControl;
 
   /**
-   * A follower with what {@code storage} holds.
+   * Starts as a follower, from the state in {@code storage}.
    *
-   * @throws io.rutile.raft.log.RaftInvariantException when the log lacks what was committed
-   * @throws io.rutile.raft.confchange.ConfChangeException when the stored configuration is
-   *     impossible
+   * @throws io.rutile.raft.log.RaftInvariantException if the log lacks committed entries
+   * @throws io.rutile.raft.confchange.ConfChangeException if the stored configuration is invalid
    */
   public RaftNode(RaftConfig config, RaftStorage storage) {
     this.peer = new PeerState(config, storage);
@@ -70,7 +71,7 @@ public final class RaftNode {
     return applyControl;
   }
 
-  /** Time passes. A quiesced node does not notice. */
+  /** Advances the logical clock by one tick, unless the node is quiesced. */
   public void tick() {
     if (peer.quiesced) {
       return;
@@ -84,8 +85,8 @@ public final class RaftNode {
   }
 
   /**
-   * Starts an election now, if this peer is a voter, not the leader and has no conf change to
-   * apply. Even the only voter becomes leader not before its vote is durable.
+   * Starts an election, unless this peer leads, cannot lead, has an unapplied conf change or is
+   * under a vote embargo. Even a sole voter leads only once its vote is durable.
    */
   public void campaign() {
     wake();
@@ -93,8 +94,8 @@ public final class RaftNode {
   }
 
   /**
-   * Takes a peer's message. One that is stale or makes no sense for the current role is dropped, as
-   * if the network had lost it, and so is one of a type that no peer sends. Wakes a quiesced node.
+   * Handles a message from another peer, and wakes a quiesced node. A stale, local-only or
+   * irrelevant message is dropped, as if the network had lost it.
    */
   public void step(Message message) {
     if (message.getMsgType() == MessageType.MsgHeartbeatResponse) {
@@ -110,7 +111,7 @@ public final class RaftNode {
    * together with all others proposed by then.
    *
    * @return the index that the entry has if this leader commits it
-   * @throws ProposalDroppedException when it was not appended
+   * @throws ProposalDroppedException if it was not appended
    */
   public long propose(ByteString context, ByteString data) {
     peer.resume(); // the append wakes the others
@@ -119,11 +120,11 @@ public final class RaftNode {
   }
 
   /**
-   * Proposes a change of members; an empty one leaves a joint configuration. The change takes
-   * effect when the driver applies its entry by {@link #applyConfChange}.
+   * Proposes a conf change; an empty one leaves a joint configuration. The change takes effect when
+   * the driver applies its entry by {@link #applyConfChange}.
    *
    * @return the index that the entry has if this leader commits it
-   * @throws ProposalDroppedException when it was not appended
+   * @throws ProposalDroppedException if it was not appended
    */
   public long proposeConfChange(ByteString context, ConfChangeV2 change) {
     wake();
@@ -131,20 +132,20 @@ public final class RaftNode {
   }
 
   /**
-   * Takes over a committed change of members. To be called for each applied conf change entry,
-   * before {@link #advanceApplied} passes it, unless the state machine rejected the change.
+   * Applies a committed conf change. Must be called for each one that the state machine accepts,
+   * before {@link #advanceApplied} passes it.
    *
-   * @return the configuration to be stored with the applied index
-   * @throws RaftException when the change does not fit the configuration
+   * @return the configuration to store with the applied index
+   * @throws io.rutile.raft.confchange.ConfChangeException if the change is invalid
    */
   public ConfState applyConfChange(ConfChangeV2 change) {
     return membership.apply(change);
   }
 
   /**
-   * Asks for an index that a linearizable read has to wait for; it comes as a {@link ReadState}
-   * with the same context. A follower or learner asks its leader. The request gets lost when no
-   * leader is known, when leadership changes, or on the way: the driver asks again after some time.
+   * Requests the index that a linearizable read must wait for. It arrives as a {@link ReadState}
+   * with the same context. A follower or learner forwards the request to its leader. It may be
+   * lost, as when there is no leader or the leader changes, so the driver must retry.
    */
   public void readIndex(ByteString context) {
     wake();
@@ -156,8 +157,8 @@ public final class RaftNode {
   }
 
   /**
-   * Hands leadership to {@code transferee} (thesis 3.10). Proposals are dropped until that is done
-   * or an election timeout has passed. On a follower the request is forwarded to the leader.
+   * Transfers leadership to {@code transferee} (thesis 3.10). Proposals are dropped until that is
+   * done or an election timeout has passed. On a follower the request is forwarded to the leader.
    */
   public void transferLeader(long transferee) {
     wake();
@@ -168,7 +169,7 @@ public final class RaftNode {
     }
   }
 
-  /** Gives up a leadership transfer without waiting for its timeout. */
+  /** Aborts a leader transfer before its timeout. */
   public void abortTransfer() {
     if (peer.role instanceof Leader leader && leader.transferee != 0) {
       transfers.abort(leader);
@@ -176,10 +177,9 @@ public final class RaftNode {
   }
 
   /**
-   * A leader that has heard from no quorum for an election timeout steps down now, and tells a
-   * voter to take over. If it can still send, its heartbeats have kept the others from electing,
-   * and they would wait another election timeout. The driver must end its lease before it sends
-   * that.
+   * Steps down at once if no quorum has responded for an election timeout, and tells a voter to
+   * campaign. If this leader can still send, its heartbeats have kept the others from electing, and
+   * they would wait another timeout. The driver must end its lease before it sends that message.
    */
   public void resignIfUnheard() {
     if (peer.role instanceof Leader leader) {
@@ -187,7 +187,7 @@ public final class RaftNode {
     }
   }
 
-  /** A leader sends heartbeats at once. */
+  /** Makes a leader send heartbeats with the next Ready. */
   public void ping() {
     wake();
     if (peer.role instanceof Leader leader) {
@@ -196,8 +196,8 @@ public final class RaftNode {
   }
 
   /**
-   * The link to that peer broke: the last message to it may be lost, and if it leads this follower,
-   * it may be dead, so that an election should not wait longer than it must.
+   * Reports a broken connection. A leader falls back to probing that peer, and a follower of that
+   * peer brings its election forward.
    */
   public void reportUnreachable(long peerId) {
     Progress progress = peer.progressOf(peerId);
@@ -208,7 +208,7 @@ public final class RaftNode {
     }
   }
 
-  /** The snapshot sent to that peer has been applied there, or has failed. */
+  /** Reports whether a snapshot has reached that peer. */
   public void reportSnapshot(long peerId, boolean ok) {
     Progress progress = peer.progressOf(peerId);
     if (progress != null) {
@@ -217,46 +217,44 @@ public final class RaftNode {
   }
 
   /**
-   * A follower that cannot use its data asks its leader for a snapshot.
+   * Asks the leader for a snapshot, because this follower's data is unusable.
    *
-   * @throws RaftException when it cannot ask now
+   * @throws RaftException if it cannot ask now
    */
   public void requestSnapshot() {
     following.requestSnapshot();
   }
 
   /**
-   * Takes entries that are known to be committed, from another source than the leader, and commits
-   * up to {@code commit}: a peer whose group ends, because it was merged, gets the end of its log
-   * so when no leader of it is left.
+   * Appends entries that are known to be committed, and commits up to {@code commit}. A merge
+   * source uses this to catch up from CommitMerge, since its group may no longer have a leader.
    *
-   * @param entries contiguous, the last at {@code commit}; may be empty when the log has them
-   * @return false when the log does not reach up to them yet
-   * @throws io.rutile.raft.log.RaftInvariantException when they contradict what is committed here
+   * @param entries contiguous, and ending at {@code commit}; may be empty if the log has them
+   * @return false if there is a gap before them, or a snapshot is being restored
+   * @throws io.rutile.raft.log.RaftInvariantException if they conflict with committed entries
    */
   public boolean catchUp(List<Entry> entries, long commit) {
     wake();
     return following.catchUp(entries, commit);
   }
 
-  /** Whether {@link #ready()} would return something to do. */
   public boolean hasReady() {
     return assembler.hasReady();
   }
 
-  /** Hands over everything new. */
+  /** Returns the work that has accumulated since the last Ready. */
   public Ready ready() {
     return assembler.ready();
   }
 
-  /** The Readys up to this number are durable, and {@link RaftStorage} shows them. */
+  /** Reports that all Readys up to this number are durable, and visible in {@link RaftStorage}. */
   public void onPersisted(long readyNumber) {
     assembler.onPersisted(readyNumber);
   }
 
   /**
-   * The state machine has applied the log up to {@code index}. Never goes back, never beyond what
-   * was handed over.
+   * Reports the applied index. It must not decrease, or pass the entries that Readys have
+   * delivered.
    */
   public void advanceApplied(long index) {
     peer.log.appliedTo(index);
@@ -311,9 +309,8 @@ public final class RaftNode {
   }
 
   /**
-   * Stops time for an idle peer: {@link #tick()} has no effect until {@link #wake()} or any input.
-   * A {@link LeaderLease} runs out meanwhile, unless its bounds prolong it or the peer is the only
-   * voter.
+   * Stops the logical clock: {@link #tick()} has no effect until {@link #wake()} or any input. A
+   * {@link LeaderLease} expires meanwhile, unless its bounds prolong it or this is the only voter.
    */
   public void quiesce() {
     peer.quiesced = true;
@@ -337,14 +334,14 @@ public final class RaftNode {
   }
 
   /**
-   * The last heartbeat round that a quorum has answered, see {@link Ready#heartbeatRound()}. Starts
-   * anew at 0 with each term of leadership.
+   * The last heartbeat round of this term that a quorum has answered; see {@link
+   * Ready#heartbeatRound()}.
    */
   long confirmedRound() {
     return peer.role instanceof Leader leader ? leader.confirmedRound : 0;
   }
 
-  /** The same, had these peers not answered. */
+  /** Like {@link #confirmedRound}, without the answers of these peers. */
   long confirmedRoundWithout(List<Long> ignored) {
     if (!(peer.role instanceof Leader leader)) {
       return 0;
@@ -355,8 +352,8 @@ public final class RaftNode {
   }
 
   /**
-   * Whether no lease of this leader counts: it told a peer to take over, which may still do so, or
-   * was made leader by less than a quorum.
+   * Whether the lease must not be used: a {@code MsgTimeoutNow} may still take effect, or lost
+   * voters are excluded from the quorum.
    */
   public boolean leaseRevoked() {
     return peer.role instanceof Leader leader

@@ -1,9 +1,9 @@
 package io.rutile.raft.core;
 
-/** The part a peer plays in its group. */
+/** A peer's role in its group. */
 public enum RaftRole {
   FOLLOWER,
-  /** Asks whether it would win an election, without touching its term. */
+  /** Runs a pre-vote, which does not raise its term. */
   PRE_CANDIDATE,
   CANDIDATE,
   LEADER

@@ -4,7 +4,7 @@ import io.rutile.proto.eraftpb.ConfState;
 import java.util.List;
 
 /**
- * A node at one moment, for heartbeats, metrics and people. Immutable.
+ * An immutable copy of a node's state, for heartbeats, metrics and diagnostics.
  *
  * @param leaderId 0 when unknown
  * @param persisted last index whose durability has been reported

@@ -10,10 +10,10 @@ import io.rutile.raft.tracker.Progress;
 import java.nio.ByteBuffer;
 
 /**
- * A leader's heartbeats and what their answers prove: read indexes, and leases (thesis 6.4).
+ * A leader's heartbeat rounds, which confirm read indexes and leases (thesis 6.4).
  *
- * <p>Each broadcast of heartbeats is a numbered round; the number travels in the heartbeat's
- * context and comes back with the answer. Reads join the round that begins with the next Ready.
+ * <p>Each heartbeat broadcast is a numbered round, and responses echo the number in their context.
+ * A read waits for the round that starts with the next Ready.
  */
 final class Reads {
   private final PeerState peer;
@@ -22,7 +22,7 @@ final class Reads {
     this.peer = peer;
   }
 
-  /** A read of this peer or of another one that forwarded it. */
+  /** Queues a local or forwarded ReadIndex request. */
   void onRequest(Leader leader, ReadRequest request) {
     if (!peer.commitToCurrentTerm()) {
       leader.reads.defer(request);
@@ -32,7 +32,7 @@ final class Reads {
     leader.heartbeatOwed = true;
   }
 
-  /** The term has its first commit: reads that waited for it go on. */
+  /** Queues the reads that were waiting for the term's first commit. */
   void onTermCommitted(Leader leader) {
     ReadRequest request = leader.reads.pollDeferred();
     while (request != null) {
@@ -41,11 +41,7 @@ final class Reads {
     }
   }
 
-  /**
-   * Begins a round, if one is owed.
-   *
-   * @return its number, 0 for none
-   */
+  /** Starts a round if one is due, and returns its number, or 0. */
   long sendOwed(Leader leader) {
     if (!leader.heartbeatOwed) {
       return 0;
@@ -66,7 +62,7 @@ final class Reads {
     return round;
   }
 
-  /** Tells no commit index beyond what the peer is known to hold. */
+  /** Caps the commit index at what the peer is known to have. */
   private void sendHeartbeat(Progress to, ByteString context) {
     peer.outbox.send(
         peer.message(MessageType.MsgHeartbeat, to.id())

@@ -8,8 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the driver of a node has to do next. Each thing appears in exactly one Ready: the node
- * counts it as handed over, and goes on at once; several Readys may be in flight.
+ * A batch of work for a node's driver. Each item appears in exactly one Ready. The node does not
+ * wait for it to be done, so several Readys may be in flight.
  *
  * <p>The driver, for Readys in the order of their numbers:
  *
@@ -19,8 +19,8 @@ import org.jspecify.annotations.Nullable;
  *       order. The entries replace any stored tail from the first one's index. When {@link
  *       #mustSync()} the write must reach the disk, otherwise losing it in a crash is harmless. A
  *       commit index alone need not be written at all, with one exception: where a crash can make
- *       the state machine forget a change of members, an index that covers the change has to be
- *       stored with the entries that follow it;
+ *       the state machine forget a conf change, an index that covers the change has to be stored
+ *       with the entries that follow it;
  *   <li>then sends {@link #persistedMessages()} and calls {@code RaftNode.onPersisted(number)}. A
  *       Ready without anything to write is durable as soon as all earlier ones are;
  *   <li>applies {@link #committedEntries()} in order and calls {@code RaftNode.advanceApplied}.
@@ -37,12 +37,12 @@ import org.jspecify.annotations.Nullable;
  *     after {@code advanceApplied}
  * @param committedEntries to apply
  * @param messages may be sent at once
- * @param persistedMessages promises: to be sent only when this Ready is durable
- * @param mustSync false when nothing, or of the hard state only the commit index, changed
+ * @param persistedMessages to be sent only once this Ready is durable
+ * @param mustSync whether there are entries, a snapshot, or a new term or vote
  * @param heartbeatRound number of the heartbeat round that {@link #messages()} starts, 0 for none.
  *     A driver that keeps leases by a real clock notes the time before it called {@code ready()};
- *     once {@code RaftNode.confirmedRound()} reaches this number a quorum had not heard of a newer
- *     leader at some moment after that time
+ *     once {@code RaftNode.confirmedRound()} reaches this number a quorum has confirmed this leader
+ *     after that time
  */
 public record Ready(
     long number,
@@ -57,7 +57,6 @@ public record Ready(
     boolean mustSync,
     long heartbeatRound) {
 
-  /** Whether there is anything to write. */
   public boolean hasWrites() {
     return hardState != null || snapshot != null || !entries.isEmpty();
   }

@@ -6,10 +6,7 @@ import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.Snapshot;
 import java.util.List;
 
-/**
- * Puts together what is new since the last Ready, and follows which Readys are durable. Owns what
- * was handed over last.
- */
+/** Builds each Ready from the changes since the last, and tracks which Readys are durable. */
 final class ReadyAssembler {
   private final PeerState peer;
   private final Elections elections;
@@ -19,7 +16,7 @@ final class ReadyAssembler {
   private long lastNumber;
   private long lastPersisted;
 
-  // What was handed over last.
+  // The soft and hard state as of the last Ready.
   private long leaderId;
   private RaftRole role = RaftRole.FOLLOWER;
   private long term;

@@ -17,12 +17,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a leader gets its log to the others and decides what is committed (paper 5.3, 5.4.2; thesis
- * 10.2.1).
+ * The leader's side of log replication and commitment (paper 5.3, 5.4.2; thesis 10.2.1). The public
+ * methods let a driver observe and tune it.
  *
- * <p>Appends leave before the leader's own write is durable; the leader counts itself only once the
- * driver has reported that. Appends are owed when something changes and sent when the driver takes
- * a Ready, so the work for a peer does not grow with the number of proposals in between.
+ * <p>Appends are sent before the leader's own write is durable, and the leader counts itself only
+ * after that write. Events only mark a follower as due, and the appends are built with the next
+ * Ready, so the work per follower does not grow with the number of proposals.
  */
 public final class Replication {
   private final PeerState peer;
@@ -33,7 +33,7 @@ public final class Replication {
     this.reads = reads;
   }
 
-  /** Changes how large an append may be and how many may be on their way to one peer. */
+  /** Sets the maximum size of an append, and the in-flight limits for each follower. */
   public void setAppendLimits(long sizePerMessage, int inflightMessages, long inflightBytes) {
     peer.config = peer.config.withAppends(sizePerMessage, inflightMessages, inflightBytes);
     if (peer.role instanceof Leader leader) {
@@ -43,7 +43,7 @@ public final class Replication {
     }
   }
 
-  /** Entries that {@link RaftStorage#prefetch} was asked for can be read now. */
+  /** Reports that the entries requested by {@link RaftStorage#prefetch} are readable. */
   public void onEntriesFetched() {
     if (peer.role instanceof Leader leader) {
       leader.oweAll(Owed.ENTRIES);
@@ -78,10 +78,7 @@ public final class Replication {
     return peer.commitToCurrentTerm();
   }
 
-  /**
-   * The last index that every member is known to hold durably; on a peer that does not lead, and so
-   * knows of nobody else, its own last durable index.
-   */
+  /** The last index that every member is known to have persisted. A follower knows only its own. */
   public long replicatedIndex() {
     long lowest = peer.log.persisted();
     if (peer.role instanceof Leader leader) {
@@ -98,18 +95,15 @@ public final class Replication {
     return progress != null && progress.isCaughtUp(peer.log.lastIndex());
   }
 
-  /**
-   * Whether no more than one peer's log decides what is committed, so that a leader may commit as
-   * soon as its own is durable, without a word from anybody.
-   */
+  /** Whether the quorum is a single voter, so that a leader can commit on its own write alone. */
   public boolean decidesAlone() {
     return peer.quorum().isSingleVoter();
   }
 
   /**
-   * From now on a commit has to be in two of these groups, and not on a majority alone. Elections
-   * and reads are decided by a majority as ever. Every member should be told the same, since any of
-   * them may lead next.
+   * Requires entries to reach two of these groups, as well as a majority, to commit. Elections and
+   * reads still need only a majority. Every member should get the same groups, since any may lead
+   * next.
    */
   public void setCommitGroups(CommitGroups groups) {
     peer.groups = groups;
@@ -119,10 +113,10 @@ public final class Replication {
   }
 
   /**
-   * Whether this is a leader that has applied an entry of its term, and all that it committed is in
+   * Whether this leader has applied an entry of its term, and its committed entries have reached
    * two of these groups.
    *
-   * @param missingEntries so many of the last ones may be missing in the second group
+   * @param missingEntries how many of the last entries the second group may lack
    */
   public boolean isCommittedIn(CommitGroups groups, long missingEntries) {
     return peer.role instanceof Leader leader
@@ -137,7 +131,7 @@ public final class Replication {
     return peer.role instanceof Leader leader && hasPendingConf(leader);
   }
 
-  /** Takes up leadership of the current term. */
+  /** Becomes the leader of the current term, and appends its empty entry. */
   void lead() {
     long last = peer.log.lastIndex();
     Leader leader = new Leader(last + 1);
@@ -145,7 +139,7 @@ public final class Replication {
       leader.progress.add(newProgress(id, peer.log.applied(), last + 1));
     }
     peer.role = leader;
-    // What the log holds may include a conf change; finding out is not worth reading it all.
+    // The log may hold a conf change; finding out is not worth reading it.
     leader.pendingConfIndex = last;
     Progress self = self(leader);
     if (self != null) {
@@ -199,7 +193,7 @@ public final class Replication {
     return append(leader, Entry.newBuilder().setEntryType(type).setContext(context).setData(data));
   }
 
-  /** Entries on their way to the state machine no longer count as uncommitted. */
+  /** Stops counting entries as uncommitted once a Ready delivers them. */
   void entriesCommitted(List<Entry> entries) {
     if (peer.role instanceof Leader leader) {
       for (Entry entry : entries) {
@@ -210,7 +204,7 @@ public final class Replication {
     }
   }
 
-  /** The leader's own log has become durable further on. */
+  /** Counts the leader's own durable entries towards the commit index. */
   void onPersisted(Leader leader) {
     Progress self = self(leader);
     if (self != null && self.acknowledge(peer.log.persisted())) {
@@ -290,7 +284,7 @@ public final class Replication {
     }
   }
 
-  /** A sign of life: what may have been lost is sent again. */
+  /** Resends whatever the follower may have missed. */
   void onHeartbeatResponse(Leader leader, Progress from, Message response) {
     from.onHeard(peer.now);
     from.learnCommitted(response.getCommit());
@@ -302,7 +296,7 @@ public final class Replication {
     }
   }
 
-  /** What was sent to the peer lately may be lost. */
+  /** Falls back to probing, since the appends in flight may be lost. */
   void onUnreachable(Progress to) {
     if (to.state() == ProgressState.REPLICATE) {
       to.becomeProbe();
@@ -315,7 +309,7 @@ public final class Replication {
     }
   }
 
-  /** Sends everything that is owed and may be sent. */
+  /** Sends the appends that are due, as far as flow control allows. */
   void sendOwed(Leader leader) {
     if (!leader.appendsOwed) {
       return;

@@ -2,7 +2,7 @@ package io.rutile.raft.core;
 
 import io.rutile.raft.quorum.VoteTally;
 
-/** What a peer knows and does only as long as it plays one role. */
+/** A node's role, with the state that exists only in that role. */
 sealed interface Role permits Role.Follower, Role.PreCandidate, Role.Candidate, Leader {
   RaftRole kind();
 
@@ -20,7 +20,7 @@ sealed interface Role permits Role.Follower, Role.PreCandidate, Role.Candidate, 
     }
   }
 
-  /** Asks around for votes in the next term (thesis 9.6). */
+  /** Collects pre-votes for the next term (thesis 9.6). */
   final class PreCandidate implements Role {
     final VoteTally votes = new VoteTally();
 
@@ -30,7 +30,7 @@ sealed interface Role permits Role.Follower, Role.PreCandidate, Role.Candidate, 
     }
   }
 
-  /** Stands for election. Its own vote counts once it is durable. */
+  /** Collects votes. Its own counts once it is durable. */
   final class Candidate implements Role {
     final VoteTally votes = new VoteTally();
 

@@ -1,7 +1,7 @@
 package io.rutile.raft.core;
 
 /**
- * State that need not be stored.
+ * The volatile state of a node, which is not persisted.
  *
  * @param leaderId the leader this peer knows of, 0 for none
  */

@@ -6,13 +6,13 @@ import io.rutile.raft.tracker.Progress;
 import io.rutile.raft.tracker.Progress.Owed;
 
 /**
- * Handing over leadership (thesis 3.10): bring the target's log up to date, then tell it to stand
- * for election at once. Given up after an election timeout.
+ * Leader transfer (thesis 3.10): brings the target's log up to date, then sends it {@code
+ * MsgTimeoutNow}. A transfer is aborted after an election timeout.
  *
- * <p>The order to stand overrides what leases rest on, and it may arrive at any time. So it names
- * the end of the leader's log, and a peer whose log ends elsewhere pays no heed to it. When the
- * leader gives up it appends an entry; once every other voter holds an entry beyond the order, none
- * will ever follow it, and the leader may count on its lease again.
+ * <p>That message overrides the vote embargo, and may arrive arbitrarily late. So it names the
+ * leader's last index, and a peer whose log ends elsewhere ignores it. On an abort the leader
+ * appends an entry. Once every other voter has an entry beyond that index, none can act on the
+ * message, and the lease is safe again.
  */
 final class Transfers {
   private final PeerState peer;
@@ -38,7 +38,7 @@ final class Transfers {
     }
   }
 
-  /** A peer holds more of the log than before. */
+  /** Called after each append response. */
   void onAcknowledged(Leader leader, Progress progress) {
     if (progress.id() == leader.transferee) {
       maybeSendTimeoutNow(leader, progress);

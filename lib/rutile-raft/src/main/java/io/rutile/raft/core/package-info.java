@@ -5,8 +5,7 @@
  * No threads, no clock, no I/O, no hidden randomness: the same inputs give the same outputs. A node
  * is used by one thread at a time, the store loop that owns the peer.
  *
- * <p>Invariant: nothing that another peer may count on (a vote, an accepted entry) leaves the node
- * before the driver has reported it durable.
+ * <p>Invariant: no vote or acknowledgment is sent before the driver has reported it durable.
  */
 @NullMarked
 package io.rutile.raft.core;

@@ -5,8 +5,8 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /**
- * From {@link RaftStorage}: entries below the first index were asked for; they have been compacted
- * away. Carries no stack trace, as it steers ordinary replication.
+ * Thrown by {@link RaftStorage} for an index that has been compacted. That is routine, so it has no
+ * stack trace.
  */
 public final class CompactedException extends RutileException {
   public CompactedException(String message) {

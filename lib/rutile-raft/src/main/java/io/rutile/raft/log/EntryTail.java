@@ -5,15 +5,14 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A contiguous run of entries in memory that grows and is cut at its end and shrinks at its
- * beginning. Its place is kept also while it is empty. Slices are copies, so that they stay valid
- * while the run changes.
+ * The unstable tail of the log: contiguous entries in memory that are not durable yet. It keeps its
+ * position while empty. Slices are copies, so they stay valid when it changes.
  */
 final class EntryTail {
   private static final Entry[] NONE = new Entry[0];
   private static final int INITIAL_SLOTS = 4;
 
-  /** An emptied run keeps a backing array up to this size, for the next burst. */
+  /** An emptied tail keeps a backing array up to this size, for the next burst. */
   private static final int RETAINED_SLOTS = 256;
 
   private Entry[] slots = NONE;
@@ -57,7 +56,9 @@ final class EntryTail {
     head = 0;
   }
 
-  /** Drops the entries from {@code index} on; below the first index the run moves down there. */
+  /**
+   * Drops the entries from {@code index} on. An index below the first becomes the new first index.
+   */
   void truncateFrom(long index) {
     if (index <= firstIndex) {
       reset(index);
@@ -68,7 +69,6 @@ final class EntryTail {
     size = keep;
   }
 
-  /** Drops the entries before {@code index}. */
   void dropBefore(long index) {
     int drop = (int) (index - firstIndex);
     if (drop == size) {
@@ -81,7 +81,6 @@ final class EntryTail {
     firstIndex = index;
   }
 
-  /** Becomes empty, at another place. */
   void reset(long newFirstIndex) {
     firstIndex = newFirstIndex;
     Arrays.fill(slots, head, head + size, null);

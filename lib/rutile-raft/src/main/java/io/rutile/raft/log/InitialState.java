@@ -3,5 +3,5 @@ package io.rutile.raft.log;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.HardState;
 
-/** What a peer finds on its disk when it starts. Both parts are default instances on a new peer. */
+/** A peer's persisted state at startup. Both are default instances for a new peer. */
 public record InitialState(HardState hardState, ConfState confState) {}

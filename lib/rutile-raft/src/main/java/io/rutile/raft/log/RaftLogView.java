@@ -9,13 +9,12 @@ import org.jspecify.annotations.Nullable;
  * The log as the core sees it: durable entries in storage, followed by a tail in memory.
  *
  * <p>Positions, in order: {@code applied <= handedToApply <= committed <= lastIndex}, and {@code
- * persisted}, which is the last durable index and the border between storage and tail. A leader may
- * apply beyond it.
+ * persisted}, which is the last durable index and the boundary between storage and tail. A leader
+ * may apply beyond it.
  *
  * <p>Writes in flight are remembered by the number of the Ready that carries them. When the tail is
- * cut, or replaced by a snapshot, they are cut too: a late report of durability can then never
- * vouch for an entry that took the place of the one that was written, not even for the same entry
- * written a second time.
+ * truncated, or replaced by a snapshot, they are truncated too. So a late durability report never
+ * covers a replacement entry, even an identical one.
  *
  * <p>Owned by the node's thread.
  */
@@ -37,7 +36,7 @@ public final class RaftLogView {
   private final EntryTail tail;
 
   /**
-   * Writes in flight, linked: there is mostly one, and a queue of its own would be more to read.
+   * The writes in flight. There is usually one, so a linked list touches less memory than a queue.
    */
   private @Nullable PendingWrite firstWrite;
 
@@ -150,7 +149,8 @@ public final class RaftLogView {
     if (pendingSnapshot != null) {
       throw new CompactedException("entry " + low + " is covered by a snapshot");
     }
-    // Entries on both sides of the border come in two calls: the caller goes on where this ends.
+    // A slice stops at the boundary between storage and tail, and the caller asks again for the
+    // rest.
     return storage.entries(low, Math.min(high, tail.firstIndex()), maxBytes);
   }
 
@@ -169,7 +169,7 @@ public final class RaftLogView {
   }
 
   /**
-   * Takes entries that follow {@code prevIndex}, replacing a conflicting tail (paper, 5.3).
+   * Appends entries after {@code prevIndex}, replacing a conflicting tail (paper, 5.3).
    *
    * @return false when the log does not hold the preceding entry
    */
@@ -208,9 +208,9 @@ public final class RaftLogView {
   }
 
   /**
-   * The last index up to {@code index} whose term is not above {@code term}: all entries between
-   * are in conflict with a log that has {@code term} at {@code index}. May be an index that is
-   * compacted, of which the term is not known.
+   * The last index up to {@code index} whose term is at most {@code term}. The entries after it
+   * conflict with a log that has {@code term} at {@code index}. The result may be a compacted
+   * index, whose term is unknown.
    */
   public long lastIndexWithTermUpTo(long index, long term) {
     long candidate = index;
@@ -276,7 +276,7 @@ public final class RaftLogView {
         : tail.slice(nextToHandOver, lastIndex() + 1, Long.MAX_VALUE);
   }
 
-  /** The Ready of that number carries everything unwritten. */
+  /** Records that this Ready carries everything unwritten. */
   public void handedOver(long number) {
     Snapshot snapshot = snapshotToWrite();
     boolean entries = nextToHandOver <= lastIndex();
@@ -294,9 +294,7 @@ public final class RaftLogView {
   }
 
   /**
-   * All Readys up to that number are durable.
-   *
-   * @return whether the last durable index has moved
+   * Marks all Readys up to this number as durable, and returns whether the persisted index changed.
    */
   public boolean onPersisted(long number) {
     long before = persisted();
@@ -343,7 +341,6 @@ public final class RaftLogView {
     return entries;
   }
 
-  /** The state machine has reached {@code index}. */
   public void appliedTo(long index) {
     if (index < applied || index > handedToApply) {
       throw new RaftInvariantException(
@@ -352,7 +349,7 @@ public final class RaftLogView {
     applied = index;
   }
 
-  /** Committed entries that the state machine has not reached, page by page. */
+  /** One page of the committed entries that are not applied yet. */
   public List<Entry> unapplied(long from, long maxBytes) {
     return slice(Math.max(from, Math.max(applied + 1, firstIndex())), committed + 1, maxBytes);
   }
@@ -360,7 +357,7 @@ public final class RaftLogView {
   /**
    * A snapshot for a peer.
    *
-   * @throws SnapshotTemporarilyUnavailableException when it is not made yet
+   * @throws SnapshotTemporarilyUnavailableException if it is not built yet
    */
   public Snapshot snapshotFor(long requestIndex, long to) {
     return storage.snapshot(requestIndex, to);

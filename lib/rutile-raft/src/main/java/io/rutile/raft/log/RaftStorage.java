@@ -5,18 +5,18 @@ import io.rutile.proto.eraftpb.Snapshot;
 import java.util.List;
 
 /**
- * What the core reads of one peer's durable state. The core never writes: writes are handed out in
- * {@code Ready} and reported back by {@code RaftNode.onPersisted}; from that report on, and not
- * earlier, the entries must be readable here.
+ * The Raft core's read-only access to a peer's durable state. The core never writes: writes are
+ * handed out in {@code Ready} and reported back by {@code RaftNode.onPersisted}; from that report
+ * on, and not earlier, the entries must be readable here.
  *
  * <p>Called by the thread that owns the node, on the hot path: answers must come from memory in the
  * usual case (an entry cache), and the calls must not block for long.
  *
- * <p>The truncation point counts: {@code term(firstIndex() - 1)} is answered, so that an append at
- * the first index can be checked. It is term 0 at index 0 when the log begins at 1.
+ * <p>{@code term(firstIndex() - 1)} must be available, so that an append at the first index can be
+ * checked. It is term 0 at index 0 when the log begins at 1.
  */
 public interface RaftStorage {
-  /** Hard state and configuration as last persisted. Read once, when the node is made. */
+  /** Hard state and configuration as last persisted. Read once, when the node is created. */
   InitialState initialState();
 
   /**
@@ -55,7 +55,7 @@ public interface RaftStorage {
    * A snapshot of the state machine for peer {@code to}, at {@code requestIndex} or later, where
    * that peer is a member. Its index is at least {@code firstIndex() - 1}.
    *
-   * @throws SnapshotTemporarilyUnavailableException while it is being made; the core asks again
+   * @throws SnapshotTemporarilyUnavailableException while it is being built; the core asks again
    *     when the peer next answers a heartbeat
    */
   Snapshot snapshot(long requestIndex, long to);

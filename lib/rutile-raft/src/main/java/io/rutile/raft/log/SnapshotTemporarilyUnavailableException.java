@@ -5,8 +5,8 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /**
- * From {@link RaftStorage}: a snapshot is being made and will be there later. Carries no stack
- * trace, as it steers ordinary replication.
+ * Thrown by {@link RaftStorage} while a snapshot is being built. That is routine, so it has no
+ * stack trace.
  */
 public final class SnapshotTemporarilyUnavailableException extends RutileException {
   public SnapshotTemporarilyUnavailableException(String message) {

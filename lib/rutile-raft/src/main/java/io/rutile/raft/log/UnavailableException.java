@@ -4,10 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/**
- * From {@link RaftStorage}: entries beyond the last index were asked for. Carries no stack trace,
- * as it steers ordinary replication.
- */
+/** Thrown by {@link RaftStorage} for an index beyond the last. Has no stack trace. */
 public final class UnavailableException extends RutileException {
   public UnavailableException(String message) {
     super(ErrorCodes.RAFT_STORE, ErrorCategory.RETRY_LATER, message);

@@ -4,14 +4,14 @@ import java.util.Arrays;
 import java.util.Map;
 
 /**
- * To which group each member belongs, as two data centres for instance, when a commit shall be in
- * two of them and not only on a majority. Immutable.
+ * Assigns members to groups, such as data centres, for commits that must reach two groups as well
+ * as a majority. Immutable.
  */
 public final class CommitGroups {
   /** Commits need a majority only. */
   public static final CommitGroups NONE = new CommitGroups(new long[0], new long[0]);
 
-  /** Of a member whose group is not known. */
+  /** The group of a member whose group is not known. */
   static final long UNKNOWN = 0;
 
   private final long[] ids;
@@ -34,7 +34,6 @@ public final class CommitGroups {
     return ids.length == 0;
   }
 
-  /** The member's group, {@link #UNKNOWN} when none is known. */
   long groupOf(long id) {
     for (int i = 0; i < ids.length; i++) {
       if (ids[i] == id) {

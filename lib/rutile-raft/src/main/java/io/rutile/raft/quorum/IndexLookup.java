@@ -1,6 +1,6 @@
 package io.rutile.raft.quorum;
 
-/** An index that each member has acknowledged; 0 for a member that is not known. */
+/** Maps a member to the index that it has acknowledged, or to 0 if it is unknown. */
 @FunctionalInterface
 public interface IndexLookup {
   long indexOf(long id);

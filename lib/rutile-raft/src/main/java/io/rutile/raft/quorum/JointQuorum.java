@@ -1,8 +1,8 @@
 package io.rutile.raft.quorum;
 
 /**
- * Decides by both halves of a joint configuration (paper, section 6): what one of them refuses is
- * refused. With an empty outgoing half it is a plain majority.
+ * The quorum of a joint configuration, which needs a majority of both halves (paper, section 6).
+ * With an empty outgoing half it is a simple majority.
  */
 public record JointQuorum(Majority incoming, Majority outgoing) {
   public static JointQuorum simple(Majority voters) {
@@ -13,12 +13,11 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return !outgoing.isEmpty();
   }
 
-  /** Both halves without some voters; a half of which none is left agrees to everything. */
+  /** Removes voters from both halves. An empty half agrees to everything. */
   public JointQuorum without(Majority voters) {
     return new JointQuorum(incoming.without(voters), outgoing.without(voters));
   }
 
-  /** Whether neither half has a second voter. */
   public boolean isSingleVoter() {
     return incoming.size() <= 1 && outgoing.size() <= 1;
   }
@@ -32,7 +31,7 @@ public record JointQuorum(Majority incoming, Majority outgoing) {
     return Math.min(incoming.committed(acked), outgoing.committed(acked));
   }
 
-  /** The same where a commit has to be in two groups. */
+  /** The same, if entries must also reach two groups. */
   public long committed(IndexLookup acked, CommitGroups groups) {
     return Math.min(incoming.committed(acked, groups), outgoing.committed(acked, groups));
   }

@@ -3,13 +3,12 @@ package io.rutile.raft.quorum;
 import java.util.Arrays;
 
 /**
- * A set of voters of which more than half decide. Immutable; ids are sorted and distinct.
+ * A set of voters whose quorum is a simple majority. Immutable; ids are sorted and distinct.
  *
  * <p>The empty set agrees to everything, so that it is neutral as the outgoing half of a joint
  * configuration.
  */
 public final class Majority {
-  /** No voters. */
   public static final Majority EMPTY = new Majority(new long[0]);
 
   private final long[] ids;
@@ -18,7 +17,7 @@ public final class Majority {
     this.ids = ids;
   }
 
-  /** The ids may come in any order, and repeated. */
+  /** The IDs may be unsorted, and contain duplicates. */
   public static Majority of(long... ids) {
     return ids.length == 0 ? EMPTY : new Majority(Arrays.stream(ids).sorted().distinct().toArray());
   }
@@ -49,12 +48,10 @@ public final class Majority {
     return false;
   }
 
-  /** The members of this set that are not in {@code others}. */
   public Majority without(Majority others) {
     return of(Arrays.stream(ids).filter(id -> !others.contains(id)).toArray());
   }
 
-  /** How many members decide. */
   public int quorum() {
     return ids.length / 2 + 1;
   }
@@ -79,9 +76,9 @@ public final class Majority {
   }
 
   /**
-   * The highest index that a quorum has reached and that two groups have. When all members are of
-   * one group a quorum is enough; when a second group may be among members of unknown ones, every
-   * member has to have it.
+   * The highest index that a quorum and two groups have reached. If all members are in one group, a
+   * quorum is enough. If a second group could be among the members of unknown group, all must have
+   * it.
    */
   public long committed(IndexLookup acked, CommitGroups groups) {
     long byQuorum = committed(acked);
@@ -109,7 +106,7 @@ public final class Majority {
     return allKnown ? byQuorum : onAll;
   }
 
-  /** Whether members of two groups are here; true of the empty set, which agrees to everything. */
+  /** Whether the members span two groups. True for the empty set, which agrees to everything. */
   public boolean spans(CommitGroups groups) {
     long first = CommitGroups.UNKNOWN;
     for (long id : ids) {
@@ -132,7 +129,7 @@ public final class Majority {
     return count;
   }
 
-  /** Won or lost once a quorum has said so, or can no longer be had. */
+  /** Won once a quorum has granted the vote, and lost once that is impossible. */
   public VoteResult vote(VoteLookup votes) {
     int yes = 0;
     int missing = 0;

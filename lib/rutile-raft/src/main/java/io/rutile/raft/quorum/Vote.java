@@ -1,6 +1,6 @@
 package io.rutile.raft.quorum;
 
-/** What one voter has said. */
+/** One voter's response. */
 public enum Vote {
   YES,
   NO,

@@ -1,6 +1,6 @@
 package io.rutile.raft.quorum;
 
-/** How an election stands. */
+/** The outcome of an election so far. */
 public enum VoteResult {
   WON,
   LOST,

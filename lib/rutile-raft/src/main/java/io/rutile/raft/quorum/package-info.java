@@ -1,5 +1,5 @@
 /**
- * What a majority has agreed on: votes and indexes, for simple and joint configurations.
+ * Quorum arithmetic for votes and commit indexes, for simple and joint configurations.
  *
  * <p>Pure functions over immutable sets; any thread. Invariant: two quorums of one configuration
  * always share a member.

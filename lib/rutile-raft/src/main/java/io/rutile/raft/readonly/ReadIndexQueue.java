@@ -7,9 +7,9 @@ import org.jspecify.annotations.Nullable;
  * Reads that wait for a heartbeat round to confirm leadership. All requests between two rounds
  * share the next one, so that the cost of a confirmation does not grow with the number of reads.
  *
- * <p>A request's index is the commit index when it came in, or, if the leader had then not yet
- * committed an entry of its own term, when it first has: an older leader may have acknowledged
- * writes that this one does not know to be committed before.
+ * <p>A request reads at the commit index of its arrival. It is deferred until the leader has
+ * committed an entry of its own term, since until then the commit index may miss writes that an
+ * earlier leader acknowledged.
  */
 public final class ReadIndexQueue {
   /** Requests that wait for the first commit of the term; more are dropped, as if lost. */
@@ -26,14 +26,12 @@ public final class ReadIndexQueue {
   private final ArrayDeque<ReadRequest> deferred = new ArrayDeque<>(1);
   private final ArrayDeque<Waiting> waiting = new ArrayDeque<>(1);
 
-  /** Keeps a request until the term's first commit. */
   public void defer(ReadRequest request) {
     if (deferred.size() < MAX_DEFERRED) {
       deferred.add(request);
     }
   }
 
-  /** The next request that waited for the term's first commit. */
   public @Nullable ReadRequest pollDeferred() {
     return deferred.poll();
   }

@@ -1,8 +1,8 @@
 package io.rutile.raft.tracker;
 
 /**
- * Appends on their way to one peer, in order: a ring of their last indexes and sizes, limited by
- * count and by bytes. Grows as needed, so that an idle peer costs nothing.
+ * The appends in flight to one follower: a ring of their last indexes and sizes, limited by count
+ * and bytes. It grows on demand, so an idle follower costs nothing.
  */
 public final class Inflights {
   private static final int INITIAL_SLOTS = 2;
@@ -11,7 +11,7 @@ public final class Inflights {
   private int maxMessages;
   private long maxBytes;
 
-  /** Last index and size of each append by turns, so that both are in one line of the caches. */
+  /** Each append's last index and size, interleaved so that they share a cache line. */
   private long[] ring = NONE;
 
   private int head;
@@ -23,7 +23,7 @@ public final class Inflights {
     this.maxBytes = maxBytes;
   }
 
-  /** What is on its way beyond the new limits arrives before more is sent. */
+  /** Appends already in flight may exceed the new limits; no more are sent until they drain. */
   public void setLimits(int messages, long size) {
     maxMessages = messages;
     maxBytes = size;
@@ -42,7 +42,6 @@ public final class Inflights {
     return count >= maxMessages || bytes >= maxBytes;
   }
 
-  /** An append up to {@code lastIndex} was sent. */
   public void add(long lastIndex, long size) {
     if (isFull()) {
       throw new IllegalStateException("the in-flight append window is full");
@@ -57,7 +56,7 @@ public final class Inflights {
     bytes += size;
   }
 
-  /** Everything up to {@code index} has arrived. */
+  /** Frees the appends that an acknowledgment of {@code index} covers. */
   public void freeTo(long index) {
     while (count > 0 && ring[head] <= index) {
       bytes -= ring[head + 1];

@@ -1,16 +1,15 @@
 package io.rutile.raft.tracker;
 
 /**
- * What a leader knows about one peer's log, and what it owes the peer.
+ * A follower's replication progress, as its leader sees it.
  *
- * <p>{@code match} is what the peer has said it holds durably; {@code next} is the first index to
- * send. Probing sends one append and waits; replicating moves {@code next} ahead of
- * acknowledgement; a peer in need of a snapshot gets no appends until the snapshot is reported, or
- * an acknowledgement shows that the peer has caught up.
+ * <p>{@code match} is the last index that the follower has acknowledged as durable, and {@code
+ * next} is the next index to send. In PROBE the leader sends one append and waits. In REPLICATE it
+ * advances {@code next} without waiting. In SNAPSHOT it sends nothing until the snapshot is
+ * reported, or an acknowledgment makes it unnecessary.
  *
- * <p>Sending is owed, not done, when a message arrives: everything owed is sent when the driver
- * next asks for a Ready, so that one append carries what many proposals and acknowledgements called
- * for.
+ * <p>Events only record what the follower is {@linkplain Owed owed}. That is sent with the next
+ * Ready, so one append serves many proposals and acknowledgments.
  */
 public final class Progress {
   /** What the leader should send when it can. */
@@ -38,9 +37,8 @@ public final class Progress {
   private Owed owed = Owed.NOTHING;
 
   /**
-   * @param nowTick the leader's time: before it nobody could have heard of the peer
-   * @param memberSince an index from which on the peer is a member: a snapshot for it must not be
-   *     older
+   * @param nowTick the leader's clock, from which silence is counted
+   * @param memberSince an index at which the peer is a member; its snapshot must not be older
    */
   public Progress(
       long id,
@@ -94,18 +92,18 @@ public final class Progress {
     return requestedSnapshot;
   }
 
-  /** The peer answered, or counts as if it had. */
+  /** Marks the peer as active. */
   public void onHeard(long nowTick) {
     heardTick = nowTick;
     heard = true;
   }
 
-  /** Ticks since the peer was heard of, or since the leader began to listen. */
+  /** Ticks since the peer's last response, or since the leader began to track it. */
   public long silentTicks(long nowTick) {
     return nowTick - heardTick;
   }
 
-  /** Whether the peer was heard of at all, and not longer ago than so many ticks. */
+  /** Whether the peer has responded within that many ticks. */
   public boolean isActive(long nowTick, int withinTicks) {
     return heard && silentTicks(nowTick) <= withinTicks;
   }
@@ -120,7 +118,7 @@ public final class Progress {
     }
   }
 
-  /** Takes what is owed; the caller sends it or leaves it to the next event. */
+  /** Returns and clears what is owed. What the caller cannot send waits for the next event. */
   public Owed takeOwed() {
     Owed what = owed;
     owed = Owed.NOTHING;
@@ -156,7 +154,6 @@ public final class Progress {
     become(ProgressState.REPLICATE, match + 1);
   }
 
-  /** A snapshot at {@code index} was sent. */
   public void becomeSnapshot(long index) {
     become(ProgressState.SNAPSHOT, index + 1);
     pendingSnapshot = index;
@@ -164,8 +161,8 @@ public final class Progress {
   }
 
   /**
-   * The outcome of the snapshot is known. Appending goes on after the peer's next sign of life: its
-   * acknowledgement of the snapshot, or a heartbeat answer.
+   * Returns to probing, which resumes when the peer acknowledges the snapshot or answers a
+   * heartbeat.
    */
   public void snapshotReported(boolean ok) {
     long from = ok ? Math.max(match, pendingSnapshot) : match;
@@ -173,16 +170,12 @@ public final class Progress {
     probeSent = true;
   }
 
-  /** Whether an acknowledgement has made the snapshot on its way unnecessary. */
+  /** Whether an acknowledgment has made the pending snapshot unnecessary. */
   public boolean snapshotCaughtUp() {
     return state == ProgressState.SNAPSHOT && match >= pendingSnapshot;
   }
 
-  /**
-   * The peer holds everything up to {@code index}.
-   *
-   * @return whether that is news
-   */
+  /** Records an acknowledgment, and returns whether it advanced {@code match}. */
   public boolean acknowledge(long index) {
     if (next <= index) {
       next = index + 1;
@@ -204,10 +197,10 @@ public final class Progress {
   }
 
   /**
-   * The peer refused the append after {@code rejected}.
+   * Handles the rejection of the append after {@code rejected}.
    *
    * @param hint the highest index that may match
-   * @return false when the refusal is of an older append and means nothing now
+   * @return false if the rejection is stale
    */
   public boolean reject(long rejected, long hint) {
     if (state == ProgressState.REPLICATE) {
@@ -233,12 +226,12 @@ public final class Progress {
     }
   }
 
-  /** A heartbeat was answered: a probe may be repeated. */
+  /** Allows another probe, after a heartbeat response. */
   public void resumeProbe() {
     probeSent = false;
   }
 
-  /** An append that ends at {@code lastIndex} was sent; {@code size} is 0 when it was empty. */
+  /** Records a sent append that ends at {@code lastIndex}. An empty one has size 0. */
   public void sent(long lastIndex, long size) {
     switch (state) {
       case PROBE -> probeSent = true;

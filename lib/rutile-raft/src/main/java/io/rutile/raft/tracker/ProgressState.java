@@ -2,7 +2,7 @@ package io.rutile.raft.tracker;
 
 /** How a leader sends entries to a peer. */
 public enum ProgressState {
-  /** Where the peer's log ends is not known: one append at a time. */
+  /** The match index is unknown, so the leader sends one append at a time. */
   PROBE,
   /** The logs match up to {@code match}: appends are pipelined within the inflight limits. */
   REPLICATE,

@@ -73,7 +73,7 @@ class ConfChangerTest {
         .isInstanceOf(ConfChangeException.class);
   }
 
-  /** The reason why changes are safe at all: quorums before and after a step share a voter. */
+  /** Conf changes are safe because the quorums before and after each step share a voter. */
   @Test
   void quorumsOfSuccessiveConfigurationsOverlap() {
     long seed = System.nanoTime();

@@ -12,9 +12,9 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Runs every script in {@code src/test/resources/golden}. A script's lines are verbs; the indented
- * lines after a verb are what must happen. {@code -Drewrite=true} writes what does happen into the
- * scripts, to be read before it is committed.
+ * Runs every script in {@code src/test/resources/golden}. Each line of a script is a command, and
+ * the indented lines after it are its expected output. {@code -Drewrite=true} regenerates that
+ * output; review it before committing.
  */
 class GoldenScriptTest {
   private static final Path SCRIPTS = Path.of("src/test/resources/golden");

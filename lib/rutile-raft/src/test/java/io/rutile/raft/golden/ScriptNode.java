@@ -12,7 +12,7 @@ import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.List;
 
-/** A node with its disk and what is on the way to disk and state machine. */
+/** A node with its storage, and its pending writes and applies. */
 final class ScriptNode {
   private static final long TICK = 10;
   private static final int ELECTION_TICKS = 10;
@@ -38,7 +38,7 @@ final class ScriptNode {
     raft.tick();
   }
 
-  /** Whether this leader may read on its own, by a clock that stands still between its ticks. */
+  /** Whether this leader's lease is valid, on a clock that advances only with its ticks. */
   boolean inLease() {
     keepLease();
     return raft.isLeader()
@@ -80,7 +80,7 @@ final class ScriptNode {
     return ready;
   }
 
-  /** Makes the oldest write durable and returns the promises that may go now. */
+  /** Makes the oldest write durable, and returns the messages that waited for it. */
   List<Message> persistOldest() {
     List<Message> released = new ArrayList<>(persist(writing.remove()));
     released.addAll(releaseWithoutWrites());
@@ -105,7 +105,7 @@ final class ScriptNode {
     return ready.persistedMessages();
   }
 
-  /** Applies everything handed over, and tells of each change of members. */
+  /** Applies all committed entries, and reports each conf change. */
   List<String> applyAll() {
     List<String> lines = new ArrayList<>();
     while (!toApply.isEmpty()) {

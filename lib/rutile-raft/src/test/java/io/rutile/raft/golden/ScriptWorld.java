@@ -22,8 +22,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Nodes, their disks and the network between them, driven by the verbs of a script. See {@code
- * golden/README.md} for the verbs.
+ * Nodes, their disks and the network between them, driven by the commands of a script. See {@code
+ * golden/README.md} for the commands.
  */
 final class ScriptWorld {
   private static final int STABILIZE_ROUNDS_MAX = 100;
@@ -288,7 +288,7 @@ final class ScriptWorld {
     }
   }
 
-  /** Lets the given nodes, or all, work until nothing happens any more. */
+  /** Runs the given nodes, or all, until they are idle. */
   private void stabilize(List<String> args) {
     List<ScriptNode> working = new ArrayList<>();
     for (ScriptNode node : nodes.values()) {

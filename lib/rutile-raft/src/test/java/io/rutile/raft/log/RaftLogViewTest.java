@@ -109,7 +109,7 @@ class RaftLogViewTest {
     assertThat(log.persisted()).isZero();
   }
 
-  /** Random appends, cuts, slow writes and restarts against a plain list. */
+  /** Random appends, truncations, slow writes and restarts against a plain list. */
   @Test
   void agreesWithAPlainListUnderRandomUse() {
     long seed = System.nanoTime();

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Hands what apply workers say to the store loops, as commands. Safe for use by any thread.
+ * Turns apply workers' events into commands for the store loops. Thread-safe.
  *
- * @param toLoop sends a command to the loop of the region that it is for
+ * @param toLoop sends a command to the loop of its region
  */
 record ApplyNotifier(Consumer<StoreCommand> toLoop, Quarantine quarantine)
     implements ApplyListener {

@@ -11,9 +11,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has one of the regions that this store leads checked at each {@code
- * raftstore.consistency-check-interval}, the one that was checked longest ago. Owned by: the first
- * store loop, on whose ticks it runs.
+ * Starts a consistency check every {@code raftstore.consistency-check-interval}, on the leader that
+ * was checked least recently. Owned by: the first store loop, on whose ticks it runs.
  */
 final class ConsistencyCheckTimer {
   private final StoreContext store;

@@ -19,7 +19,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Decides whether the store is fit to lead: it watches both disks and the contact with PD, and
- * while something is wrong has the store loops {@linkplain UnfitStoreDrain evacuate} their leaders.
+ * while something is wrong has the store loops {@linkplain UnfitStoreDrain drain} their leaders.
  * Whether a move helps is decided for each region, by the peers that would take over.
  *
  * <p>Time in which this process did not run counts against neither the disk nor PD.
@@ -150,7 +150,9 @@ final class HealthWatch implements Agent {
         >= store.config().election().timeout().toNanos();
   }
 
-  /** Reads and buffered writes do not show that the data disk hangs, so it is synced at times. */
+  /**
+   * Reads and buffered writes do not show that the data disk hangs, so it is synced periodically.
+   */
   private void probe(long now) {
     if (now - dataProbedNanos >= DATA_PROBE_NANOS && probingData.compareAndSet(false, true)) {
       dataProbedNanos = now;
@@ -169,7 +171,7 @@ final class HealthWatch implements Agent {
 
   private Condition assess(long now) {
     Condition previous = store.health().condition();
-    // A pause is no excuse for what was wrong before it.
+    // A pause does not clear a problem that began before it.
     long running = now - runningSinceNanos;
     Condition disk = assessDisk(previous.isDiskStalled() ? Long.MAX_VALUE : running);
     long silent = now - pdAnsweredNanos;

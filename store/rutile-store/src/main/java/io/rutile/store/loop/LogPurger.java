@@ -11,19 +11,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Log entries that may be forgotten, but not before what they changed is on disk: the engine's
- * writes are not synced one by one, the log is what repeats them after a power loss. Gathers cuts
- * for a few ticks, syncs the engine once for all of them, then lets the log writer cut, and has the
- * log free its files. Regions whose entries keep the log above its threshold are asked now and then
- * to cut theirs, also where a follower lacks them. The same happens, at every pass, once the log
- * takes more of the disk than is left for writes: an absent follower then needs snapshots, but the
- * others keep serving. Safe for use by any thread.
+ * Drops compacted entries from the shared Raft log, and frees its files. Thread-safe.
+ *
+ * <p>Engine writes are not synced individually, and the log replays them after a power loss. So
+ * compactions are collected for a few ticks, and reach the log writer only after one engine sync
+ * for all of them.
+ *
+ * <p>Regions that keep the log above its threshold are periodically forced to compact, even entries
+ * that a follower lacks. Once the log takes more disk than is left for writes, that happens on
+ * every pass: an absent follower then needs snapshots, but the others keep serving.
  */
 final class LogPurger {
   private static final Logger LOG = LoggerFactory.getLogger(LogPurger.class);
   private static final int TICKS = 2;
 
-  /** A cut needs a few ticks to free anything, so nobody is asked more often. */
+  /** A compaction takes a few ticks to free anything, so it is not forced more often. */
   private static final int FORCE_TICKS = 10;
 
   private final StoreContext store;
@@ -33,7 +35,7 @@ final class LogPurger {
   private int ticks;
 
   /**
-   * @param force has a region cut its log, if it is led here
+   * @param force makes a region compact its log, if this store leads it
    */
   LogPurger(StoreContext store, Mailbox<LogCommand> logWriter, LongConsumer force) {
     this.store = store;
@@ -67,7 +69,7 @@ final class LogPurger {
     compactions.forEach(logWriter::offer);
   }
 
-  /** What is moved to free a file needs room itself: on a full disk the next pass tries again. */
+  /** Rewriting a file's live entries needs space too. On a full disk, the next pass retries. */
   private void purge(boolean forceDue) {
     long used = store.raftLog().usedBytes();
     long spare = Math.max(0, store.disk().availableBytes() - store.disk().reservedBytes());

@@ -13,9 +13,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A batch of changes to the shared Raft log and its way to the disk: one write and one fsync,
- * whichever regions it is for. Owned by one thread, that of the log writer or of a store loop that
- * writes by itself.
+ * A batch of changes to the shared Raft log, written with one fsync. Owned by: the log writer, or a
+ * store loop that writes its own appends.
  */
 final class LogWriteBatch {
   /** A loop's batch ends once its entries hold this much heap, and so does a write of several. */
@@ -57,22 +56,21 @@ final class LogWriteBatch {
     batch.remove(regionId);
   }
 
-  /** Forgets what was added and could not be written. */
+  /** Discards the batch after a failed write. */
   void clear() {
     batch.clear();
     appends.clear();
     heapBytes = 0;
   }
 
-  /** As {@link #write}, but when the disk is full this waits until it is not. */
   void writeWhenSpaceAllows(boolean sync) {
     disk.persist(() -> write(sync));
   }
 
   /**
-   * Writes what was added; with {@code sync} it is durable afterwards.
+   * Writes the batch, durably if {@code sync} is set.
    *
-   * @throws io.rutile.engine.api.EngineException when it cannot; what was added is still there
+   * @throws io.rutile.engine.api.EngineException if that fails; the batch is then unchanged
    */
   void write(boolean sync) {
     long started = activity.begin(DiskActivity.Io.LOG);

@@ -11,12 +11,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The one writer of the shared Raft log: whatever the loops have handed over since its last turn
- * becomes one write with one fsync, whichever regions it is for. While it waits for the disk the
- * next batch gathers, so batches grow with the load. Of loops that write by themselves it hears
- * only what may be forgotten.
+ * The writer of the shared Raft log. It combines all queued appends, of any regions, into one write
+ * and one fsync. The next batch builds up during that write, so batches grow with the load. Loops
+ * that write their own appends send it only compactions and removals, unless the disk is full.
  *
- * <p>Owned by: the thread that takes its turn.
+ * <p>Owned by: the thread that is running it.
  */
 public final class LogWriter implements Agent {
   /** A larger batch is worth a sync without a {@link GroupCommitDelay}. */
@@ -97,7 +96,7 @@ public final class LogWriter implements Agent {
     return true;
   }
 
-  /** Puts a command into the batch; returns whether somebody counts on it being on disk. */
+  /** Adds a command to the batch, and returns whether it needs a sync. */
   private boolean gather(LogCommand command) {
     return switch (command) {
       case LogCommand.Append append -> {

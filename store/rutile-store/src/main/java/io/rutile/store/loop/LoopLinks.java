@@ -10,10 +10,10 @@ import java.util.function.Consumer;
 import java.util.function.IntConsumer;
 
 /**
- * The mailboxes that a store loop writes to. Regions are spread over loops and apply workers by id.
+ * The mailboxes that a store loop writes to. Regions are spread over loops and apply workers by ID.
  *
  * @param transport to other stores
- * @param compactLog forgets log entries after a sync of the engine
+ * @param compactLog drops log entries after a sync of the engine
  * @param onTick runs after each tick, with the loop's index
  */
 public record LoopLinks(

@@ -13,12 +13,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one store loop adds to the Raft log: gathered over a turn, then made durable by one write
- * for all its regions. Owned by: the store loop.
+ * Collects a store loop's appends during an iteration, and has them written together. Owned by: the
+ * store loop.
  *
- * <p>The log writer does that, or, where the configuration has none, the loop itself. But a loop
- * must not wait for room on a full disk, since its regions would lose their leases: then it hands
- * over to the log writer, who may, and writes by itself again when all that is done.
+ * <p>The log writer does the write or, if none is configured, the loop itself. But a loop must not
+ * block on a full disk, since its regions would lose their leases. It then passes its appends to
+ * the log writer, which may block, and resumes writing once they are all durable.
  */
 final class LoopLog {
   private final StoreLoop loop;
@@ -45,7 +45,7 @@ final class LoopLog {
     gathered.add(append);
   }
 
-  /** The region's log goes: what was gathered for it would come after its removal. */
+  /** Drops a region's pending appends, which would otherwise follow the removal of its log. */
   void forget(long regionId) {
     gathered.removeIf(append -> append.regionId() == regionId);
   }
@@ -83,19 +83,17 @@ final class LoopLog {
     }
   }
 
-  /** Whether the loop has made something durable of which its peers have not heard yet. */
+  /** Whether the loop has written appends that it has not reported to their peers. */
   boolean hasWritten() {
     return !written.isEmpty();
   }
 
-  /** The log writer has done what it was handed. */
+  /** Called when the log writer has finished one of this loop's batches. */
   void onPersisted() {
     handedOver--;
   }
 
-  /**
-   * What the loop itself has made durable since the last call; to be read before the next flush.
-   */
+  /** Returns the appends that the loop has written itself. Must be called before the next flush. */
   List<LogAppend> takeWritten() {
     List<LogAppend> done = List.copyOf(written);
     written.clear();

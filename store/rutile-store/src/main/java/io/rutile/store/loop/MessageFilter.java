@@ -26,30 +26,31 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides what a Raft message from another store means here before Raft sees it: for a living peer,
- * for one that has to be created, for one that is gone. Owned by: its store loop.
+ * Classifies an incoming Raft message before it is stepped: it may be for a live peer, for one that
+ * must be created, or for one that is gone. Owned by: its store loop.
  *
- * <p>A message for a lower peer ID than the one here is dropped, and one for a higher ID ends the
- * peer unless its epoch is older. An older PD reserves IDs in advance, so a successor can have the
- * lower ID; it then waits until the old peer learns of its removal in another way.
+ * <p>A message for a lower peer ID than the one here is dropped, and one for a higher ID destroys
+ * the peer unless its epoch is older. An older PD reserves IDs in advance, so a successor can have
+ * the lower ID; it then waits until the old peer learns of its removal in another way.
  */
 final class MessageFilter {
-  /** Far above the parts of a split; over it the oldest goes, whose split may never come here. */
+  /**
+   * Far more regions than one split creates. Beyond it the oldest is dropped, whose split may never
+   * arrive.
+   */
   private static final int MAX_EARLY_VOTES = 10_000;
 
-  /** What to do with a message. */
   enum Verdict {
-    /** Hand it to the peer. */
     STEP,
-    /** Create the peer, then hand it over. */
+    /** Create the peer, then step the message. */
     CREATE,
-    /** A snapshot whose range other regions here hold keys of: they have to give way first. */
+    /** A snapshot that overlaps other local regions, which must yield their ranges first. */
     OVERLAPS,
-    /** The peer here is outdated: it goes, and the sender will try again. */
+    /** The local peer is stale: destroy it. The sender will retry. */
     DESTROY,
-    /** The region here was merged into another one elsewhere: the peer should know. */
+    /** Another store reports that the region was merged: tell the peer. */
     MERGED,
-    /** The sender is outdated and should go. */
+    /** The sender is stale: reply with a tombstone message. */
     SENDER_STALE,
     DROP
   }
@@ -99,7 +100,7 @@ final class MessageFilter {
     return Epochs.isStale(mine, message.getRegionEpoch()) ? Verdict.DESTROY : Verdict.DROP;
   }
 
-  /** Written by somebody who, by a configuration newer than his, is no member. */
+  /** Whether a configuration newer than the sender's excludes it. */
   private static boolean senderLeft(Peer peer, RaftMessage message) {
     RegionImage image = peer.image();
     return message.getRegionEpoch().getConfVer() < image.confVer()
@@ -111,7 +112,7 @@ final class MessageFilter {
     RegionLocalState tombstone = stored(message.getRegionId());
     if (tombstone != null) {
       if (tombstone.getState() != PeerState.Tombstone) {
-        // A split that is applied has written the region, but the loop has yet to hear of it.
+        // An applied split has stored the region, but the loop has not created its peer yet.
         if (isVote(message.getMessage())) {
           keepEarlyVote(message);
         }
@@ -156,7 +157,7 @@ final class MessageFilter {
     return LocalRecords.regionState(store.engine(), regionId);
   }
 
-  /** Tells the sender of a message that the region has gone on without it. */
+  /** Builds the reply that tells a stale sender that it was removed. */
   RaftMessage tombstoneFor(@Nullable Peer peer, RaftMessage message) {
     RaftMessage.Builder answer =
         RaftMessage.newBuilder()
@@ -172,7 +173,7 @@ final class MessageFilter {
     return answer.build();
   }
 
-  /** Says at which epoch a peer was removed from here, and by which merge, if it was one. */
+  /** Adds the epoch at which the local peer was removed, and its merge target if it had one. */
   private void describeTombstone(long regionId, RaftMessage.Builder answer) {
     RegionLocalState tombstone = stored(regionId);
     if (tombstone == null) {
@@ -189,7 +190,7 @@ final class MessageFilter {
         || (message.getMsgType() == MessageType.MsgHeartbeat && message.getCommit() == 0);
   }
 
-  /** Sent by a peer that has no leader and may not know why. */
+  /** Whether the message comes from a peer that has no leader, and may be stale. */
   private static boolean isStalenessProbe(RaftMessage message) {
     return isVote(message.getMessage())
         || (message.hasExtraMsg()
@@ -201,7 +202,7 @@ final class MessageFilter {
         || message.getMsgType() == MessageType.MsgRequestPreVote;
   }
 
-  /** The regions here that have keys of a candidate, since they have not applied its split. */
+  /** The local regions that overlap a candidate, because they have not applied its split. */
   private List<RegionImage> blocking(RaftMessage message) {
     if (!isVote(message.getMessage())) {
       return List.of();
@@ -226,12 +227,12 @@ final class MessageFilter {
     }
   }
 
-  /** The vote request that came before this loop heard of the split that founds the region. */
+  /** Returns the vote request that arrived before the split created the region's peer. */
   @Nullable RaftMessage takeEarlyVote(long regionId) {
     return earlyVotes.remove(regionId);
   }
 
-  /** When no other region here holds keys of the snapshot's range, that is reserved for it. */
+  /** Reserves the snapshot's range, unless other local regions overlap it. */
   private Verdict classifySnapshot(Peer peer, Message message) {
     Region region = SnapshotFiles.dataOf(message.getSnapshot()).getRegion();
     boolean member = false;
@@ -252,7 +253,6 @@ final class MessageFilter {
         : Verdict.DROP;
   }
 
-  /** Other regions here that hold keys of a region's range. */
   List<RegionImage> overlapping(long regionId, Region region) {
     List<RegionImage> others =
         store

@@ -8,8 +8,8 @@ import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * Messages of one turn of a store loop, by the store that they are for, so that each link is asked
- * for once. Owned by: the store loop.
+ * Buffers a loop iteration's outgoing messages by store, so that each connection is looked up once.
+ * Owned by: the store loop.
  */
 final class Outbound {
   private final int loop;
@@ -33,7 +33,6 @@ final class Outbound {
     messages.add(message);
   }
 
-  /** Hands over everything that was added. */
   void flush() {
     byStore.forEachLong((storeId, messages) -> {
       if (!messages.isEmpty()) {

@@ -20,8 +20,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads what peers begin with from the engine and the log. Stateless besides these; used by the
- * thread that opens the store and by store loops.
+ * Loads a peer's {@link PeerStart} from the engine and the Raft log. Used by the thread that opens
+ * the store, and by store loops. Has no state of its own.
  */
 public final class PeerLoader {
   private final long storeId;
@@ -36,20 +36,20 @@ public final class PeerLoader {
     this.directory = directory;
   }
 
-  /** States of all regions that have a living peer here, by region id. */
+  /** The states of all regions with a live peer on this store, by region ID. */
   public List<RegionLocalState> stored() {
     return LocalRecords.regionStates(engine).stream()
         .filter(state -> state.getState() != PeerState.Tombstone)
         .toList();
   }
 
-  /** State of a region that has a living peer here, null when it has none. */
+  /** A region's state, or null if it has no live peer on this store. */
   @Nullable RegionLocalState stored(long regionId) {
     RegionLocalState state = LocalRecords.regionState(engine, regionId);
     return state == null || state.getState() == PeerState.Tombstone ? null : state;
   }
 
-  /** The start of a peer that was here before, put into the directory. */
+  /** Loads an existing peer, and adds it to the directory. */
   public PeerStart restarted(RegionLocalState state, int loopIndex) {
     Region region = state.getRegion();
     Peer self = peerHere(region);
@@ -67,7 +67,7 @@ public final class PeerLoader {
         false);
   }
 
-  /** The start of a peer of a region that a split made here. */
+  /** Loads the peer of a region that a split or unsafe recovery has just stored. */
   public PeerStart afterSplit(Region region, int loopIndex) {
     Peer self = peerHere(region);
     RegionHandle handle = new RegionHandle(region.getId(), self.getId(), loopIndex);
@@ -83,7 +83,7 @@ public final class PeerLoader {
         fresh);
   }
 
-  /** The start of a peer that a message asks for: it knows nothing until a snapshot comes. */
+  /** Prepares the peer that a message is for. It stays uninitialized until it gets a snapshot. */
   public @Nullable PeerStart created(RaftMessage message, int loopIndex) {
     long regionId = message.getRegionId();
     RegionHandle handle = new RegionHandle(regionId, message.getToPeer().getId(), loopIndex);

@@ -23,9 +23,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Replaces a peer with a tombstone, which tells late messages from those for a peer that was added
- * again. Its rows become one of the {@link Remnants}. Durable before the peer's log goes, so that a
- * crash in between finds either the whole peer or the tombstone. It may wait for a flush, so it
- * runs on a background worker. Stateless.
+ * again. Its rows become one of the {@link Remnants}. The tombstone is durable before the peer's
+ * log is deleted, so that a crash in between finds either the whole peer or the tombstone. The
+ * write may wait for a flush, so it runs on a background worker. Stateless.
  */
 public final class PeerRemoval {
   private static final Logger LOG = LoggerFactory.getLogger(PeerRemoval.class);
@@ -57,9 +57,9 @@ public final class PeerRemoval {
   }
 
   /**
-   * Buries the peers that had applied their own removal when the store stopped. No other region can
-   * have taken their ranges, which stay reserved until the tombstone is durable. Runs before any
-   * peer is loaded.
+   * Tombstones the peers that had applied their own removal when the store stopped. No other region
+   * can have taken their ranges, which stay reserved until the tombstone is durable. Runs before
+   * any peer is loaded.
    */
   public static void finishInterrupted(KvEngine engine, long storeId) {
     for (RegionLocalState state : LocalRecords.regionStates(engine)) {
@@ -73,7 +73,10 @@ public final class PeerRemoval {
     }
   }
 
-  /** Reserves the peer's range at once; returns the task that buries it and frees the range. */
+  /**
+   * Reserves the peer's range at once; returns the task that writes its tombstone and frees the
+   * range.
+   */
   static Runnable prepare(StoreContext store, RegionImage image, Rows rows) {
     if (!image.initialized()) {
       return () -> {};

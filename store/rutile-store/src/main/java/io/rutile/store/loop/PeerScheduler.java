@@ -17,7 +17,7 @@ import java.util.function.Consumer;
 
 /**
  * Schedules the work that concerns many peers of a loop: ticks, the patrol of hibernated peers, and
- * news for the whole store. Owned by: the store loop.
+ * store-wide events. Owned by: the store loop.
  */
 final class PeerScheduler {
   /** How late a hibernated peer's periodic work may be. */
@@ -65,7 +65,7 @@ final class PeerScheduler {
   }
 
   /**
-   * Does a bounded share of what is due; returns whether there was any.
+   * Does a bounded share of the work that is due, and returns whether there was any.
    *
    * @param backlogged whether commands are left in the mailbox. Ticks then slow down, or they would
    *     start elections against leaders whose heartbeats are waiting there

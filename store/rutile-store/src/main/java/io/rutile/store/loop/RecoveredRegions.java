@@ -20,8 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Regions that a recovery founds in place of lost ones. Such a region takes over the {@link
- * Remnants} in its range, and is empty elsewhere. Stateless.
+ * Creates the regions that unsafe recovery puts in place of lost ones. Such a region takes over the
+ * {@link Remnants} in its range, and is empty elsewhere. Stateless.
  */
 public final class RecoveredRegions {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveredRegions.class);
@@ -29,7 +29,7 @@ public final class RecoveredRegions {
   private RecoveredRegions() {}
 
   /**
-   * Makes the region and tells its loop to found the peer.
+   * Stores the region, and tells its loop to create the peer.
    *
    * @param free whether the loop knows no peer of that region
    */
@@ -62,7 +62,7 @@ public final class RecoveredRegions {
         });
   }
 
-  /** Takes the region's keys and its id, if nobody has them. */
+  /** Claims the region's range and ID, if both are free. */
   private static boolean claim(StoreContext store, Region region) {
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() == store.storeId()) {
@@ -82,13 +82,13 @@ public final class RecoveredRegions {
     return false;
   }
 
-  /** The healer may be about to delete a quarantined range that is not. */
+  /** The healer may be about to delete a quarantined range that is not in use. */
   private static boolean isInUse(StoreContext store, KeyRange range) {
     return !store.directory().overlapping(range.start(), range.end()).isEmpty()
         || !Remnants.overlapping(store.engine(), range.start(), range.end()).isEmpty();
   }
 
-  /** Makes the region durable, in place of whatever lies under its keys. Blocks on the disk. */
+  /** Durably stores an empty region, and deletes any data in its range. Blocks on the disk. */
   public static void writeEmpty(KvEngine engine, Region region) {
     write(engine, region, List.of(), true);
   }

@@ -39,13 +39,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Carries out what the placement driver plans to recover regions whose majority is lost, one step
- * at a time, and reports all peers of the store after each. Safe for use by any thread: plans come
- * with the answers to heartbeats, results from the loops.
+ * Executes PD's unsafe recovery plans one step at a time, and reports all of the store's peers
+ * after each. Thread-safe: plans arrive with heartbeat responses, and results come from the loops.
  *
- * <p>A plan is repeated until its report has arrived, so one that is being carried out is ignored,
- * and for one that is done the peers are only reported again. An empty plan asks for the report and
- * ends forced leaderships; one that names forced leaders, if only none on this store, does not.
+ * <p>PD repeats a plan until it has the report, so a running plan is ignored, and a finished one is
+ * only reported again. An empty plan asks for a report and ends the force leader states. One that
+ * names force leaders does not end them, even if none is on this store.
  */
 final class RecoveryPlanExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(RecoveryPlanExecutor.class);
@@ -58,8 +57,6 @@ final class RecoveryPlanExecutor {
   private boolean running;
 
   /**
-   * @param loops of all peers
-   * @param loopOf finds the loop of a region
    * @param report takes each report, on any thread
    */
   RecoveryPlanExecutor(
@@ -232,7 +229,7 @@ final class RecoveryPlanExecutor {
     }
   }
 
-  /** Runs a task after a number of parts are done; at once when there are none. */
+  /** Runs an action once a number of tasks are done, or at once if there are none. */
   private static final class Countdown {
     private final Runnable after;
     private int left;

@@ -7,11 +7,11 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the regions that a loop leads to other stores, before this one stops: they would else be
- * without a leader for an election timeout. Owned by: the store loop.
+ * Moves a loop's leaders away before the store stops, so that their regions need not wait for an
+ * election. Owned by: the store loop.
  *
- * <p>A transfer pauses writes, so the peers are asked in paced sweeps, until none leads. A region
- * that nobody else can lead, since its other peers are dead or it has none, is not waited for.
+ * <p>A transfer pauses writes, so the peers are visited in paced sweeps until none leads. The drain
+ * does not wait for a region that has no other live voter.
  */
 final class ShutdownDrain {
   private final Set<Peer> leading = new HashSet<>();
@@ -47,7 +47,7 @@ final class ShutdownDrain {
     }
   }
 
-  /** At the end of each turn, in which some may have ceased to lead. */
+  /** Called at the end of each loop iteration. */
   void checkDone() {
     Runnable waiting = done;
     if (waiting == null || sweeping) {

@@ -11,13 +11,13 @@ import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers leaders that ask whether a snapshot could be received here, before they make one in vain.
- * The place is kept for them for a while. Stateless; whether the peer is here yet does not matter.
+ * Answers a leader's snapshot precheck, so that it builds no snapshot that this store would reject.
+ * A passed precheck reserves a slot for a while. The peer need not exist yet. Stateless.
  */
 final class SnapshotAdmission {
   private SnapshotAdmission() {}
 
-  /** The answer, null when the message does not ask. */
+  /** Returns the response, or null if the message is not a precheck. */
   static @Nullable RaftMessage answer(RaftMessage message, StoreContext store) {
     if (!message.hasExtraMsg()
         || message.getExtraMsg().getType() != ExtraMessageType.MsgSnapGenPrecheckRequest) {
@@ -40,7 +40,7 @@ final class SnapshotAdmission {
         .build();
   }
 
-  /** Judges by the range that the region had here last, since the question names none. */
+  /** Uses the region's last known range on this store, since a precheck carries none. */
   private static boolean isQuarantined(long regionId, StoreContext store) {
     if (!store.directory().isQuarantined(Bytes.EMPTY, Bytes.EMPTY)) {
       return false;

@@ -19,18 +19,16 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots with keys of regions which this store still has, because it missed their merge. Owned
- * by: its store loop.
+ * Resolves snapshots that overlap regions whose merge this store has missed. Owned by: its store
+ * loop.
  *
- * <p>Such a region is asked to give way, on the loop that owns it: it does when it is known to have
- * been merged, and then stops without touching its data. Once all have, the snapshot is installed,
- * and the write that begins this makes tombstones of them. What the snapshot does not replace,
- * since the region was split after the merge, becomes a remnant. Until then the peer that waits for
- * the snapshot stands still, so that it cannot in the meantime come to need one of them for a merge
- * of its own.
+ * <p>Each overlapping peer is asked, on its own loop, to yield its range. It does so if it knows
+ * that it was merged, and stops without touching its data. Once all have, the snapshot is
+ * installed, and the first write of that tombstones them. Rows that the snapshot does not cover,
+ * because the region split after the merge, become a remnant. The receiving peer is frozen
+ * meanwhile, so that it cannot come to need one of those peers for a merge of its own.
  */
 final class SnapshotOverlaps {
-  /** One snapshot that waits. */
   static final class Wait {
     final Peer peer;
     final RaftMessage message;
@@ -43,7 +41,7 @@ final class SnapshotOverlaps {
       this.message = message;
     }
 
-    /** Whether every region has given way. */
+    /** Whether every region has yielded its range. */
     boolean isCleared() {
       return !refused;
     }
@@ -52,10 +50,10 @@ final class SnapshotOverlaps {
   private final Map<Long, Wait> waits = new HashMap<>();
 
   /**
-   * Asks the regions to give way.
+   * Asks the overlapping regions to yield.
    *
-   * @param ask sends the question to the loop that owns the region
-   * @param own where the answers go
+   * @param ask sends a request to the loop that owns its region
+   * @param own receives the answers
    */
   void begin(
       Peer peer,
@@ -81,7 +79,7 @@ final class SnapshotOverlaps {
     return waits.containsKey(regionId);
   }
 
-  /** Takes an answer; returns the snapshot when it was the last one. */
+  /** Records an answer, and returns the waiting snapshot if it was the last. */
   @Nullable Wait onAnswer(StoreCommand.RangeYielded answer) {
     Wait wait = waits.get(answer.regionId());
     if (wait == null || !wait.open.remove(answer.sourceId())) {

@@ -39,18 +39,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * All agents of one store and their links. Made by the thread that opens the store; afterwards safe
- * for use by any thread. With {@link #start} they get threads, those that a write passes as one
- * {@link Crew}; a simulator calls {@link #turnAll} instead.
+ * Wires up and runs a store's agents. Built by the thread that opens the store, and thread-safe
+ * afterwards. {@link #start} gives them threads, with one shared {@link Crew} for the write path; a
+ * simulator calls {@link #turnAll} instead.
  *
- * <p>The first failure of any agent is fatal for the process: an invariant or the disk is broken,
- * and nothing may be acknowledged after that. Where the process goes on, since it is a test or has
- * other stores, all agents stop.
+ * <p>The first failure of any agent is fatal: an invariant or the disk is broken, and nothing may
+ * be acknowledged after that. If the process survives, as in a test or with other stores in it, all
+ * agents stop.
  */
 public final class StoreAgents implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreAgents.class);
 
-  /** Above what the longest turn takes on a disk that answers. */
+  /** Longer than any iteration takes on a working disk. */
   private static final Duration STOP_TIMEOUT = Duration.ofSeconds(5);
 
   private final StoreContext context;
@@ -201,17 +201,16 @@ public final class StoreAgents implements AutoCloseable {
         context.imports());
   }
 
-  /** A message has arrived from that store. */
   public void onHeardFrom(long storeId) {
     transport.onHeardFrom(storeId);
   }
 
-  /** The placement driver may not know the regions any more. */
+  /** Resends all region heartbeats, since PD may have lost them. */
   public void reportAgain() {
     toAllLoops(new StoreCommand.ResendHeartbeats());
   }
 
-  /** Other stores are to lead the regions of this one; done when they do, or nobody can. */
+  /** Transfers all leaders away. Completes once no region is left that another store could lead. */
   public CompletableFuture<Void> leaveAll() {
     reporter.onStopping();
     List<CompletableFuture<Void>> loops = new ArrayList<>();
@@ -223,7 +222,7 @@ public final class StoreAgents implements AutoCloseable {
     return CompletableFuture.allOf(loops.toArray(CompletableFuture[]::new));
   }
 
-  /** The placement driver says how commits have to be replicated. */
+  /** Applies PD's DR auto-sync status. */
   public void onReplication(ReplicationStatus status) {
     context.replication().onStatus(status, this::spreadReplication);
   }
@@ -263,7 +262,7 @@ public final class StoreAgents implements AutoCloseable {
     }
   }
 
-  /** Takes on a peer from before. Before the start only. */
+  /** Loads an existing peer. Only before {@link #start}. */
   public void load(RegionLocalState state) {
     int index = loopIndex(state.getRegion().getId());
     storeLoops.get(index).load(starts.restarted(state, index));
@@ -300,7 +299,7 @@ public final class StoreAgents implements AutoCloseable {
   }
 
   public void start() {
-    reporter.tick(); // the placement driver decides nothing before it has heard of the store
+    reporter.tick(); // PD schedules nothing before the store's first heartbeat
     crews.add(new Crew(writePath, context.clock(), this::onFailure));
     for (Agent agent : standalone) {
       crews.add(new Crew(List.of(agent), context.clock(), this::onFailure));
@@ -308,10 +307,7 @@ public final class StoreAgents implements AutoCloseable {
     crews.forEach(Crew::start);
   }
 
-  /**
-   * Turns the agents that may run once, in a fixed order; returns whether any of them did
-   * something.
-   */
+  /** Runs one iteration of each permitted agent, in a fixed order. Returns whether any did work. */
   public boolean turnAll(Predicate<Agent> mayRun) {
     boolean worked = false;
     for (Agent agent : agents) {
@@ -320,7 +316,7 @@ public final class StoreAgents implements AutoCloseable {
     return worked;
   }
 
-  /** The next time at which an agent has something to do although nothing arrives. */
+  /** The next time at which an agent has work even if no command arrives. */
   public long nextTurnNanos(Predicate<Agent> mayRun) {
     long next = Long.MAX_VALUE;
     for (Agent agent : agents) {

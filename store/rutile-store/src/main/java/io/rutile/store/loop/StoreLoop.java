@@ -36,14 +36,14 @@ import org.agrona.collections.LongHashSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Owns the peers of the regions that fall to it and runs them, many in one turn.
+ * The event loop that owns and drives a share of the store's peers.
  *
- * <p>A turn: take commands, tick when it is time, let every peer that something happened to propose
- * and collect its Ready; then send messages, hand all entries to the log writer as one command, and
- * committed entries to the apply workers. So one fsync serves all regions of a turn, and a message
- * never waits for the disk unless it promises something about it.
+ * <p>Each iteration handles commands, runs the ticks that are due, and drives every dirty peer. It
+ * then sends the messages, hands all new entries to the log writer as one command, and passes
+ * committed entries to the apply workers. So one fsync serves all regions of an iteration, and only
+ * votes and acknowledgments wait for the disk.
  *
- * <p>Owned by: the thread that takes its turn; others reach it through {@link #mailbox()}.
+ * <p>Owned by: the thread that is running it. Other threads use {@link #mailbox()}.
  */
 public final class StoreLoop implements Agent, PeerHost {
   private final int index;
@@ -99,7 +99,7 @@ public final class StoreLoop implements Agent, PeerHost {
         : iterationNanos;
   }
 
-  /** Takes on a peer that was here before the store started. Before the first turn. */
+  /** Loads an existing peer. Other threads may call this only before the first iteration. */
   public void load(PeerStart start) {
     Peer peer = newPeer(start);
     peers.put(peer.regionId(), peer);
@@ -114,14 +114,14 @@ public final class StoreLoop implements Agent, PeerHost {
     return peer;
   }
 
-  /** An invariant that breaks is told with the peer in which it did. */
+  /** Adds the current peer's state to any unexpected exception. */
   @Override
   public boolean turn() {
     current = null;
     try {
       return runIteration();
     } catch (CorruptionException e) {
-      throw e; // says by itself what is damaged
+      throw e; // already names the corrupt data
     } catch (RuntimeException e) {
       Peer broken = current;
       throw broken == null ? e : new IllegalStateException(broken + ": " + e.getMessage(), e);
@@ -295,7 +295,7 @@ public final class StoreLoop implements Agent, PeerHost {
     }
   }
 
-  /** The peer stands still until the regions under its snapshot have given way. */
+  /** Freezes the peer until the regions that its snapshot overlaps have yielded. */
   private void resolveOverlaps(Peer peer, RaftMessage message) {
     if (overlaps.isWaiting(peer.regionId())) {
       dropSnapshot(message);
@@ -303,7 +303,7 @@ public final class StoreLoop implements Agent, PeerHost {
     }
     Region region = SnapshotFiles.dataOf(message.getMessage().getSnapshot()).getRegion();
     List<RegionImage> others = filter.overlapping(peer.regionId(), region);
-    if (others.isEmpty() // gone since they were seen: the next try will find the place free
+    if (others.isEmpty() // removed in the meantime, so the resent snapshot will fit
         || !store.directory().claimRange(new RegionImage(region, peer.image().self()), others)) {
       dropSnapshot(message);
       return;
@@ -336,7 +336,7 @@ public final class StoreLoop implements Agent, PeerHost {
       for (RegionLocalState gone : wait.gone) {
         long id = gone.getRegion().getId();
         StoreCommand reload = new StoreCommand.ReloadPeer(id, gone.getMergeState().getTarget());
-        // The revived peer reads its log, which must have everything that the stopped one wrote.
+        // The reloaded peer reads its log, which must have everything that the stopped one wrote.
         links.logWriter().offer(new LogCommand.Barrier(() -> post(id, reload)));
       }
     }
@@ -503,8 +503,8 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   /**
-   * Takes the peer out of everything in memory at once; {@code writeTombstone} runs in the
-   * background when all that it had committed is applied, and after it the peer's log goes.
+   * Unloads the peer at once. The task runs in the background once its committed entries are
+   * applied, and then its log is deleted.
    */
   private void forget(Peer peer, Runnable writeTombstone) {
     log.forget(peer.regionId());

@@ -23,8 +23,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports the store as a whole at its own interval. Owned by: the store heartbeat worker. It runs
- * on the ticks of the first store loop, so PD notices if that hangs.
+ * Sends store heartbeats to PD, and acts on the responses. Owned by: the store heartbeat worker. It
+ * runs on the ticks of the first store loop, so PD notices if that hangs.
  */
 public final class StoreReporter {
   private static final long MILLIS_PER_SECOND = 1_000L;
@@ -45,14 +45,13 @@ public final class StoreReporter {
   private Usage reportedUsage = Usage.NORMAL;
   private List<Long> reportedCorrupt = List.of();
 
-  /** The placement driver may wait for it with writes at a stand: a new one is reported at once. */
+  /** A change is reported at once, since writes may be blocked until PD sees it. */
   private @Nullable StoreDRAutoSyncStatus reportedReplication;
 
   /**
-   * @param awaken wakes all sleeping regions, which the placement driver asks for when it knows
-   *     that stores are in trouble
-   * @param recover takes what the placement driver plans for regions that lost their majority
-   * @param replicate takes how it wants commits replicated
+   * @param awaken wakes all hibernated regions, which PD requests when stores are in trouble
+   * @param recover takes unsafe recovery plans
+   * @param replicate takes the DR auto-sync status
    */
   public StoreReporter(
       StoreContext store,
@@ -69,12 +68,12 @@ public final class StoreReporter {
     this.nextNanos = store.clock().monotonicNanos();
   }
 
-  /** A step of a recovery is done: the next tick reports it. Any thread. */
+  /** Has the next tick report a finished step of unsafe recovery. Any thread. */
   public void onRecovered(StoreReport report) {
     recovered.set(report);
   }
 
-  /** The store is about to stop: the next tick tells the placement driver. Any thread. */
+  /** Has the next tick tell PD that the store is stopping. Any thread. */
   public void onStopping() {
     stopping = true;
   }

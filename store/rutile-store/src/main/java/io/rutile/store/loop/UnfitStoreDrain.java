@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What one loop does, a few times a second, while its store is not fit to lead. Owned by: the store
- * loop.
+ * Moves a loop's leaders away while its store is unfit to lead. Runs a few times a second. Owned
+ * by: the store loop.
  *
  * <p>When a disk stalls, active regions leave at once. Hibernating regions, and all regions of a
  * store without PD, leave in batches that grow only while transfers succeed: a short stall wakes

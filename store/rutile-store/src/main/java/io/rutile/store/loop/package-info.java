@@ -1,7 +1,6 @@
 /**
- * The store's agents: store loops that own peers, the log writer, and what a store as a whole does
- * by turns, such as its reports to the placement driver. Each one's state belongs to the thread
- * that drives it.
+ * The store's agents: the store loops that own the peers, the log writer, and store-wide tasks such
+ * as heartbeats to PD. An agent's state belongs to the thread that is running it.
  */
 @NullMarked
 package io.rutile.store.loop;

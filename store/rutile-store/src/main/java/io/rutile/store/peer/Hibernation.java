@@ -82,7 +82,7 @@ final class Hibernation {
     this.seenReadsNanos = replica.host().iterationNanos();
   }
 
-  /** Comes before the tick of a Raft node that is awake. */
+  /** Called before each Raft tick. */
   void tick() {
     boolean appended = node.lastIndex() != seenIndex;
     if (appended
@@ -224,7 +224,7 @@ final class Hibernation {
     replica.slot().await();
   }
 
-  /** A follower hibernates with a log that ends at {@code index}. */
+  /** Records that a follower has hibernated, with a log that ends at {@code index}. */
   void onResponse(long follower, long index) {
     if (askedIndex != 0 && index == askedIndex) {
       agreed |= bitOf(follower);

@@ -1,8 +1,9 @@
 /**
- * One peer of one region: Raft node, log view, proposals, reads, orders from the placement driver.
- * Everything here is owned by the store loop that owns the peer. Invariants: what Raft promises to
- * others leaves only after the log writer has reported it durable; entries reach the apply worker
- * in order and once.
+ * One replica of one region. {@link io.rutile.store.peer.Peer} coordinates five parts, each in a
+ * subpackage, and its store loop owns all of them.
+ *
+ * <p>Invariants: votes and acknowledgments are sent only once the log writer has reported them
+ * durable, and entries reach the apply worker once and in order.
  */
 @NullMarked
 package io.rutile.store.peer;

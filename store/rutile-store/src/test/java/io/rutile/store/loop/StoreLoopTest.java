@@ -60,7 +60,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A loop by itself: the test plays or drives the log writer. */
+/** Tests a store loop on its own; the test plays or drives the log writer. */
 class StoreLoopTest {
   private static final long STORE = 1;
   private static final Peer SELF = Peer.newBuilder().setId(10).setStoreId(STORE).build();
@@ -132,7 +132,7 @@ class StoreLoopTest {
     loop.turn();
   }
 
-  /** A heartbeat made a peer; before its write is reported a split founds the region anew. */
+  /** A heartbeat creates a peer, and a split replaces it before its write is reported durable. */
   @Test
   void replacedPeersWriteDoesNotCountForItsSuccessor() {
     StoreLoop loop = loop();
@@ -161,8 +161,8 @@ class StoreLoopTest {
   }
 
   /**
-   * A split is applied here and has written the new region; its leader asks for a vote before the
-   * loop hears of it. If that were lost, the region would have no leader for an election timeout.
+   * The new region's leader asks for a vote after the split is applied, but before the loop knows.
+   * Losing that request would leave the region leaderless for an election timeout.
    */
   @Test
   void voteRequestIsKeptUntilTheLoopSeesTheSplit() {
@@ -192,8 +192,8 @@ class StoreLoopTest {
   }
 
   /**
-   * A peer is removed after its split was applied and before the loop hears of that: the other part
-   * keeps its data, and takes part in its region.
+   * A peer is removed after its split is applied, but before the loop knows. The new region keeps
+   * its data and its peer.
    */
   @Test
   void splitRegionOutlivesItsRemovedParent() {
@@ -258,7 +258,7 @@ class StoreLoopTest {
     return new LogCommand.Append(loop, new EncodedAppends(List.of(), log.newBatch(), bytes, 0), 0);
   }
 
-  /** What the loop has handed to the log writer, as that reports it. */
+  /** The appends that the loop has sent to the log writer, as the writer would report them. */
   private StoreCommand written() {
     if (logWriter.poll() instanceof LogCommand.Append append) {
       return new StoreCommand.Persisted(append.encoded().appends());
@@ -272,7 +272,10 @@ class StoreLoopTest {
     return view;
   }
 
-  /** A snapshot that was installed before the burial would be deleted with the old data. */
+  /**
+   * A snapshot that was installed before the tombstone is written would be deleted with the old
+   * data.
+   */
   @Test
   void aRemovedPeersRangeTakesNoSnapshotUntilItsDataIsDeleted() {
     StoreContext store = store();

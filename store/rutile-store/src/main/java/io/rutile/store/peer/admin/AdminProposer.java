@@ -19,11 +19,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Proposes admin commands, if nothing that is under way forbids it. Owned by: store loop. Changes
- * of members take another way into the log, see {@link ConfChanges#propose}.
- *
- * <p>A leader never applies a command ahead of its own log, except a log truncation, which is
- * frequent and only covers durable entries.
+ * Proposes admin commands, unless the region's state forbids it. Conf changes go through {@link
+ * ConfChanges#propose} instead. Owned by: store loop.
  */
 public final class AdminProposer {
   private final Replica replica;
@@ -39,8 +36,8 @@ public final class AdminProposer {
   /**
    * Proposes a command.
    *
-   * @param done hears what became of it
-   * @return why it was not proposed, null when it was
+   * @param done receives the outcome
+   * @return the reason if it was not proposed, otherwise null
    */
   public @Nullable RegionErrorException propose(
       AdminRequest command, @Nullable Consumer<AdminOutcome> done) {
@@ -51,13 +48,13 @@ public final class AdminProposer {
     }
 
     if (rule.changesVersion()) {
-      // Behind the command they would be refused, though they came before it.
+      // These writes arrived first, and would fail the epoch check behind the command.
       requests.flushWrites();
     }
     try {
       replica.adminProposals().propose(command, done);
       if (rule.changesVersion()) {
-        leadership.publishView(); // before anybody hears of it
+        leadership.publishView(); // stops lease reads before any follower sees the command
       }
 
       return null;
@@ -67,9 +64,9 @@ public final class AdminProposer {
   }
 
   /**
-   * Proposes a command for somebody who waits for its effect.
+   * Proposes a command for a caller that waits for it.
    *
-   * @param effect answers the one who waits, or returns false when the outcome is not the effect
+   * @param effect completes {@code done}, or returns false if the outcome is not the expected one
    */
   public void propose(
       AdminRequest command, CompletableFuture<?> done, Predicate<AdminOutcome> effect) {

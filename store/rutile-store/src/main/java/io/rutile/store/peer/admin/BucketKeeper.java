@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Keeps a led region's buckets up to date and reports them. Owned by: store loop.
+ * Maintains a leader's region buckets and reports them to PD. Owned by: store loop.
  *
- * <p>The look that decides about splits finds the bounds. Those of a region whose range has changed
- * go at once; the next look finds new ones. Their version has the leader's term in its upper half,
- * so that it grows from one leader to the next.
+ * <p>The split check finds the bucket boundaries. They are dropped when the region's range changes,
+ * until the next check. The upper half of their version is the leader's term, so that it keeps
+ * growing across leaders.
  */
 final class BucketKeeper {
   private static final int TERM_SHIFT = 32;
@@ -34,12 +34,11 @@ final class BucketKeeper {
     return replica.store().config().split().buckets();
   }
 
-  /** Whether a look at the region is needed because its buckets are not known. */
   boolean needsScan() {
     return config().enabled() && replica.handle().buckets() == null;
   }
 
-  /** A look at the region has found the bounds between its buckets. */
+  /** Takes the boundaries between buckets from a split check. */
   void onScanned(List<byte[]> inner) {
     if (!config().enabled() || !leadership.isLeading()) {
       return;
@@ -59,7 +58,6 @@ final class BucketKeeper {
     report();
   }
 
-  /** A tick of a peer that is awake. */
   void tick() {
     dropOutdated();
     if (config().enabled()
@@ -76,7 +74,6 @@ final class BucketKeeper {
     }
   }
 
-  /** Tells the placement driver, if there is something to tell. */
   void report() {
     RegionBuckets known = replica.handle().buckets();
     if (known == null || !leadership.isLeading()) {

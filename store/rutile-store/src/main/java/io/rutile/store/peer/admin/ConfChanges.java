@@ -71,7 +71,7 @@ public final class ConfChanges {
     this.leadership = leadership;
   }
 
-  /** Whether a change waits for the peers to answer. */
+  /** Whether a change is waiting for acknowledgments of its probe. */
   public boolean isWaiting() {
     return currentProbe() != null;
   }
@@ -126,7 +126,7 @@ public final class ConfChanges {
     advance();
   }
 
-  /** Proposes the pending change if it has proved safe, and otherwise listens for more replies. */
+  /** Proposes the pending change once it has proved safe. Called for each reply from a follower. */
   public void advance() {
     Probe pending = currentProbe();
     if (pending == null) {
@@ -194,7 +194,7 @@ public final class ConfChanges {
             .allMatch(acknowledged::contains);
   }
 
-  /** Who orders a removal may not know the peer's role; the command has to name it. */
+  /** PD may not know the role of a peer that it removes, but the command must name it. */
   private Peer named(ChangePeer order) {
     Peer asked = order.getPeer();
     Peer member = replica.image().peer(asked.getId());
@@ -273,12 +273,11 @@ public final class ConfChanges {
         .log("conf change rejected");
   }
 
-  /** A change of members is applied. */
   void onApplied(AdminOutcome.PeersChanged changed, RegionImage before) {
     if (changed.error() != null) {
       return;
     }
-    boolean leads = replica.node().isLeader(); // it may be this peer that goes
+    boolean leads = replica.node().isLeader(); // before the change, which may remove this peer
 
     replica.node().applyConfChange(changed.change());
     leadership.drMode().follow();

@@ -13,11 +13,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Splits a region that is read more than one store should bear. Owned by: store loop.
+ * Load-based splitting of a read hotspot. Owned by: store loop.
  *
- * <p>Once a second the leader looks at what was read. While the region is above a threshold, reads
- * are sampled; when it was so for {@code split.detect-times} seconds on end, it is split at the key
- * that halves the sampled reads, if there is one. Then PD may move one of the parts.
+ * <p>The leader checks the region's read load once a second, and samples reads while it is above a
+ * threshold. After {@code split.detect-times} such seconds in a row, it splits at the key that best
+ * balances the samples, if there is one. PD can then move one of the halves.
  */
 public final class LoadSplitter {
   private static final long INTERVAL_NANOS = 1_000_000_000L;

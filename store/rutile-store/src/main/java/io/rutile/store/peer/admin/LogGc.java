@@ -13,13 +13,13 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Cuts a leader's log. Owned by: store loop.
+ * Raft log GC: decides how far a leader compacts the log. Owned by: store loop.
  *
- * <p>Normally as far as every follower has it; when the log has grown beyond its limits, further,
- * so that a slow follower will need a snapshot instead. So too when the logs of all regions
- * together take too much of the disk, but only once nothing is left that every follower has. While
- * a follower is short of disk space, nothing is kept for peers on stores that are down, since the
- * follower cannot truncate its log by itself.
+ * <p>Normally it compacts what every follower has. Beyond the log's size or count limit it goes
+ * further, and a slow follower then needs a snapshot. The same happens when the store's logs take
+ * too much disk, but only once nothing fully replicated is left to compact. While a follower is
+ * short of disk space, no entries are kept for peers on stores that are down, since the follower
+ * cannot compact its log on its own.
  */
 final class LogGc {
   /** A hibernated region is not woken to truncate less than this. */
@@ -39,7 +39,7 @@ final class LogGc {
     this.disks = disks;
   }
 
-  /** The store's log wants room: entries that a follower lacks go too. */
+  /** Compacts to free disk space, even entries that a follower lacks. */
   void force() {
     if (replica.node().isLeader()) {
       compact(true);
@@ -92,10 +92,10 @@ final class LogGc {
   }
 
   /**
-   * The index up to which to cut, inclusive, or 0 to leave the log alone.
+   * Returns the last index to compact, or 0 for none.
    *
-   * @param appendedBytes that ever went to the log
-   * @param force the store wants its disk back
+   * @param appendedBytes the total that this peer has appended
+   * @param force whether the store needs the disk space
    */
   private long compactIndex(
       RaftstoreConfig.Log config,

@@ -26,16 +26,16 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a leader may end its region by a merge now. Stateless.
+ * The preconditions for proposing PrepareMerge. Stateless.
  *
- * <p>The rules keep CommitMerge small and self-sufficient: it carries the entries that some peer
- * may lack, so all peers must nearly be there, and what is on its way to them must be plain writes.
- * Each peer must still have these entries when it applies PrepareMerge: one of Rutile refuses the
- * command without them, while others follow it, and one of TiKV ends its store. So no peer may be
- * behind the snapshot of another; snapshots of earlier leaders end before this leader's term.
+ * <p>They keep CommitMerge small and self-contained. It carries the entries that some peer may
+ * lack, so every peer must be nearly up to date, and the gap must hold only ordinary writes. Each
+ * peer must also still have those entries when it applies PrepareMerge: without them a Rutile peer
+ * rejects a command that the others accept, and a TiKV peer crashes its store. So no peer may be
+ * behind another's snapshot. Snapshots from earlier leaders end before this leader's term.
  */
 final class MergeChecks {
-  /** Share of the largest entry that CommitMerge may take up with entries of the source. */
+  /** The share of the maximum entry size that CommitMerge may fill with the source's entries. */
   private static final double ENTRIES_SHARE = 0.9;
 
   private MergeChecks() {}
@@ -124,7 +124,7 @@ final class MergeChecks {
   }
 
   /**
-   * What in the log beyond the slowest peer's commit index stands in the way.
+   * Why the entries beyond the slowest peer's commit index prevent a merge, or null.
    *
    * @param matched the last entry that every peer has
    */

@@ -36,40 +36,36 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The end of a region that is merged into its neighbour, seen from one peer of it. Owned by: store
- * loop.
+ * The source region's side of a merge. Owned by: store loop.
  *
- * <p>How a merge goes. The leader of the <em>source</em> proposes PrepareMerge; with it the source
- * takes no more proposals and serves no more reads. Each peer of the source then shows the end of
- * its log to the peer of the <em>target</em> on its store, until the one that leads the target has
- * proposed CommitMerge with it. Where CommitMerge is applied, the apply worker asks the source's
- * peer on that store to complete its log from the command, if it must, and to stand still; then one
- * write gives the target the range and makes a tombstone of the source. All this survives a crash
- * at any point: both logs hold the commands, and the source's log goes only after that write is
- * synced.
+ * <p>The source's leader proposes PrepareMerge, after which the source accepts no proposals and
+ * serves no reads. Each source peer then offers the tail of its log to the target's peer on its
+ * store, until the target's leader proposes CommitMerge with it. To apply CommitMerge, the apply
+ * worker asks the local source peer to complete its log from the command, apply it and freeze. One
+ * engine write then extends the target and tombstones the source. A crash at any point is safe:
+ * both logs hold the commands, and the source's log is deleted only after that write is synced.
  *
- * <p>CommitMerge takes effect only at the target's epoch that PrepareMerge names. A peer of the
- * source that sees the target at a newer epoch knows that the merge cannot succeed any more; when a
- * majority knows, the leader proposes RollbackMerge and the source lives on. But a target may also
- * have skipped the merge and a later split by a snapshot. Unless one peer can rule that out, all
- * voters must agree: the target's leader absorbed one of them, and that one never does.
+ * <p>CommitMerge takes effect only at the target epoch that PrepareMerge names. A source peer that
+ * sees a newer epoch knows that the merge has failed, and once a majority agrees, the leader
+ * proposes RollbackMerge. But a target may also have skipped the merge and a later split through a
+ * snapshot. Unless one peer can rule that out, all voters must agree: the target's leader has
+ * absorbed one of them, and that one never will.
  *
- * <p>A peer that missed its region's end learns from a store that applied it what became of the
- * region ({@code merge_target}). It keeps its data until the target's peer here has taken it, by
- * CommitMerge or with a snapshot, or was removed. It cannot always tell which peer that is, so a
- * target that finds its source destroyed requests a snapshot.
+ * <p>A peer that missed the merge learns of it from a store that applied it ({@code merge_target}).
+ * It keeps its data until the local target peer has taken it over, by CommitMerge or a snapshot, or
+ * has been removed. It cannot always tell which peer that is, so a target that finds its source
+ * destroyed requests a snapshot.
  */
 public final class MergeSource {
   private static final Logger LOG = LoggerFactory.getLogger(MergeSource.class);
   private static final int CHECKS_UNTIL_STUCK = 5;
 
-  /** What the peer of another region on this store shows about an expected epoch of it. */
+  /** How the target's peer on this store compares with the epoch that PrepareMerge names. */
   private enum TargetState {
-    /** It is at that epoch. */
     MATCHES,
-    /** It has not come so far, or is not there yet. */
+    /** It has not reached that epoch, or does not exist yet. */
     BEHIND,
-    /** It has left that epoch behind, or was itself merged into another. */
+    /** It has passed that epoch, or was itself merged. */
     CHANGED
   }
 
@@ -95,7 +91,7 @@ public final class MergeSource {
     this.state = start.getState() == PeerState.Merging ? start.getMergeState() : null;
   }
 
-  /** A merge is such a change until it is over; so is what waits in the log. */
+  /** Answers whether an epoch change is in flight. A prepared merge counts until it ends. */
   void onQueryEpochChange(PeerCommand.QueryEpochChange request) {
     RaftNode node = replica.node();
     if (node.isLeader()) {
@@ -108,7 +104,7 @@ public final class MergeSource {
     }
   }
 
-  /** The placement driver wants the region merged into {@code target}. */
+  /** Proposes PrepareMerge for PD's merge operator. */
   void onOrder(Region target) {
     String refusal = MergeChecks.refusal(replica, target);
     if (refusal != null) {
@@ -136,7 +132,6 @@ public final class MergeSource {
     }
   }
 
-  /** PrepareMerge is applied here. */
   void onPrepared(AdminOutcome.MergePrepared prepared) {
 
     state = prepared.state();
@@ -144,7 +139,7 @@ public final class MergeSource {
     failureProven = false;
     rollbackWanted.clear();
     if (replica.node().isLeader()) {
-      replica.node().ping(); // the others learn of the commit at once
+      replica.node().ping(); // tells the followers of the commit at once
     }
     // A merged peer's check may destroy it, and a later apply result would put its range back.
     if (mergedInto == null) {
@@ -177,7 +172,7 @@ public final class MergeSource {
     return state != null || catchUp != null || mergedInto != null;
   }
 
-  /** Whether this region is to stand still once all of it is applied. */
+  /** Whether the peer is to freeze once it has applied its whole log. */
   public boolean awaitsApplied() {
     return catchUp != null;
   }
@@ -233,7 +228,7 @@ public final class MergeSource {
     return stored != null && stored.getState() == PeerState.Tombstone ? stored : null;
   }
 
-  /** Shows the end of the log to the target, if its leader is on this store. */
+  /** Offers the tail of the log to the target, if its leader is on this store. */
   private void requestCommitMerge(MergeState merging) {
     ReadView target = viewOf(merging.getTarget().getId());
     if (target == null || !target.leader()) {
@@ -320,7 +315,7 @@ public final class MergeSource {
     }
   }
 
-  /** A peer has seen the target of the merge at {@code commit} change. */
+  /** Counts a peer's vote to roll back the merge that was prepared at {@code commit}. */
   public void onWantRollback(Peer from, long commit, boolean proven) {
     MergeState merging = state;
     if (merging == null
@@ -355,15 +350,17 @@ public final class MergeSource {
   }
 
   /**
-   * The target applies the merge on this store. A revived target asks again, but gets only one
-   * answer: a second would thaw this peer after it has been absorbed.
+   * Called when the local target peer applies CommitMerge. A reloaded target asks again but gets
+   * only one answer, since a second would unfreeze this peer after it has been absorbed.
    */
   public void onCatchUp(StoreCommand.CatchUp request) {
     catchUp = request;
     advance();
   }
 
-  /** Completes the log if the target needs it, and stands still once all of it is applied. */
+  /**
+   * Completes the log from the target's request, and freezes the peer once all of it is applied.
+   */
   public void advance() {
     StoreCommand.CatchUp request = catchUp;
     if (request == null || replica.isFrozen() || replica.isInstalling()) {
@@ -413,7 +410,7 @@ public final class MergeSource {
                     .build()));
   }
 
-  /** The target's peer on this store went before it could take this region in. */
+  /** Resumes, since the local target peer was removed before it could absorb this region. */
   void onAbandoned() {
     catchUp = null;
     handedOver = false;
@@ -434,7 +431,7 @@ public final class MergeSource {
     }
   }
 
-  /** A store that applied the merge, or the placement driver, says so: this peer is late. */
+  /** Called when PD or another store reports a merge that this peer has missed. */
   public void onMergedElsewhere(Region target) {
     mergedInto = target;
     RegionHandle own = replica.store().directory().handle(replica.regionId());
@@ -445,10 +442,10 @@ public final class MergeSource {
   }
 
   /**
-   * A snapshot of another region has keys of this one. It gives way when it is known that the
-   * region was merged; else it asks the others and the placement driver, as all others may be as
-   * late or gone, so that it may know when the snapshot comes again. It stays while the target's
-   * peer here has yet to take it in.
+   * Handles another region's snapshot that overlaps this one. The peer yields its range if it knows
+   * that its region was merged, unless the local target peer has yet to absorb it. If it does not
+   * know, it asks the other members and PD, since all members may be stale or gone, so that it
+   * knows when the snapshot is resent.
    */
   void onYieldRange(PeerCommand.YieldRange request) {
     Region into = mergedInto;
@@ -480,7 +477,7 @@ public final class MergeSource {
         .build();
   }
 
-  /** Whether the region's peer here has not come so far, and can be expected to. */
+  /** Whether the local peer of that region is at an older version, and can still catch up. */
   public boolean isBehind(Region region) {
     RegionHandle handle = replica.store().directory().handle(region.getId());
     if ((handle != null && handle.mergedInto() != 0)

@@ -11,8 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A merge as the region sees it that takes in its neighbour; {@link MergeSource} tells how merges
- * go. Owned by: store loop.
+ * The target region's side of a merge; {@link MergeSource} describes the protocol. Owned by: store
+ * loop.
  */
 final class MergeTarget {
   private static final Logger LOG = LoggerFactory.getLogger(MergeTarget.class);
@@ -29,7 +29,7 @@ final class MergeTarget {
     this.splits = splits;
   }
 
-  /** A source stands still and shows the end of its log: the leader proposes to take it in. */
+  /** Proposes CommitMerge for a source on this store that has applied PrepareMerge. */
   void propose(PeerCommand.CommitMerge request) {
     long sourceId = request.command().getCommitMerge().getSource().getId();
     if (replica.node().isLeader()
@@ -47,7 +47,7 @@ final class MergeTarget {
     }
   }
 
-  /** What was read in the source's range, and what is safe there, is not known to this region. */
+  /** The target's size and max_ts do not cover the source's range yet. */
   void onApplied(AdminOutcome.Merged merged) {
     FlightEvents.merge(replica.regionId(), merged.source().getId());
     long sourceId = merged.source().getId();

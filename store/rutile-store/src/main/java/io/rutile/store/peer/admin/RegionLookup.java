@@ -22,7 +22,6 @@ import java.util.concurrent.CompletionStage;
 public final class RegionLookup {
   private RegionLookup() {}
 
-  /** Asks everybody who may know what became of the region. */
   public static void askAll(Replica replica) {
     askMembers(replica);
     askPd(replica);
@@ -37,7 +36,7 @@ public final class RegionLookup {
 
   public static void askPd(Replica replica) {
     if (!replica.image().initialized()) {
-      return; // it has no data, and nothing but its leader can tell whether it is wanted
+      return; // it has no data, and only its leader can tell whether it is needed
     }
     long regionId = replica.regionId();
     RegionImage image = replica.image();
@@ -52,7 +51,9 @@ public final class RegionLookup {
         found -> host.post(regionId, new PeerCommand.RegionLookedUp(regionId, found)));
   }
 
-  /** Who has the keys of a region from {@code key} on; nobody when some have no region. */
+  /**
+   * The regions that own the keys of {@code image} from {@code key} on. Empty if there is a gap.
+   */
   private static CompletionStage<List<Region>> owners(
       PdGateway pd, RegionImage image, byte[] key, List<Region> before) {
     return pd.regionByKey(key)

@@ -44,11 +44,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Splits of a region, from the look at its size to the parts that come to life. Owned by: store
+ * Splits a region, from the size check to the creation of the new regions' peers. Owned by: store
  * loop.
  *
- * <p>A split visits, in order: the size check on a worker, or somebody who names the keys; the
- * placement driver, for the ids of the parts; the log; the apply worker, which stores the parts.
+ * <p>The split keys come from a size check on a worker, from load sampling or from a request. The
+ * leader then gets region and peer IDs from PD and proposes BatchSplit, and the apply worker stores
+ * the new regions.
  */
 public final class Splits {
   private static final Logger LOG = LoggerFactory.getLogger(Splits.class);
@@ -75,12 +76,11 @@ public final class Splits {
     return replica.store().config().split();
   }
 
-  /** The size that was found may not be the region's any more. */
   void invalidateSize() {
     measured = false;
   }
 
-  /** Looks at the region's size if it may have changed much. */
+  /** Starts a split check if the region's size may have changed significantly. */
   void checkSize() {
     if (!checkRunning
         && !replica.store().standstill().holds()
@@ -92,7 +92,7 @@ public final class Splits {
     }
   }
 
-  /** The placement driver wants a split, at the given keys or where the store finds best. */
+  /** Handles PD's split operator, which names the keys or leaves them to a scan. */
   void onOrder(SplitRegion order) {
     List<byte[]> keys = new ArrayList<>();
     order.getKeysList().forEach(key -> keys.add(key.toByteArray()));
@@ -152,12 +152,12 @@ public final class Splits {
     }
   }
 
-  /** Splits at keys that lie inside the region, if they do, for a reason of the store's own. */
+  /** Starts a split that the store itself decided on, unless a key is outside the region. */
   void splitAt(List<byte[]> keys, SplitReason reason) {
     try {
       SplitPlan.checkKeys(replica.image(), splitRequests(keys, List.of()));
     } catch (RegionErrorException outside) {
-      return; // what was read may have been read before the region's range changed
+      return; // the sampled reads may predate a change of the range
     }
     askForIds(replica.image().epoch(), keys, reason, new CompletableFuture<>());
   }
@@ -192,14 +192,14 @@ public final class Splits {
     askForIds(image.epoch(), keys, SplitReason.ADMIN, request.done());
   }
 
-  /** In order. The versions of a row stay together: what follows an encoded key does not count. */
+  /** Sorts the keys and strips their timestamps, so that a row's versions stay in one region. */
   private static List<byte[]> truncateToRows(List<byte[]> keys) {
     TreeSet<byte[]> splitKeys = new TreeSet<>(Bytes.ORDER);
     for (byte[] key : keys) {
       try {
         splitKeys.add(Arrays.copyOf(key, MemComparable.encodedEnd(key, 0, key.length)));
       } catch (CorruptionException e) {
-        splitKeys.add(key); // a raw one
+        splitKeys.add(key); // a raw key
       }
     }
     return List.copyOf(splitKeys);
@@ -292,7 +292,7 @@ public final class Splits {
     return requests;
   }
 
-  /** A split is applied: the parts other than this region begin to live. */
+  /** Creates the new regions' peers and, on the leader, reports the split to PD. */
   void onApplied(AdminOutcome.Split split, RegionImage previous) {
     int count = split.plan().regions().size();
     FlightEvents.split(replica.regionId(), count);
@@ -307,9 +307,7 @@ public final class Splits {
       createPeers(replica.store(), replica.host(), split.created(), leads);
     }
     if (leads) {
-      replica
-          .node()
-          .ping(); // the parts elect leaders only where the split is known to be committed
+      replica.node().ping(); // new regions can elect only where the split is known to be committed
       for (Region region : split.plan().regions()) {
         if (region.getId() != replica.regionId()) {
           leadership.heartbeat().reporter().reportPart(region, replica.image().self().getStoreId());
@@ -324,8 +322,8 @@ public final class Splits {
   }
 
   /**
-   * The parts begin to live once the split is on disk: what they promise to others from then on
-   * must not outlive the split that founded them.
+   * Creates the peers only once the split is synced. Otherwise their votes and acknowledgments
+   * could survive a crash that undoes the split.
    */
   private static void createPeers(
       StoreContext store, PeerHost host, List<Region> regions, boolean leads) {
@@ -340,9 +338,9 @@ public final class Splits {
   }
 
   /**
-   * The peer that split was removed before it heard of that. Its parts are members of regions of
-   * their own, which may need their votes. If it applied a merge, the source's peer has to go, and
-   * the source's data will be deleted with the target's.
+   * Handles an apply result whose peer was removed before it arrived. Regions that it split off
+   * still need their peers here, perhaps to form a quorum. If it applied a merge, the source's peer
+   * must go, and the source's data will be deleted with the target's.
    */
   public static void onOrphanedResult(StoreContext store, PeerHost host, ApplyResult result) {
     for (AdminOutcome outcome : result.outcomes()) {

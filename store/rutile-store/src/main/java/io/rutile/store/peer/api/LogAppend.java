@@ -9,12 +9,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One Ready of one peer on its way to the log, with the promises that wait for it. Owned by: the
- * store loop; the log writer only records when it was written.
+ * One Ready's write to the Raft log, with the messages that must wait for it. Owned by: the store
+ * loop; the log writer only records the time of the write.
  *
- * <p>Once it is durable the loop sends the promises. Its peer learns of it when it is looked at for
- * another reason, since for most there is nothing to be done about it; where there is, the peer
- * {@link #isAwaited awaits} it.
+ * <p>The loop sends the messages once the write is durable. That usually needs no reaction from the
+ * peer, which finds out the next time it runs, unless it {@linkplain #await awaits} the append.
  */
 public final class LogAppend {
   private final long regionId;
@@ -33,8 +32,8 @@ public final class LogAppend {
   private @Nullable LogAppend next;
 
   /**
-   * @param state term, vote and commit to store, null when they are as stored
-   * @param snapshot what the log begins with anew, null in general
+   * @param state the hard state to store, or null if it is unchanged
+   * @param snapshot the snapshot after which the log restarts, if any
    */
   public LogAppend(
       long regionId,
@@ -59,8 +58,6 @@ public final class LogAppend {
     this.awaited = state != null || snapshot != null;
   }
 
-  // What goes to the log.
-
   public long regionId() {
     return regionId;
   }
@@ -73,7 +70,6 @@ public final class LogAppend {
     return entries;
   }
 
-  /** Size of the entries. */
   public long bytes() {
     return bytes;
   }
@@ -82,23 +78,21 @@ public final class LogAppend {
     return state;
   }
 
-  /** When not 0, the log is dropped and begins anew at this index. */
+  /** If not 0, the log is dropped and restarts at this index. */
   public long restartAt() {
     return restartAt;
   }
 
-  /** Before it is handed to the log. */
+  /** Must be called before the append is handed to the log writer. */
   public void restartAt(long index) {
     restartAt = index;
   }
 
-  /** Called by the thread that wrote it, before the loop hears that it is durable. */
+  /** Called by the writing thread, before it notifies the loop. */
   public void onWritten(long startNanos, long endNanos) {
     writeStartNanos = startNanos;
     writeEndNanos = endNanos;
   }
-
-  // What follows.
 
   public long writeStartNanos() {
     return writeStartNanos;
@@ -116,7 +110,7 @@ public final class LogAppend {
     return snapshot;
   }
 
-  /** The peer's next one. */
+  /** The same peer's next append. */
   public @Nullable LogAppend next() {
     return next;
   }
@@ -125,7 +119,7 @@ public final class LogAppend {
     next = later;
   }
 
-  /** A later Ready has nothing to write: it is durable together with this one. */
+  /** Attaches a later Ready that has nothing to write, and so is durable together with this one. */
   public void join(long laterNumber, List<RaftMessage> laterMessages) {
     readyNumber = laterNumber;
     if (!laterMessages.isEmpty()) {
@@ -135,7 +129,7 @@ public final class LogAppend {
     }
   }
 
-  /** The peer wants to be told at once. */
+  /** Has the loop notify the peer as soon as the append is durable. */
   public void await() {
     awaited = true;
   }
@@ -144,13 +138,13 @@ public final class LogAppend {
     return awaited;
   }
 
-  /** The peer is gone: nobody keeps its promises. */
+  /** Drops the messages and the notification, since the peer is destroyed. */
   public void abandon() {
     persistedMessages = List.of();
     awaited = false;
   }
 
-  /** It is on disk, with all before it; the promises may leave. */
+  /** Marks this append as durable, as all earlier ones are, and returns the messages to send. */
   public List<RaftMessage> onDurable() {
     durable = true;
     List<RaftMessage> kept = persistedMessages;

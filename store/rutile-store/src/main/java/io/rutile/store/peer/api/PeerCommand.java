@@ -20,14 +20,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/**
- * What a store loop is told for one peer of its. Each variant says whether it may be lost on the
- * way. When there is no such peer, {@link #refuse} tells whoever waits for an answer.
- */
+/** A command for one peer of a store loop. Each variant says whether it may be lost. */
 public sealed interface PeerCommand extends StoreCommand {
   long regionId();
 
-  /** There is nobody to do it. Completes what somebody waits for; the others have nothing to do. */
+  /** Fails the command, because its peer does not exist or the store is closing. */
   default void refuse(RegionErrorException reason) {}
 
   /** Handled by the peer's log part. */
@@ -42,7 +39,7 @@ public sealed interface PeerCommand extends StoreCommand {
   /** Handled by its repair part. */
   sealed interface ForRepair extends PeerCommand {}
 
-  /** Refused at the door when the loop is behind; never lost after. */
+  /** Rejected up front if the loop is backlogged, and never lost after that. */
   record Write(long regionId, WriteRequest request) implements PeerCommand {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -50,7 +47,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Refused at the door when the loop is behind; never lost after. */
+  /** Rejected up front if the loop is backlogged, and never lost after that. */
   record Read(long regionId, ReadRequest request) implements PeerCommand {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -58,7 +55,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** An order of the placement driver. May be lost: it orders again. */
+  /** A step of a PD operator. May be lost: PD repeats it. */
   record OperatorStep(RegionHeartbeatResponse order) implements ForAdmin {
     @Override
     public long regionId() {
@@ -66,10 +63,10 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** max_ts is up to the oracle as it was asked for in that {@code round}. Never lost. */
+  /** max_ts has been raised to the timestamp requested in {@code round}. Never lost. */
   record MaxTsSynced(long regionId, long round) implements ForLeadership {}
 
-  /** Somebody asks for a split at given keys. */
+  /** Splits the region at the given keys. */
   record Split(
       long regionId, RegionEpoch epoch, List<byte[]> keys, CompletableFuture<List<Region>> done)
       implements ForAdmin {
@@ -79,11 +76,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /**
-   * Somebody begins a flashback of the region, or ends it.
-   *
-   * @param startTs 0 to end it
-   */
+  /** Prepares a flashback, or finishes it if {@code startTs} is 0. */
   record Flashback(long regionId, RegionContext context, long startTs, CompletableFuture<Void> done)
       implements ForAdmin {
     @Override
@@ -92,7 +85,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Ids for a split have come. */
+  /** PD has allocated the IDs for a split. */
   record SplitIds(
       long regionId,
       RegionEpoch epoch,
@@ -106,7 +99,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Somebody waits until the leader has applied all that is proposed by now. */
+  /** Completes once the leader has applied everything proposed so far. */
   record AwaitApplied(long regionId, RegionEpoch epoch, CompletableFuture<Void> done)
       implements PeerCommand {
     @Override
@@ -115,7 +108,7 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Somebody asks the leader whether the region's range or members are about to change. */
+  /** Asks the leader whether the region's range or members are about to change. */
   record QueryEpochChange(long regionId, CompletableFuture<Boolean> done) implements ForAdmin {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -124,10 +117,9 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * Result of looking at a region's size. May be lost: it is looked at again.
+   * The result of a split check. May be lost: the check is repeated.
    *
-   * @param found its size, where it should be split, and where its buckets begin; null if it cannot
-   *     be read
+   * @param found the size, split keys and bucket keys; null if the region cannot be read
    */
   record SizeChecked(long regionId, RegionEpoch epoch, SplitScan.@Nullable Result found)
       implements ForAdmin {}
@@ -154,29 +146,29 @@ public sealed interface PeerCommand extends StoreCommand {
   /** A snapshot was built; null when the region could not be copied. Never lost. */
   record SnapshotBuilt(long regionId, @Nullable Snapshot snapshot) implements ForLog {}
 
-  /** A snapshot has reached its peer, or not. Never lost. */
+  /** Sending a snapshot has succeeded or failed. Never lost. */
   record SnapshotSent(long regionId, long toPeerId, boolean ok) implements ForLog {}
 
   /** A received snapshot is in the engine. Never lost. */
   record SnapshotInstalled(long regionId, long peerId) implements ForLog {}
 
   /**
-   * A neighbour on this store has stopped and wants to be taken in by this region, if its epoch is
-   * still {@code epoch}. May be lost: the neighbour says it again.
+   * Asks this region to absorb a prepared merge source on this store, if its epoch is still {@code
+   * epoch}. May be lost: the source repeats it.
    */
   record CommitMerge(long regionId, RegionEpoch epoch, AdminRequest command) implements ForAdmin {}
 
   /** Asks the region's leader to transfer leadership to this peer. May be lost. */
   record RequestLeadership(long regionId) implements ForLeadership {}
 
-  /** The region that was to take this one in is not there any more. Never lost. */
+  /** The merge target that froze this peer is gone. Never lost. */
   record Unfreeze(long regionId) implements ForAdmin {}
 
   /**
-   * A snapshot of {@code over} has keys of this region. Never lost.
+   * A snapshot of {@code over} overlaps this region. Never lost.
    *
-   * @param answer hears the region's state once its peer is gone from memory and nothing of it is
-   *     under way, or null when the region stays
+   * @param answer receives the region's state once its peer is unloaded and has nothing in flight,
+   *     or null if the peer stays
    */
   record YieldRange(long regionId, Region over, Consumer<@Nullable RegionLocalState> answer)
       implements ForAdmin {
@@ -187,14 +179,13 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * The placement driver's answer to where the region is now, or, if it is not any more, which
-   * regions have its keys; none when some have no region. May be lost.
+   * PD's answer to a stale peer check: the region or, if it is gone, the regions that own its keys.
+   * Empty if they leave a gap. May be lost.
    */
   record RegionLookedUp(long regionId, List<Region> regions) implements ForRepair {}
 
   /**
-   * The region's oldest entries keep the store's log from freeing files. May be lost: it is said
-   * again.
+   * The region's oldest entries keep the Raft log from freeing files. May be lost: it is repeated.
    */
   record ForceLogGc(long regionId) implements ForAdmin {}
 
@@ -202,10 +193,10 @@ public sealed interface PeerCommand extends StoreCommand {
   record BlocksVote(long regionId) implements ForRepair {}
 
   /**
-   * Somebody wants the region's replicas compared.
+   * Starts a consistency check.
    *
-   * @param scrub refuses where a difference would stop a store
-   * @param done when every replica has been told to
+   * @param scrub whether to refuse if a difference would stop a store
+   * @param done completes once the leader has applied ComputeHash
    */
   record CheckConsistency(long regionId, boolean scrub, CompletableFuture<Void> done)
       implements ForRepair {
@@ -216,9 +207,9 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * Has the replicas hashed, now that it is known who may hold one.
+   * Proposes ComputeHash, now that the cluster's stores are known.
    *
-   * @param mixed whether there are stores of others than Rutile
+   * @param mixed whether any of them is not a Rutile store
    */
   record ComputeHash(long regionId, boolean mixed, CompletableFuture<Void> done)
       implements ForRepair {
@@ -233,9 +224,9 @@ public sealed interface PeerCommand extends StoreCommand {
       implements ForRepair {}
 
   /**
-   * The peers on {@code failedStores} are lost for ever: this one is to lead without them.
+   * Forces this peer to lead without the peers on {@code failedStores}.
    *
-   * @param done runs when it does, or when it cannot
+   * @param done runs once it leads, or has failed to
    */
   record ForceLeader(long regionId, Set<Long> failedStores, Runnable done) implements ForRepair {
     @Override
@@ -245,9 +236,9 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * A forced leader is to make learners of the lost voters, and to lead in the ordinary way then.
+   * Has a force leader demote the failed voters, and then return to normal operation.
    *
-   * @param done runs when that is over, however it ends
+   * @param done runs when that has succeeded or failed
    */
   record DemoteFailed(long regionId, List<Peer> failedVoters, Runnable done) implements ForRepair {
     @Override
@@ -256,10 +247,10 @@ public sealed interface PeerCommand extends StoreCommand {
     }
   }
 
-  /** Data that the log names is lost here. Never lost itself. */
+  /** Data that the log refers to is lost on this store. Never lost. */
   record DataMissing(long regionId) implements ForRepair {}
 
-  /** The peer here has no part in what the region becomes: it goes, and leaves a remnant. */
+  /** Destroys the peer, and keeps its rows and unapplied writes as a remnant. */
   record Tombstone(long regionId, Runnable done) implements ForRepair {
     @Override
     public void refuse(RegionErrorException reason) {
@@ -268,9 +259,9 @@ public sealed interface PeerCommand extends StoreCommand {
   }
 
   /**
-   * The store stops: somebody else is to lead the region.
+   * Transfers leadership away, since the store is stopping.
    *
-   * @param noSuccessor runs when there is nobody who could
+   * @param noSuccessor runs if no other peer could lead
    */
   record DrainLeader(long regionId, Runnable noSuccessor) implements ForLeadership {
     @Override
@@ -285,10 +276,10 @@ public sealed interface PeerCommand extends StoreCommand {
   /** The locks that a leader transfer to this successor waited for are replicated. */
   record LocksReplicated(long regionId, long successorId) implements ForLeadership {}
 
-  /** The data disk has taken the write that an offer of leadership asked for. Never lost. */
+  /** The data disk has completed the probe write for an offer of leadership. Never lost. */
   record DataProbed(long regionId) implements ForLeadership {}
 
-  /** The region was taken in by another one, which has its data now. Never lost. */
+  /** The merge target has absorbed this region and owns its data. Never lost. */
   record Absorbed(long regionId) implements ForAdmin {}
 
   /** The apply worker has worked off the backlog that the peer was waiting behind. Never lost. */

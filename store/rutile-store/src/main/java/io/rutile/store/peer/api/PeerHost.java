@@ -6,11 +6,12 @@ import io.rutile.store.snapshot.SnapshotSource;
 import java.util.function.Consumer;
 
 /**
- * The store loop as its peers see it. Called by peers in the loop's turn only. What is handed over
- * leaves at the end of the turn: messages first, then the log, then the apply workers.
+ * The store loop as its peers see it. Called on the loop, unless a method says otherwise. Output is
+ * buffered until the end of the iteration: messages leave first, then log appends, then apply
+ * commands.
  */
 public interface PeerHost {
-  /** The time at which this turn began. */
+  /** The time at which this loop iteration began. */
   long iterationNanos();
 
   void send(RaftMessage message);
@@ -28,20 +29,20 @@ public interface PeerHost {
 
   void apply(ApplyCommand command);
 
-  /** Forgets the log below an index once the engine has made the changes durable. */
+  /** Compacts the log below an index, once the engine has synced the applied changes. */
   void compactLog(long regionId, long firstKeptIndex);
 
   /** Sends a command to the loop that owns the region, which may be this one. */
   void post(long regionId, StoreCommand command);
 
-  /** Whether many peers have something to do in this turn. */
+  /** Whether many peers have work in this iteration. */
   boolean isCrowded();
 
-  /** Has a snapshot of the peer's region built; the peer hears of it by a command. */
+  /** Builds a snapshot on a worker, which answers with {@link PeerCommand.SnapshotBuilt}. */
   void buildSnapshot(long regionId);
 
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
 
-  /** The log of a region whose peer is gone goes too. Any thread. */
+  /** Deletes the log of a region whose peer is gone. Any thread. */
   void dropLog(long regionId);
 }

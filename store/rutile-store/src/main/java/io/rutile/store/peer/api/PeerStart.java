@@ -7,9 +7,9 @@ import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 
 /**
- * What a peer begins with: its durable state, all of it default for a peer that a message created.
+ * The durable state that a peer starts from. It is all defaults for a peer that a message created.
  *
- * @param fresh the peer never ran before, so it owes nobody a lease
+ * @param fresh whether the peer has never run, so that no lease can rely on it
  */
 public record PeerStart(
     RegionHandle handle,

@@ -10,19 +10,18 @@ import io.rutile.store.region.RegionImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a request's context must say for a region to serve it, in the order in which TiKV answers.
+ * Validates a request's context against a region, in the order in which TiKV reports errors.
  * Stateless.
  */
 public final class RequestChecks {
   private RequestChecks() {}
 
-  /** Whether the request means this store at all. */
   public static @Nullable RegionErrorException store(Context context, long storeId) {
     long asked = context.getPeer().getStoreId();
     return asked == storeId ? null : RegionErrors.storeNotMatch(asked, storeId);
   }
 
-  /** Peer, term and epoch. The list of current regions is the caller's to fill in. */
+  /** Checks the peer ID, term and epoch. */
   public static @Nullable RegionErrorException region(
       StoreContext store, Context context, long requestTerm, RegionImage image, long term) {
     long peerId = context.getPeer().getId();

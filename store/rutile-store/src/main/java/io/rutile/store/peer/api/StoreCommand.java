@@ -11,7 +11,7 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
-/** What a store loop is told. Each variant says whether it may be lost on the way. */
+/** A command for a store loop. Each variant says whether it may be lost. */
 public sealed interface StoreCommand
     permits PeerCommand,
         StoreCommand.Messages,
@@ -47,7 +47,7 @@ public sealed interface StoreCommand
   /** Concerns every peer of the loop. */
   sealed interface ForAllPeers extends StoreCommand {}
 
-  /** What one frame brought for the regions of this loop. May be lost: Raft sends again. */
+  /** The messages of one frame for this loop's regions. May be lost: Raft resends them. */
   record Messages(List<RaftMessage> messages) implements StoreCommand {
     @Override
     public long entryBytes() {
@@ -66,31 +66,30 @@ public sealed interface StoreCommand
   record Applied(List<ApplyResult> results) implements StoreCommand {}
 
   /**
-   * Founds the peer of a region that a split made. Never lost.
+   * Creates the peer of a region that a split or unsafe recovery has stored. Never lost.
    *
-   * @param campaign whether the parent led, so that this peer should lead too
+   * @param campaign whether it should campaign at once, as it does where the parent led
    */
   record CreatePeer(Region region, boolean campaign) implements StoreCommand {}
 
-  /** The placement driver wants sleeping regions awake. May be lost: it says so again. */
+  /** Wakes all hibernated regions for PD. May be lost: PD repeats it. */
   record Awaken() implements ForAllPeers {}
 
-  /** The placement driver is another one, or was restarted: it needs the regions' reports. */
+  /** PD has restarted or changed its leader, and needs every region's heartbeat. */
   record ResendHeartbeats() implements ForAllPeers {}
 
   /**
-   * The store's replication state is another one: all peers have to follow it. Never lost.
+   * The DR auto-sync state has changed. Never lost.
    *
-   * @param taken runs when they do
+   * @param taken runs once all peers follow it
    */
   record ReplicationChanged(Runnable taken) implements ForAllPeers {}
 
   /**
-   * A region applies a merge and needs the one it takes in, complete up to {@code commit}, its last
-   * index. Waits for the peer when a split that this store has yet to apply will found it. Never
-   * lost.
+   * Asks a merge source to apply its log up to {@code commit}, its last index. If a split has yet
+   * to create the source's peer, the command waits for it. Never lost.
    *
-   * @param entries the end of its log, which its peer may lack
+   * @param entries the tail of the source's log, which this peer may lack
    */
   record CatchUp(long regionId, long targetId, long commit, List<Entry> entries)
       implements StoreCommand {
@@ -101,44 +100,47 @@ public sealed interface StoreCommand
   }
 
   /**
-   * A region under a snapshot of {@code regionId} has given way, or stays. Never lost.
+   * Answers {@link PeerCommand.YieldRange} for a snapshot of {@code regionId}. Never lost.
    *
-   * @param state of the region that is gone from memory, null when it stays
+   * @param state the unloaded region's state, or null if its peer stays
    */
   record RangeYielded(long regionId, long sourceId, @Nullable RegionLocalState state)
       implements StoreCommand {}
 
   /**
-   * A region gave way to a snapshot that was not installed: it lives on. Never lost.
+   * Reloads a peer that yielded its range to a snapshot that was then not installed. Never lost.
    *
-   * @param mergedInto what it knew itself to be merged into, or else regions that give way by turns
-   *     would wait for each other for ever
+   * @param mergedInto the merge target that it knew of. Without that, regions that yield
+   *     alternately could wait for each other forever
    */
   record ReloadPeer(long regionId, Region mergedInto) implements StoreCommand {}
 
-  /** A removed peer's data and log are gone, so that the region may come back. Never lost. */
+  /**
+   * A removed peer's tombstone is durable and its log is gone, so the region may return. Never
+   * lost.
+   */
   record Removed(long regionId) implements StoreCommand {}
 
   /**
-   * A recovery wants to know the peers of this loop.
+   * Collects this loop's peer reports for unsafe recovery.
    *
-   * @param resign whether forced leaders are to give up first
+   * @param resign whether force leaders should first leave that state
    * @param listener takes the initialized peers, and the region IDs of the others
    */
   record ReportPeers(boolean resign, BiConsumer<List<PeerReport>, List<Long>> listener)
       implements StoreCommand {}
 
   /**
-   * A recovery founds a region in place of a lost one.
+   * Creates a region in place of a lost one, for unsafe recovery.
    *
-   * @param done runs when it is there, or when it cannot be
+   * @param done runs when that has succeeded or failed
    */
   record CreateRegion(Region region, Runnable done) implements StoreCommand {}
 
   /**
-   * The store stops: other stores are to lead its regions.
+   * Transfers all leaders away, since the store is stopping.
    *
-   * @param done runs when they do, or nobody can
+   * @param done runs once no region is left that another store could lead
    */
   record DrainLeaders(Runnable done) implements StoreCommand {}
 

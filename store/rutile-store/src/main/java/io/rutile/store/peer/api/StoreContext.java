@@ -24,12 +24,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * What all peers of a store share. Its parts are safe for use by any thread.
+ * The services that all peers of a store share. Each is thread-safe.
  *
- * @param settings which may change while running, but for {@code election} and {@code pools}
- * @param cachedLogBytes bytes of Raft entries that all peers hold in memory
- * @param workers where what may block runs
- * @param imports files of clients that regions take in
+ * @param settings may change at run time, except for {@code election} and {@code pools}
+ * @param cachedLogBytes the total size of all peers' entry caches
+ * @param workers run the tasks that may block
+ * @param imports uploaded SSTs that regions ingest
  */
 public record StoreContext(
     long storeId,
@@ -55,7 +55,7 @@ public record StoreContext(
     Workers workers,
     ImportedFiles imports) {
 
-  /** The settings as they are now; who keeps them does not see what changes while running. */
+  /** The current settings. A caller that keeps the result misses online changes. */
   public RaftstoreConfig config() {
     return Objects.requireNonNull(settings.get());
   }

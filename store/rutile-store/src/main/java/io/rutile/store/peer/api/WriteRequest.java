@@ -9,15 +9,14 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * A write on its way to its region's peer, already encoded.
+ * An encoded write for a region's peer.
  *
- * @param flags of the command header, as TiKV numbers them
- * @param requests encoded {@code requests} fields of a command
- * @param count how many requests of clients it carries out
- * @param before what keys had that it begins to change
- * @param alone whether it shares its entry with no other write
- * @param arrivedNanos when it was asked for
- * @param onProposed run on the store loop once the write is in the log
+ * @param flags the command header's flags, as TiKV numbers them
+ * @param requests the encoded {@code requests} fields of a command
+ * @param count how many client requests it combines
+ * @param before the old values of the keys that it starts to change
+ * @param alone whether it needs an entry of its own
+ * @param onProposed runs on the store loop once the write is in the log
  */
 public record WriteRequest(
     RegionContext context,

@@ -15,21 +15,20 @@ import java.util.HashSet;
 import java.util.Set;
 
 /**
- * Lets a region's commits wait for both of two data centres while the placement driver wants that.
- * Owned by: store loop.
+ * Applies PD's DR auto-sync state to a region, by deciding whether commits wait for both data
+ * centres. Owned by: store loop.
  *
  * <ul>
  *   <li>sync, async_wait: they wait.
- *   <li>async, and where a majority always does: they do not.
- *   <li>sync_recover: the leader that finds the other data centre behind lets it catch up first;
- *       when little is missing, commits begin to wait. When both have all that is committed, the
- *       leader tells the placement driver, which goes back to sync when every region has said so.
+ *   <li>async, and majority mode: they do not.
+ *   <li>sync_recover: a leader that finds the other data centre behind lets it catch up, and starts
+ *       waiting once the gap is small. When both have every committed entry, it reports that to PD,
+ *       which returns to sync once all regions have.
  * </ul>
  *
- * <p>What a leader has told binds those after it, who do not know of it. So in sync_recover a new
- * leader lets commits wait from its first one on. Only if it learns that the other data centre
- * needs a snapshot, and so lacks what was committed long ago, it knows that nothing was told, and
- * goes on by a majority until that has caught up.
+ * <p>Such a report also binds later leaders, which do not know of it. So in sync_recover a new
+ * leader waits from its first commit. Only if the other data centre needs a snapshot can it
+ * conclude that no report was sent, and commit by majority until that one has caught up.
  */
 public final class DrCommitMode {
   /** Entries that the other data centre may lack when commits begin to wait for it. */
@@ -42,7 +41,7 @@ public final class DrCommitMode {
   /** In sync_recover: the other data centre has to catch up first. Only on a leader. */
   private boolean behind;
 
-  /** Both data centres have all that this leader committed, and will. */
+  /** Both data centres have every committed entry, and later commits wait for both. */
   private boolean complete;
 
   DrCommitMode(Replica replica, RegionHeartbeat heartbeat) {
@@ -52,7 +51,7 @@ public final class DrCommitMode {
     apply();
   }
 
-  /** The mode, the stores' labels or the region's members may have changed. */
+  /** Follows a change of the DR state, the stores' labels or the region's members. */
   public void follow() {
     ReplicationView now = replica.store().replication().view();
     if (now.stateId() != view.stateId()) {
@@ -98,7 +97,7 @@ public final class DrCommitMode {
                 .build());
   }
 
-  /** Whether the region must stay awake: the placement driver waits for it to catch up. */
+  /** Whether PD is waiting for this region to catch up, so that it must not hibernate. */
   public boolean isCatchingUp() {
     return view.state() != DRAutoSyncState.ASYNC && !complete;
   }

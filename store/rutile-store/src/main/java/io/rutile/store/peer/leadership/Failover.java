@@ -21,9 +21,9 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>A peer may vote as soon as its store has withdrawn the support that the leader's lease rests
  * on. It campaigns only when enough other stores say the same to make a quorum, so a store that is
- * cut off or was paused starts no elections. Voters take turns, in an order that differs by region,
- * which avoids split votes and spreads the new leaders. One skips the line when a client is waiting
- * for it, or when it has refused a candidate whose log is behind.
+ * cut off or was paused starts no elections. Voters campaign one after another, in an order that
+ * differs by region, which avoids split votes and spreads the new leaders. A voter goes early when
+ * a client is waiting for it, or when it has refused a candidate whose log is behind.
  *
  * <p>The store loop schedules {@link #attempt}s, to limit the number of concurrent elections.
  */
@@ -70,7 +70,7 @@ public final class Failover {
     waitUntilNanos = restartEmbargoNanos;
   }
 
-  /** Has store liveness watch the region's current members. */
+  /** Registers the region's current members with store liveness. */
   public void tick() {
     if (watched != replica.image()) {
       watched = replica.image();
@@ -82,8 +82,8 @@ public final class Failover {
   }
 
   /**
-   * Comes before each tick of the Raft node: a lease may rest on this follower until it gives
-   * notice.
+   * Called before each Raft tick. A lease may rest on this follower until it gives notice that its
+   * vote embargo is about to end.
    */
   public void beforeRaftTick() {
     if (node.elections().embargoTicks() == replica.store().config().election().noticeTicks() + 1
@@ -96,7 +96,7 @@ public final class Failover {
     replica.store().liveness().doubt(stamp.storeId());
   }
 
-  /** Passes a message to the Raft node, minding what it says about leaders and candidates. */
+  /** Steps a message, noting the leader's stamp or a competing candidate. */
   public void step(RaftMessage envelope, Message message) {
     MessageType type = message.getMsgType();
     if (type == MessageType.MsgRequestVote || type == MessageType.MsgRequestPreVote) {
@@ -122,14 +122,13 @@ public final class Failover {
   /** The peer is destroyed; an attempt may still be scheduled. */
   public void close() {
     closed = true;
-    // A peer that is loaded again does not know whom it has acknowledged. A removed one never
-    // votes.
+    // A reloaded peer does not know which leader it acknowledged. A removed one never votes.
     if (!replica.image().initialized() || replica.image().isMember(replica.peerId())) {
       giveNotice();
     }
   }
 
-  /** A client has asked this peer for something that only a leader can do. */
+  /** Campaigns early, since a client is waiting for a leader. */
   void onMisdirectedRequest() {
     if (scheduled && !isWaiting() && rank() >= 0) {
       releaseVote();
@@ -167,7 +166,7 @@ public final class Failover {
   }
 
   /**
-   * The store's liveness view has changed.
+   * Reacts to a change of the store's liveness view.
    *
    * @return when to call {@link #attempt}; {@link #NEVER} also when a call is already scheduled
    */
@@ -187,7 +186,7 @@ public final class Failover {
     scheduled = true;
     // With no failed leader to blame, an election may be in flight: it goes first.
     int turns = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
-    // Among regions whose turn has come, the busy ones go first.
+    // Among regions that are due, the active ones go first.
     return now() + turns * staggerNanos() - (node.isQuiesced() ? 0 : 1);
   }
 
@@ -208,8 +207,8 @@ public final class Failover {
   }
 
   /**
-   * Whether a former leader holds writes whose outcome it will not learn soon. They may still be
-   * committed, so their clients must not be told NotLeader.
+   * Whether this peer will not soon learn the outcome of writes that it proposed as leader. They
+   * may still commit, so their clients must not be told NotLeader.
    */
   public boolean isStranded() {
     return !node.isLeader() && (node.leaderId() == 0 || view().isStandingDown());
@@ -242,7 +241,7 @@ public final class Failover {
     replica.markDirty();
   }
 
-  /** This peer's place among the voters that can elect a leader; -1 if it should not campaign. */
+  /** This peer's position in the campaign order, or -1 if it should not campaign. */
   private int rank() {
     LivenessView view = view();
     boolean abandoned = isAbandoned(view);

@@ -11,8 +11,8 @@ import io.rutile.store.settings.ElectionConfig;
  * Restarts Raft's timers in a hibernated region whose leader may have failed in a way that store
  * liveness does not resolve. Owned by: store loop.
  *
- * <p>A follower that is awake and hears no leader wakes it. A live leader then puts the region back
- * to sleep before any election.
+ * <p>A follower that is awake and hears no leader wakes it. A live leader then hibernates the
+ * region again before any election.
  */
 public final class HibernationWatchdog {
   private final Replica replica;
@@ -53,7 +53,7 @@ public final class HibernationWatchdog {
     return unansweredTicks > 0;
   }
 
-  /** That peer has sent an append, a heartbeat or a sign of life. */
+  /** Called for an append, a heartbeat or a reply to {@link #askLeader}. */
   public void onHeard(long from) {
     if (from == node.leaderId()) {
       unansweredTicks = 0;
@@ -79,7 +79,6 @@ public final class HibernationWatchdog {
     }
   }
 
-  /** That peer's store cannot be reached. */
   public void onUnreachable(long peerId) {
     leaderUnreachable |= node.leaderId() == peerId;
     if (node.isQuiesced() && !failover.isWatched() && (node.isLeader() || leaderUnreachable)) {
@@ -88,8 +87,8 @@ public final class HibernationWatchdog {
   }
 
   /**
-   * A client takes this peer for the leader, maybe because it cannot reach the leader. All peers
-   * wake, so that their vote embargoes expire together.
+   * Wakes the region, since the client may have failed to reach the leader. All peers wake, so that
+   * their vote embargoes expire together.
    */
   void onMisdirectedRequest() {
     if (node.isQuiesced()) {

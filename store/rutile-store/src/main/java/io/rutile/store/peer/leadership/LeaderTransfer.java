@@ -99,7 +99,7 @@ public final class LeaderTransfer {
     }
   }
 
-  /** The store is not fit to lead: offers the region to all other voters. */
+  /** Offers the region to all other voters, since the store is unfit to lead. */
   public void evacuate() {
     boolean urgent = replica.store().health().condition().isDiskStalled();
     Offer open = openOffer();
@@ -115,8 +115,9 @@ public final class LeaderTransfer {
   }
 
   /**
-   * The store stops. If no follower accepts the region, the closest one gets it anyway, which beats
-   * an election. Returns false when no other voter follows; one that lags has time to catch up.
+   * Moves leadership away at any cost, as before a shutdown. If no follower accepts the offer, the
+   * most up-to-date one gets the region anyway, which beats an election. Returns false if no other
+   * voter is replicating; one that merely lags is given time to catch up.
    */
   public boolean drain() {
     Optional<PeerProgress> closest =
@@ -229,7 +230,7 @@ public final class LeaderTransfer {
         .max(Comparator.comparingLong(PeerProgress::match));
   }
 
-  /** The other voters that have room on their disks; none unless this peer leads. */
+  /** The other voters whose disks are not full. Empty unless this peer leads. */
   private List<PeerProgress> successors() {
     return replica.node().status().progress().stream()
         .filter(progress -> {
@@ -242,7 +243,7 @@ public final class LeaderTransfer {
         .toList();
   }
 
-  /** Its state says so only once the snapshot is built, which may take long or fail. */
+  /** The progress state shows this only once the snapshot is built, which may take long or fail. */
   private boolean needsSnapshot(PeerProgress successor) {
     // Appends in flight may be lost. While probing, as after an election, nothing has matched yet.
     long needed =

@@ -15,7 +15,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The leader's side of store liveness. Owned by: store loop.
+ * Keeps the leader's lease, and ties it to store liveness. Owned by: store loop.
  *
  * <p>A leader is <em>covered</em> when all stores of its region take part in liveness and a quorum
  * of them supports its store. Then its lease is bounded by that support and extended only by
@@ -39,7 +39,7 @@ public final class LeaseKeeper {
   /** Members whose stores are down; empty unless covered. */
   private List<Long> down = List.of();
 
-  /** The promises of the other members' stores; empty unless covered. */
+  /** The support deadlines of the other members' stores; empty unless covered. */
   private List<LeaseBound> bounds = List.of();
 
   LeaseKeeper(Replica replica) {
@@ -76,7 +76,7 @@ public final class LeaseKeeper {
     return down.contains(peerId);
   }
 
-  /** A term of leadership begins, before any of its messages is sent. */
+  /** Starts a term of leadership with a new lease. Must precede the term's first message. */
   void begin() {
     leading = true;
     term = replica.node().term();
@@ -127,7 +127,10 @@ public final class LeaseKeeper {
     }
   }
 
-  /** Catches up with changes of the store's support and of the region's members. */
+  /**
+   * Follows changes of store liveness and of the region's members. Must be called before the node's
+   * messages are sent or its progress is used.
+   */
   public void refresh() {
     if (!leading) {
       return;
@@ -158,7 +161,7 @@ public final class LeaseKeeper {
         || !bounds.equals(oldBounds)
         || !down.equals(wasDown)
         || (covered && membersChanged)) {
-      // Messages of this turn may have left with the old stamps.
+      // Messages of this loop iteration may have left with the old stamps.
       bind(replica.host().iterationNanos() + 1);
     }
     if (covered != wasCovered || (covered && hasNewEpoch(before))) {

@@ -17,24 +17,23 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How full the disks are on which a region's peers live, by what their messages say, and what
- * follows for writes. Owned by: store loop.
+ * The disk usage of a region's peers, as their messages report it. Owned by: store loop.
  *
- * <p>A write needs room at the leader and at a majority. A leader without room hands over to a peer
- * that has some, when one is up to date: with it the region takes writes again.
+ * <p>A write needs space on the leader and on a majority. A leader without space transfers
+ * leadership to an up-to-date peer that has some.
  */
 public final class PeerDisks {
 
   private final Replica replica;
 
-  /** Peers whose disks are not as empty as they should be. */
+  /** The peers whose usage is not normal. */
   private final Map<Long, Usage> lowSpace = new HashMap<>();
 
   PeerDisks(Replica replica) {
     this.replica = replica;
   }
 
-  /** Another peer's message says how full its disk is; most say nothing, for it has room. */
+  /** Records the sender's disk usage. Most messages omit it, which means normal. */
   public void onMessage(RaftMessage message) {
     if (message.getDiskUsageValue() == 0 && lowSpace.isEmpty()) {
       return;
@@ -52,7 +51,7 @@ public final class PeerDisks {
     }
   }
 
-  /** Why there is no room for a write, null when there is. */
+  /** Returns the error for a write that lacks disk space, otherwise null. */
   public @Nullable RegionErrorException refusal(DiskFull allowed) {
     StoreContext store = replica.store();
     Usage own = store.disk().usage();
@@ -66,7 +65,7 @@ public final class PeerDisks {
         || replica.image().isMajority(member -> allows(usageOf(member), allowed))) {
       return null;
     }
-    replica.wake(); // in its sleep it would never hear that there is room again
+    replica.wake(); // a hibernated leader would never learn that space was freed
     List<Long> stores = new ArrayList<>();
     for (Peer member : replica.image().region().getPeersList()) {
       if (!allows(usageOf(member), allowed)) {

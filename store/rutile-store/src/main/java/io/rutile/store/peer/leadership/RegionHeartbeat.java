@@ -4,7 +4,7 @@ import io.rutile.store.pd.RegionReporter;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.log.Replica;
 
-/** The region's heartbeats to the placement driver. Owned by: store loop. */
+/** Sends a leader's region heartbeats to PD. Owned by: store loop. */
 public final class RegionHeartbeat {
   private final Replica replica;
   private final LeaseKeeper lease;
@@ -27,13 +27,12 @@ public final class RegionHeartbeat {
     return reporter;
   }
 
-  /** The peer begins to lead. */
   void begin() {
     reporter.onLeading(replica.store().clock().wallMillis());
     report();
   }
 
-  /** Tells the placement driver of the region as it is; followers say nothing. */
+  /** Sends a heartbeat now, if the peer leads. */
   public void report() {
     if (!lease.isLeading()) {
       return;
@@ -47,8 +46,8 @@ public final class RegionHeartbeat {
   }
 
   /**
-   * Another peer has answered this leader. Reports at once when one that was pending no longer is:
-   * the placement driver waits for it with its next step. Returns whether the next answer matters.
+   * Sends a heartbeat as soon as a pending peer has caught up, since PD's next operator step waits
+   * for that.
    */
   public void onHeard(long peerId) {
     if (reporter.reportedPending(peerId)

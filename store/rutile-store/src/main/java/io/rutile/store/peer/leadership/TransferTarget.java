@@ -16,7 +16,7 @@ import io.rutile.store.peer.log.Replica;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Answers a leader that offers its region to this peer; {@link LeaderTransfer} is the other side.
+ * The follower's side of a leader transfer: answers the offers that {@link LeaderTransfer} sends.
  * Owned by: store loop.
  *
  * <p>A store that is not fit to lead does not answer, nor does a replica with corrupt or missing
@@ -31,13 +31,13 @@ final class TransferTarget {
   static final long REQUEST = 2;
 
   /**
-   * Priority of an offer by a corrupt leader that no sound replica has accepted. One that only
-   * shares a file with corrupt data is better: it can serve, and send the snapshot that a sound one
-   * may need.
+   * Priority of an offer by a corrupt leader that no healthy replica has accepted. One that only
+   * shares a file with corrupt data is better: it can serve, and send the snapshot that a healthy
+   * one may need.
    */
   static final long CORRUPT = 3;
 
-  /** Tells a leader of TiKV that its offer has come by the log. */
+  /** The context that tells a TiKV leader that its offer arrived through the log. */
   private static final ByteString AFTER_LOCKS = ByteString.copyFrom(new byte[] {1});
 
   private final Replica replica;
@@ -59,7 +59,7 @@ final class TransferTarget {
     }
   }
 
-  /** An offer names the leader's term where that of its last entry would be. */
+  /** Handles an offer, which carries the leader's term in {@code log_term}. */
   void onOffer(Message offer) {
     if (!isAcceptable(offer)) {
       return;
@@ -104,7 +104,7 @@ final class TransferTarget {
         || (offer.getPriority() == CORRUPT && quarantine.isProvenReadable(replica.image()));
   }
 
-  /** The locks that the leader had in memory only are here, if it meant this replica. */
+  /** Accepts an offer that came through the log, behind the leader's in-memory locks. */
   void onLocksApplied(AdminOutcome.LeadershipOffered offered) {
     if (offered.peerId() == replica.peerId()
         && offered.term() == replica.node().term()

@@ -16,11 +16,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admin commands of one peer that are proposed and not applied. Owned by: store loop.
+ * The admin commands that this leader has proposed and not yet applied. Owned by: store loop.
  *
- * <p>While a command that changes the epoch's version is under way, ordinary writes are held back:
- * they would only be refused at apply, without the client learning of the new regions. While one
- * that changes either half is under way, no other such command is proposed.
+ * <p>While one of them changes the epoch's version, writes are held back and lease reads stop.
+ * While one changes the version or conf_ver, no other such command is proposed.
  */
 public final class AdminProposals {
   private record InFlight(
@@ -78,7 +77,7 @@ public final class AdminProposals {
     replica.markDirty();
   }
 
-  /** Whether a range change is under way, so that writes have to wait and leases do not hold. */
+  /** Whether a split or merge is in flight. */
   public boolean isVersionChanging() {
     if (inFlight.isEmpty()) {
       return false;
@@ -104,7 +103,7 @@ public final class AdminProposals {
     return false;
   }
 
-  /** Settles commands up to the applied one; those that lost their place in the log fail. */
+  /** Completes the commands up to the applied one. Those that another leader overwrote fail. */
   public void onApplied(AdminOutcome outcome) {
     while (!inFlight.isEmpty() && inFlight.peekFirst().index() <= outcome.index()) {
       InFlight command = inFlight.removeFirst();
@@ -122,7 +121,7 @@ public final class AdminProposals {
     }
   }
 
-  /** The peer leads no more: whoever leads now decides what becomes of the commands. */
+  /** Fails all commands, since the peer no longer leads. The next leader may still commit them. */
   public void failAll(RegionErrorException error) {
     for (InFlight command : inFlight) {
       if (command.done() != null) {

@@ -6,8 +6,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest durable entries of one region's log, in memory. Owned by: store loop. The bytes of all
- * caches of a store add up in one shared counter; over the limit, whatever is applied goes.
+ * A cache of the newest durable entries of one region's log. All caches of a store share one byte
+ * counter; above its limit, applied entries are evicted. Owned by: store loop.
  */
 final class EntryCache {
   private static final int MIN_CAPACITY = 4;
@@ -44,7 +44,7 @@ final class EntryCache {
     return entry;
   }
 
-  /** Adds entries at the end, replacing a tail that they overlap. */
+  /** Appends entries, replacing any tail that they overlap. */
   void append(List<Entry> entries) {
     if (entries.isEmpty()) {
       return;
@@ -70,7 +70,6 @@ final class EntryCache {
     totalBytes.addAndGet(added);
   }
 
-  /** Forgets entries below {@code index}. */
   void evictBelow(long index) {
     long dropped = 0;
     while (size > 0 && firstIndex < index) {

@@ -61,7 +61,7 @@ final class EntryFetcher {
         });
   }
 
-  /** Sends the page on by running {@code drive}, and keeps nothing of it. */
+  /** Makes the page readable while {@code drive} runs, and then drops it. */
   void onFetched(PeerCommand.EntriesFetched fetched, Runnable drive) {
     pending.remove(fetched.low());
     PeerStorage storage = replica.storage();

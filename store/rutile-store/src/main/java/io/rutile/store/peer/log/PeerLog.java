@@ -30,12 +30,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Carries out what the peer's Raft node wants done: messages that promise nothing leave at once,
- * entries and votes go to the log writer, messages that promise something wait for its report,
- * committed entries go to the apply worker. Owned by: store loop.
+ * The log part of a peer: persists and applies Readys, and is the only writer of the {@link
+ * Replica}. Owned by: store loop.
  *
- * <p>Most of what becomes durable or applied calls for nothing more. So nobody tells the peer: it
- * looks, by {@link #settle}, when it has something else to do. Where it waits for that, it says so.
+ * <p>Entries, hard state and snapshots go to the log writer, and a Ready's persisted messages wait
+ * for that write. Committed entries go to the apply worker. Neither reports routine progress: the
+ * peer polls for it ({@link #pollDurable}, {@link #pollApplied}), and subscribes only while
+ * something waits.
  */
 public final class PeerLog {
   private final Replica replica;
@@ -43,7 +44,7 @@ public final class PeerLog {
   private final SnapshotReceiver receiver;
   private final ApplyWindow window;
 
-  /** What is on its way to the log, or there without the node's knowledge; linked, oldest first. */
+  /** The appends that the Raft node has not been told are durable, as a list from the oldest. */
   private @Nullable LogAppend oldest;
 
   private @Nullable LogAppend newest;
@@ -129,12 +130,10 @@ public final class PeerLog {
     replica.reloadConfig();
   }
 
-  /** Bytes of all entries that went to the log. */
+  /** The total size of the entries that this peer has appended. */
   public long appendedBytes() {
     return appendedBytes;
   }
-
-  // The log.
 
   /** Hands a Ready's entries, hard state and snapshot to the log writer. */
   public void persist(Ready ready) {
@@ -183,8 +182,7 @@ public final class PeerLog {
 
   private void write(LogAppend append) {
     appendedBytes += append.bytes();
-    // Entries stay in memory until they are durable, so a hung disk must stop the writes in the
-    // end.
+    // Entries stay in memory until they are durable, so a hung disk must eventually stop writes.
     long limit = replica.store().config().log().maxApplyUnpersistedLogLimit();
     replica.node().applyControl().setApplyAheadLimit(isBacklogged() ? 0 : limit);
     if (replica.node().isLeader() && replica.node().replication().decidesAlone()) {
@@ -206,7 +204,7 @@ public final class PeerLog {
     return store.logBacklog().isFullForLeaders(store.config().log().appendBacklogBytes());
   }
 
-  /** Whether a message brings entries that would only pile up in front of a slow disk. */
+  /** Whether to drop an append, because its entries would only queue up behind a slow disk. */
   public boolean isOverBacklog(Message message) {
     StoreContext store = replica.store();
     return message.getMsgType() == MessageType.MsgAppend
@@ -272,14 +270,16 @@ public final class PeerLog {
     return receiver.deferRemoval();
   }
 
-  /** What the node has just learnt may need no more than that its own log is durable. */
+  /**
+   * Subscribes to the appends in flight, which may be all that the node's next step is waiting for.
+   */
   public void awaitLog() {
     for (LogAppend append = oldest; append != null; append = append.next()) {
       append.await();
     }
   }
 
-  /** The peer is gone. */
+  /** Abandons the appends in flight, and frees the cache and any unsent snapshot. */
   public void close() {
     for (LogAppend append = oldest; append != null; append = append.next()) {
       append.abandon();
@@ -289,8 +289,6 @@ public final class PeerLog {
     replica.snapshots().dropUnsent();
     replica.storage().close();
   }
-
-  // The state machine.
 
   /** Sends committed entries to the apply worker, which completes the writes proposed for them. */
   public void apply(List<Entry> committed, List<PendingWrite> writes) {
@@ -334,7 +332,7 @@ public final class PeerLog {
     replica.onLeaderCommit(index);
   }
 
-  /** The apply worker tells of a step. The node is to hear of it after the outcomes. */
+  /** Records an apply result. The Raft node is told only after its admin outcomes are handled. */
   public void onResult(ApplyResult result) {
     if (result.event()) {
       events++;
@@ -345,8 +343,8 @@ public final class PeerLog {
   }
 
   /**
-   * Entries up to {@code index} are applied. Those that everybody holds are not read again in
-   * general: let go at once they are cheap for the collector, which else moves them about.
+   * Tells the Raft node that {@code index} is applied. Fully replicated entries are rarely read
+   * again, and evicting them now saves the garbage collector from copying them.
    */
   public void advanceApplied(long index) {
     replica.setApplied(index);
@@ -366,9 +364,9 @@ public final class PeerLog {
   }
 
   /**
-   * At the end of the peer's turn: says what it waits for.
+   * Subscribes to the log and apply progress that the peer needs. Called after each drive.
    *
-   * @param awaited whether something has to be done once more is applied
+   * @param awaited whether anything waits for the applied index
    */
   public void subscribe(boolean awaited) {
     boolean forApplied = awaited || window.isFull();
@@ -380,7 +378,7 @@ public final class PeerLog {
       subscribed = forApplied;
       handle.follow(forApplied);
       if (forApplied && handle.appliedIndex() > replica.appliedIndex()) {
-        replica.markDirty(); // it was applied before the worker could know
+        replica.markDirty(); // it was applied before the worker saw the subscription
       }
     }
   }

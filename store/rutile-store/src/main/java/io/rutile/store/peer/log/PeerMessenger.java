@@ -17,14 +17,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Addresses a peer's messages. Owned by: store loop. Besides the region's members it knows those
- * that wrote to it, for a peer without data knows no members.
+ * Addresses and sends a peer's messages. It also remembers senders that are not members, because an
+ * uninitialized peer knows no members. Owned by: store loop.
  */
 public final class PeerMessenger {
   private final Replica replica;
   private final PeerHost host;
 
-  /** Those that wrote and are no members, but for the last one that wrote. */
+  /** Senders that are not members, except for {@link #lastSender}. */
   private final Map<Long, Peer> nonMembers = new HashMap<>();
 
   private @Nullable Peer lastSender;
@@ -34,7 +34,6 @@ public final class PeerMessenger {
     this.host = replica.host();
   }
 
-  /** Somebody wrote. */
   public void learn(RaftMessage message) {
     Peer sender = message.getFromPeer();
     Peer before = lastSender;
@@ -50,7 +49,7 @@ public final class PeerMessenger {
     }
   }
 
-  /** The other members, or, for a peer that knows none, those that wrote to it. */
+  /** The other members or, for an uninitialized peer, the known senders. */
   public Collection<Peer> others() {
     if (replica.image().initialized()) {
       return replica.image().region().getPeersList().stream()
@@ -81,7 +80,7 @@ public final class PeerMessenger {
     }
   }
 
-  /** Messages as they will go out later, without those for peers that nobody knows any more. */
+  /** Addresses messages to be sent later, and drops those whose recipient is unknown. */
   List<RaftMessage> address(List<Message> messages) {
     if (messages.isEmpty()) {
       return List.of();
@@ -96,7 +95,7 @@ public final class PeerMessenger {
     return addressed;
   }
 
-  /** The message as it goes out, null when nobody knows the peer that it is for. */
+  /** Wraps a message in its envelope. Returns null if the recipient is unknown. */
   public RaftMessage.@Nullable Builder address(Message message) {
     Peer to = find(message.getTo());
     if (to == null) {
@@ -113,7 +112,7 @@ public final class PeerMessenger {
     return envelope;
   }
 
-  /** Tells a peer that the region goes on without it. */
+  /** Tells a peer that it has been removed. */
   public void sendTombstone(Peer to) {
     host.send(envelope(to).setIsTombstone(true).build());
   }

@@ -22,11 +22,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The durable log of one peer as its Raft node reads it: the shared log on disk with a cache of its
- * tail. Owned by: store loop.
+ * A peer's {@link RaftStorage}: its entries in the store's shared log, with a cache of the tail.
+ * Owned by: store loop.
  *
- * <p>It shows an entry only once the log writer has reported it durable, and forgets entries below
- * the truncation point at once, while the disk forgets them later.
+ * <p>An entry appears only once the log writer has reported it durable. Compacted entries disappear
+ * at once, although the disk drops them later.
  */
 public final class PeerStorage implements RaftStorage {
 
@@ -40,7 +40,7 @@ public final class PeerStorage implements RaftStorage {
   private long vote;
   private long storedCommit;
 
-  /** No change of members is in the log after this index. */
+  /** The log holds no conf change after this index. */
   private long lastConfChange;
 
   private ConfState confState;
@@ -107,7 +107,7 @@ public final class PeerStorage implements RaftStorage {
   }
 
   /**
-   * Takes over term, vote and commit index of a Ready whose entries are about to be written.
+   * Records the term, vote and commit index of a Ready whose entries are about to be written.
    *
    * <p>The commit index is rarely worth storing: a peer learns it again from its leader, and never
    * starts with less than it has applied. But a crash may undo a conf change that the engine has
@@ -153,7 +153,6 @@ public final class PeerStorage implements RaftStorage {
     return false;
   }
 
-  /** The log writer has these entries on disk. */
   void onPersisted(List<Entry> entries) {
     if (entries.isEmpty()) {
       return;
@@ -166,7 +165,7 @@ public final class PeerStorage implements RaftStorage {
     }
   }
 
-  /** The log now begins after a snapshot. */
+  /** Restarts the log after a snapshot. */
   void restart(long index, long term, Region region) {
     cache.clear();
     truncatedIndex = index;
@@ -177,14 +176,13 @@ public final class PeerStorage implements RaftStorage {
     confState = confStateOf(region);
   }
 
-  /** Entries up to {@code index} may be forgotten. */
+  /** Compacts the entries up to {@code index}. */
   void truncate(long index, long term) {
     truncatedIndex = index;
     truncatedTerm = term;
     cache.evictBelow(index + 1);
   }
 
-  /** Frees memory: entries below {@code index} will come from disk if somebody asks. */
   public void evictCacheBelow(long index) {
     cache.evictBelow(index);
   }
@@ -198,7 +196,7 @@ public final class PeerStorage implements RaftStorage {
     return false;
   }
 
-  /** Runs {@code reader} with entries that were fetched from disk at hand. */
+  /** Runs {@code reader} while the fetched entries are readable. */
   void withPage(List<Entry> fetched, Runnable reader) {
     page = fetched;
     reader.run();

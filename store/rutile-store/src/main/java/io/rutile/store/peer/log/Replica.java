@@ -21,14 +21,17 @@ import java.time.Duration;
 import java.util.SplittableRandom;
 
 /**
- * What every part of a {@link Peer} works on: the region, the Raft node with its log, and how far
- * both have come. It knows none of the parts. Owned by: store loop.
+ * The state that a peer's log determines: region metadata, apply progress and snapshot status,
+ * together with the Raft node. Only this package changes it; the other parts read it. Owned by:
+ * store loop.
  */
 public final class Replica {
-  /** Full messages on their way to one follower: enough for any link, little enough for memory. */
+  /**
+   * Full-size appends in flight to one follower: enough for any link, at a bounded cost in memory.
+   */
   private static final long INFLIGHT_MESSAGES = 32;
 
-  /** Entries of the largest size that may wait to be committed; then writes are refused. */
+  /** How many entries of the maximum size may be uncommitted before writes are rejected. */
   private static final long UNCOMMITTED_ENTRIES = 8;
 
   private final StoreContext store;
@@ -78,9 +81,8 @@ public final class Replica {
   }
 
   /**
-   * Recovery has restarted a log that its leader was ahead of. Any other that ends before the
-   * applied index has lost entries, perhaps votes with them, and this peer must not take part any
-   * more.
+   * Startup has already restarted the log of a leader that applied ahead of it. Any other log that
+   * ends before the applied index has lost entries, and perhaps votes, so the peer must not run.
    */
   private void requireLog(RaftApplyState applyState) {
     long applied = applyState.getAppliedIndex();
@@ -190,8 +192,6 @@ public final class Replica {
     return state;
   }
 
-  // How far entries are applied, as the node knows it.
-
   public long appliedIndex() {
     return appliedIndex;
   }
@@ -219,7 +219,7 @@ public final class Replica {
     applyingIndex = index;
   }
 
-  /** The leader has committed this far, which may be beyond this peer's log. */
+  /** Records the leader's commit index, which may be beyond this peer's log. */
   void onLeaderCommit(long index) {
     leaderCommit = Math.max(leaderCommit, index);
   }
@@ -229,9 +229,7 @@ public final class Replica {
     return Math.max(leaderCommit, node.commitIndex()) - handle.appliedIndex();
   }
 
-  // What holds up everything else.
-
-  /** Whether a received snapshot is being put in place. */
+  /** Whether the apply worker is installing a snapshot. */
   public boolean isInstalling() {
     return installing;
   }
@@ -260,12 +258,11 @@ public final class Replica {
     dataMissing = true;
   }
 
-  /** A frozen peer does nothing and hears nothing, so that it can be handed over as it is. */
   public boolean isFrozen() {
     return slot.isFrozen();
   }
 
-  /** Whether lost voters are given up, so that nobody may be served. */
+  /** Whether the peer is in unsafe recovery's force leader state, and so must serve no requests. */
   public boolean isRecovering() {
     return node.elections().hasLostVoters();
   }
@@ -285,20 +282,15 @@ public final class Replica {
     return Math.max(1, period.toMillis() / tick);
   }
 
-  // What the loop has to do.
-
-  /** Has the loop drive the peer before its turn ends. */
   public void markDirty() {
     slot.markDirty();
   }
 
-  /** Ends the sleep of an idle region. */
+  /** Wakes a hibernated peer. */
   public void wake() {
     node.wake();
     markDirty();
   }
-
-  // Changes of the region, which the apply worker has stored already.
 
   /**
    * Adopts the region metadata of an applied admin command. Returns whether readers must see it.
@@ -343,7 +335,7 @@ public final class Replica {
     tellObservers();
   }
 
-  /** Takes over the range that a merge made, in which {@code source} is no region any more. */
+  /** Extends the region over a merge source, whose safe ts may be lower. */
   private void absorb(RegionImage merged, Region source) {
     RegionHandle sourceHandle = store.directory().handle(source.getId());
     ReadView view = sourceHandle == null ? null : sourceHandle.view();
@@ -354,7 +346,7 @@ public final class Replica {
     tellObservers();
   }
 
-  /** A snapshot that ends with this entry has replaced the region's data. */
+  /** Restarts from a snapshot that ends with this entry. */
   void restart(RegionImage restored, long index, long term) {
     RegionImage previous = image.initialized() ? image : null;
     image = restored;

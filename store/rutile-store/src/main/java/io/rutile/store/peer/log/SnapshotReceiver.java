@@ -23,7 +23,6 @@ final class SnapshotReceiver {
   private final Replica replica;
   private @Nullable Snapshot installing;
 
-  /** The peer has to go as soon as it has restored its snapshot. */
   private boolean removalDeferred;
 
   private List<RegionLocalState> replacedRegions = List.of();
@@ -33,16 +32,15 @@ final class SnapshotReceiver {
     this.replica = replica;
   }
 
-  /** The next snapshot covers these regions, whose peers here are gone from memory. */
   void setReplacedRegions(List<RegionLocalState> regions) {
     replacedRegions = regions;
   }
 
-  /** The node has taken a snapshot: its data is put in place by the apply worker. */
+  /** Has the apply worker replace the region's data with the snapshot. */
   void install(Snapshot snapshot) {
     installing = snapshot;
     replica.onInstalling();
-    replica.handle().publish(null); // nobody may read what is being replaced
+    replica.handle().publish(null); // stops local reads of the data that is being replaced
     StoreContext store = replica.store();
     long regionId = replica.regionId();
     long peerId = replica.peerId();
@@ -64,21 +62,21 @@ final class SnapshotReceiver {
             }));
   }
 
-  /** Keeps log writes back while a snapshot is being put in place; false when none is. */
+  /** Holds an append back during an installation. Returns false if there is none. */
   boolean hold(LogAppend append) {
     return installing != null && held.add(append);
   }
 
   /**
-   * While a snapshot is on its way into the engine nobody here knows yet what is to be removed with
-   * the peer: it goes afterwards. Returns whether it has to wait.
+   * Defers the peer's removal during a restore, when the range to remove is not known yet. Returns
+   * whether it did.
    */
   boolean deferRemoval() {
     removalDeferred |= replica.isRestoring();
     return replica.isRestoring();
   }
 
-  /** The engine holds the snapshot: the log may begin after it. */
+  /** Restarts the log after the snapshot, which the engine now holds. */
   void onInstalled(PeerCommand.SnapshotInstalled installed) {
     Snapshot snapshot = installing;
     if (snapshot == null || installed.peerId() != replica.peerId()) {

@@ -22,14 +22,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Snapshots of one peer, both ways. Owned by: store loop.
+ * Builds and sends a leader's snapshots. Owned by: store loop.
  *
- * <p>Outgoing: when the Raft node first asks, the store that is to get it is asked for a place.
- * Once it has one, the snapshot is built on a background worker, kept for the node's next question,
- * and sent once. A store that does not answer may know no such question and gets its snapshot after
- * a few of them. Incoming: from the moment the node has taken a snapshot until its files are in the
- * engine, nothing of this peer goes to the log: were the log to begin anew before the engine knows
- * of the snapshot, a crash in between would leave a hole.
+ * <p>When the Raft node first asks for one, a precheck reserves a slot on the receiving store. The
+ * snapshot is then built on a worker, kept until the node asks again, and sent once. A store that
+ * ignores several prechecks may not support them, and gets its snapshot anyway.
  */
 final class SnapshotSender {
   private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -58,7 +55,7 @@ final class SnapshotSender {
     this.replica = replica;
   }
 
-  /** What {@code RaftStorage.snapshot} answers. */
+  /** Implements {@code RaftStorage.snapshot}: throws until a recent enough one is built. */
   Snapshot provide(long requestIndex, long truncatedIndex, long to) {
     Snapshot ready = built;
     if (ready != null) {
@@ -143,7 +140,7 @@ final class SnapshotSender {
     }
   }
 
-  /** The store of a peer has a place for a snapshot, or has none at the moment. */
+  /** Handles the receiver's answer to a precheck. */
   void onPrecheck(long from, boolean passed) {
     if (from != askedPeer) {
       return;
@@ -172,12 +169,12 @@ final class SnapshotSender {
     builtIndex = snapshot == null ? Long.MAX_VALUE : snapshot.getMetadata().getIndex();
     builtNanos = replica.host().iterationNanos();
     if (snapshot != null && replica.node().isLeader()) {
-      replica.node().ping(); // at the answer the node asks for the snapshot again
+      replica.node().ping(); // the response makes the node ask for the snapshot again
       replica.markDirty();
     }
   }
 
-  /** Lets go of a snapshot that nobody came for, since its receiver or the leadership is gone. */
+  /** Drops a built snapshot that was never sent, because its receiver or the leadership is gone. */
   void dropExpired() {
     long age = replica.host().iterationNanos() - builtNanos;
     boolean stale = age >= replica.store().config().snapshots().gcTimeout().toNanos();
@@ -236,7 +233,6 @@ final class SnapshotSender {
         });
   }
 
-  /** A snapshot was sent, or was not. */
   void onSent(PeerCommand.SnapshotSent sent) {
     if (replica.node().isLeader()) {
       replica.node().reportSnapshot(sent.toPeerId(), sent.ok());

@@ -28,20 +28,19 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compares the replicas of a region. Owned by: store loop.
+ * The consistency check, which compares the replicas of a region. Owned by: store loop.
  *
- * <p>The leader proposes ComputeHash; every replica hashes its data as it is after that entry, on a
- * worker. Among Rutile stores the replicas then exchange their hashes ({@link HashVotes}). Where
- * TiKV may hold a replica, or an earlier release leads, only the leader's hash travels, in
- * VerifyHash. A replica whose own differs then stops its store, since it cannot tell which of the
- * two is wrong. The hash may be told before a slow replica has computed its own, so what comes
- * first waits for the other.
+ * <p>The leader proposes ComputeHash, and each replica hashes its data as of that entry on a
+ * worker. Rutile stores then exchange their hashes ({@link HashVotes}). If TiKV may hold a replica,
+ * or an earlier release leads, only the leader's hash is sent, in VerifyHash. A replica whose hash
+ * differs from it stops its store, since it cannot tell which of the two is wrong. VerifyHash may
+ * be applied before the local hash is ready, so whichever comes first waits for the other.
  *
- * <p>Old versions are collected by each replica for itself, so what may be gone is not hashed: the
- * leader names a safe point up to which it has collected, and a replica that has collected beyond
- * it sits this check out. Where TiKV may hold a replica, all hash as it does ({@link HashMethod}).
+ * <p>Each replica runs GC on its own, so versions that may have been collected are not hashed. The
+ * leader names its GC safe point, and a replica that has collected beyond it skips the check. If
+ * TiKV may hold a replica, all use TiKV's hash ({@link HashMethod}).
  *
- * <p>UnsafeDestroyRange bypasses Raft and makes sound replicas differ for a while, so the scrub
+ * <p>UnsafeDestroyRange bypasses Raft and makes healthy replicas differ for a while, so the scrub
  * never uses VerifyHash.
  */
 final class ConsistencyCheck {
@@ -50,7 +49,6 @@ final class ConsistencyCheck {
   /** A hash of the data after the entry at {@code index}. */
   private record LocalHash(long index, RegionHash hash) {}
 
-  /** The leader's hash after that entry. */
   private record LeaderHash(long index, byte[] hash) {}
 
   private final Replica replica;
@@ -144,7 +142,6 @@ final class ConsistencyCheck {
     }
   }
 
-  /** The leader's hash arrived by the log. */
   void onLeaderHash(AdminOutcome.HashTold outcome) {
     leaderHash = new LeaderHash(outcome.hashedIndex(), outcome.hash());
     compare();

@@ -24,32 +24,33 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings a region back whose majority is lost for ever, at the placement driver's word, which has
- * it from a person. Owned by: store loop.
+ * The force leader state of online unsafe recovery, which restores a region that has lost its
+ * majority for good. Owned by: store loop.
  *
- * <p>The survivor that the driver chose gives the lost voters up and is elected by a majority of
- * those who are left, by the ordinary rules: one of them with a longer log wins over it. While it
- * leads so, it serves nobody (requests get {@code RecoveryInProgress}) and holds no lease. Then the
- * driver has it make learners of the lost voters; once none of them votes any more, the peer gives
- * up its forced leadership and stands for an ordinary election among the voters that remain. A
- * survivor that is a learner promotes itself in the same change.
+ * <p>The survivor that PD chose excludes the failed voters from the quorum, and campaigns among the
+ * rest under the usual rules, so it cannot beat a survivor with a longer log. As force leader it
+ * holds no lease, and requests fail with {@code RecoveryInProgress}. PD then has it demote the
+ * failed voters to learners; a survivor that is a learner promotes itself in the same change. After
+ * that it leaves this state and starts an ordinary election.
  *
- * <p>Writes that only the lost voters had are gone, acknowledged or not.
+ * <p>Writes that only the failed voters had are lost, even if they were acknowledged.
  */
 final class ForcedLeadership {
   private static final Logger LOG = LoggerFactory.getLogger(ForcedLeadership.class);
 
-  /** Election timeouts until what does not come to its end is given up. */
+  /** How long a step may take before it is abandoned. */
   private static final int STEP_ELECTION_TIMEOUTS = 6;
 
-  /** Election timeouts without an order after which the driver has forgotten the recovery. */
+  /** After this long without a step, PD has forgotten the recovery. */
   private static final int IDLE_ELECTION_TIMEOUTS = 60;
 
   private final Replica replica;
   private final ConfChanges confChanges;
   private final long maxTicks;
 
-  /** Null without an order. An empty one only leaves the joint state. */
+  /**
+   * The voters to demote, or null if PD has not asked. An empty set only leaves the joint state.
+   */
   private @Nullable Set<Long> demoting;
 
   private @Nullable Runnable waiting;
@@ -228,7 +229,7 @@ final class ForcedLeadership {
     }
   }
 
-  /** Counts all voters again and stands for an ordinary election. */
+  /** Restores the full quorum and starts an ordinary election. */
   void resign() {
     if (replica.isRecovering()) {
       demoting = null;

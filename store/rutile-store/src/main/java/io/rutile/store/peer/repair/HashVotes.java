@@ -16,9 +16,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Finds out whether this replica differs from the majority. Every replica sends its hash to all the
- * others and judges only itself, so a wrong leader condemns no follower. Owned by: store loop.
+ * others and judges only itself, so a wrong leader cannot get a follower replaced. Owned by: store
+ * loop.
  *
- * <p>UnsafeDestroyRange bypasses Raft, so sound replicas can differ until TiDB's next GC round
+ * <p>UnsafeDestroyRange bypasses Raft, so healthy replicas can differ until TiDB's next GC round
  * repeats it. A difference therefore triggers another check after {@code scrub-recheck-delay}, and
  * only a replica that is outvoted in both is replaced.
  */

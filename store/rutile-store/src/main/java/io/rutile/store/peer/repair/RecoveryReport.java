@@ -17,13 +17,13 @@ import io.rutile.store.pd.RegionReporter;
 import io.rutile.store.peer.log.Replica;
 import java.util.List;
 
-/** What people and recoveries have to know of one replica. Stateless. */
+/** Builds a peer's report for PD's unsafe recovery. Stateless. */
 final class RecoveryReport {
   private RecoveryReport() {}
 
   /**
-   * For unsafe recovery. PD ranks the survivors by term, then by index, so the term is that of the
-   * last entry: the current one would favor a lagging peer that has only heard of a new leader.
+   * PD ranks the survivors by term, then by index, so the term is that of the last entry: the
+   * current one would favor a lagging peer that has only heard of a new leader.
    *
    * @param forced whether the peer leads without a majority
    * @param changing whether it has proposed a change of the epoch that is not applied yet
@@ -68,7 +68,7 @@ final class RecoveryReport {
         && !replica.isDataMissing();
   }
 
-  /** Whether the log holds a merge that is not applied: then its source must not be given up. */
+  /** Whether the log holds an unapplied CommitMerge, whose source must then be kept. */
   private static boolean hasCommitMerge(Replica replica, RaftStatus status) {
     long from = Math.max(replica.appliedIndex() + 1, replica.storage().firstIndex());
     if (from > status.persisted()) {

@@ -18,22 +18,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Watches for a peer that nobody leads any more, because it was removed, or its region merged away,
- * while it could not hear of it. Owned by: store loop.
+ * Detects a stale peer: one that was removed, or whose region was merged away, while it was out of
+ * contact. Owned by: store loop.
  *
- * <p>When no leader was known for the length of a check, or sooner on a learner, the other members
- * are asked; after {@code max-leader-missing-duration}, or as soon as the peer blocks another
- * region's election, PD is. A peer that is no member any more goes. A leader that keeps silent
- * counts as none: a learner, which never stands for election, would believe in it for ever.
+ * <p>A peer that has had no leader for a check interval asks the other members; a learner asks
+ * sooner. It also asks PD after {@code max-leader-missing-duration}, or as soon as it blocks
+ * another region's election. It destroys itself if it is no longer a member. A silent leader counts
+ * as missing, because a learner never campaigns and would trust it forever.
  *
- * <p>When the placement driver does not know the region at all, and all its keys belong to others
- * with later versions, the region was merged: one that lives keeps some of its keys, and nobody
- * else has had those since.
+ * <p>If PD does not know the region, and all its keys belong to regions with later versions, it was
+ * merged. A live region would still own some of those keys.
  */
 final class StalePeerCheck {
   private static final Logger LOG = LoggerFactory.getLogger(StalePeerCheck.class);
 
-  /** Election timeouts after which a leader that keeps silent is none. */
+  /** After this long, a silent leader counts as missing. */
   private static final int SILENT_ELECTION_TIMEOUTS = 3;
 
   private final Replica replica;
@@ -42,7 +41,7 @@ final class StalePeerCheck {
   private long missingTicks;
   private long silentTicks;
 
-  /** Who has spoken as a leader since the last tick, 0 for nobody. */
+  /** The sender of the last append or heartbeat since the previous tick, or 0. */
   private long heardLeader;
 
   StalePeerCheck(Replica replica, MergeSource merge) {
@@ -117,7 +116,7 @@ final class StalePeerCheck {
     }
   }
 
-  /** By a newer configuration this peer may be no member: then it goes. */
+  /** Destroys this peer if a newer configuration does not include it. */
   void onAnswer(RaftMessage answer) {
     boolean newer =
         answer.getRegionEpoch().getConfVer() > replica.image().confVer()
@@ -130,7 +129,7 @@ final class StalePeerCheck {
     }
   }
 
-  /** The region as the placement driver knows it, or, if it knows it no more, who has its keys. */
+  /** Handles PD's answer: the region itself or, if it is gone, the regions that own its keys. */
   void onLookedUp(List<Region> found) {
     if (found.isEmpty() || replica.isFrozen()) {
       return;
@@ -154,7 +153,7 @@ final class StalePeerCheck {
     }
   }
 
-  /** Others have this region's keys, and it is not known any more. */
+  /** Handles a region that PD no longer knows, and whose keys belong to others. */
   private void onSuccessors(List<Region> successors) {
     RegionImage image = replica.image();
     StoreContext store = replica.store();
@@ -162,13 +161,13 @@ final class StalePeerCheck {
     boolean here = false;
     for (Region successor : successors) {
       if (successor.getRegionEpoch().getVersion() <= image.version()) {
-        return; // the placement driver knows a part of a split before it knows the other
+        return; // PD may learn of one half of a split before the other
       }
       here |=
           successor.getPeersList().stream().anyMatch(each -> each.getStoreId() == store.storeId())
               || store.directory().handle(successor.getId()) != null;
       if (merge.isBehind(successor)) {
-        into = successor; // it may have yet to take this region in
+        into = successor; // it may still have to absorb this region
       }
     }
     LOG.atInfo()
@@ -178,7 +177,7 @@ final class StalePeerCheck {
     if (here) {
       merge.onMergedElsewhere(into);
     } else {
-      replica.slot().destroy(); // nobody here will come for its data
+      replica.slot().destroy(); // no peer on this store will take over its data
     }
   }
 }

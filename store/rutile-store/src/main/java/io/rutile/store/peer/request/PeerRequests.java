@@ -36,8 +36,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What clients ask of a peer: the checks, and reads that need the group's word. Owned by: store
- * loop.
+ * The request part of a peer: checks reads and writes, queues them, and completes or fails them.
+ * Owned by: store loop.
  */
 public final class PeerRequests {
   /** A caller that waits until the leader of {@code term} has applied {@code index}. */
@@ -182,8 +182,9 @@ public final class PeerRequests {
   }
 
   /**
-   * A stale read above the safe timestamp is an ordinary one where the leader is: clients count on
-   * it, and do not ask again in another way. Others refuse it; either way the timestamp is to move.
+   * Whether the leader serves a stale read above the safe ts as an ordinary read. Clients rely on
+   * that, and do not retry in another way. Followers reject it. Either way, the safe ts is asked to
+   * advance.
    */
   private boolean isServedEarly(ReadGuard.Stale stale) {
     replica.store().hooks().onEarlyRead();
@@ -196,7 +197,7 @@ public final class PeerRequests {
             .admitsEarlyRead(image.id(), stale.readTs(), new KeyRange(image.start(), image.end()));
   }
 
-  /** Frees the clients that wait for the stalled disk of a peer that does not lead. */
+  /** Answers the clients that are waiting for a follower's stalled disk. */
   public void releaseStalled() {
     RaftNode node = replica.node();
     if (node.leaderId() != 0) {
@@ -210,7 +211,9 @@ public final class PeerRequests {
     return RequestChecks.notLeader(replica.image(), replica.node().leaderId());
   }
 
-  /** The index that the read asked the group for is applied: hands out the snapshot. */
+  /**
+   * Completes a read with an engine snapshot. Its lease, safe ts or read index has been checked.
+   */
   private void serve(ReadRequest request) {
     RegionErrorException error =
         RequestChecks.region(
@@ -232,11 +235,10 @@ public final class PeerRequests {
   }
 
   /**
-   * A follower asks for a read index: from now on nobody may commit at or below the timestamps of
-   * its reads; and where a lock in this leader's memory is in the way of one, the question goes on
-   * with the lock. A leader that was forced answers nobody.
+   * Prepares a follower's ReadIndex request on the leader: raises max_ts to its reads' timestamps,
+   * and attaches any memory lock that blocks one. A force leader answers no such request.
    *
-   * @return the message to go on with, null when the question goes no further
+   * @return the message to step, or null to drop it
    */
   public @Nullable Message onReadIndex(Message message) {
     if (replica.isRecovering()) {
@@ -254,7 +256,7 @@ public final class PeerRequests {
   }
 
   private Optional<LockInfo> memoryLock(ReadIndexRequest read) {
-    // A read of the newest version is no reason for any commit to come later.
+    // A read at the maximum timestamp must not push commit timestamps.
     if (!TimeStamp.isMax(read.getStartTs())) {
       replica.store().hooks().raiseMaxTs(read.getStartTs());
     }

@@ -19,23 +19,23 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of one peer that must hear from the group first. Owned by: store loop.
+ * The reads of one peer that need a ReadIndex. Owned by: store loop.
  *
- * <p>All that come in one turn share one question to the group; when the answer, an index, is
- * there, they wait until it is applied. A question that gets lost is asked again.
+ * <p>All reads of one loop iteration share a request. Once it is confirmed, they wait until its
+ * index is applied. An unanswered request is retried.
  */
 final class ReadQueue {
-  /** One question, with those who wait for its answer. */
+  /** One ReadIndex request, and the reads that share it. */
   private static final class Round {
     final List<ReadRequest> requests;
 
-    /** Those that the leader's transactions judge, in the order of the question. */
+    /** The reads that the leader checks against its memory locks, in request order. */
     final List<ReadRequest> lockChecked;
 
     final ByteString context;
     final long askedNanos;
 
-    /** Those of {@link #lockChecked} that a leader on TiKV has answered, one by one. */
+    /** Which of {@link #lockChecked} a TiKV leader has answered. It answers them one at a time. */
     final BitSet answered = new BitSet();
 
     long index;
@@ -63,12 +63,12 @@ final class ReadQueue {
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
   private long nextId;
 
-  /** False only when there is nothing in any of the three; spares looking there for most peers. */
+  /** False only if all three queues are empty, which saves most peers from touching them. */
   private boolean busy;
 
   /**
-   * @param firstId differs between runs of the process, so that late answers are not mistaken
-   * @param blocked what a reader is told that a lock blocks
+   * @param firstId must differ between runs of the process, so that a late response matches nothing
+   * @param blocked makes the error for a read that a lock blocks
    */
   ReadQueue(
       long peerId, int retryTicks, long firstId, Function<LockInfo, RuntimeException> blocked) {
@@ -88,7 +88,7 @@ final class ReadQueue {
     waiting.add(request);
   }
 
-  /** Asks the group for everything that waits. */
+  /** Sends one ReadIndex request for all waiting reads. */
   void ask(RaftNode node, long nowNanos) {
     if (!busy || waiting.isEmpty()) {
       return;
@@ -108,7 +108,7 @@ final class ReadQueue {
     node.readIndex(context);
   }
 
-  /** A tick has passed: questions without an answer for too long are asked again. */
+  /** Retries the requests that have gone unanswered for too long. */
   void tick(RaftNode node) {
     if (isEmpty()) {
       return;
@@ -121,16 +121,15 @@ final class ReadQueue {
     }
   }
 
-  /** There is a new leader: questions to the old one will not be answered. */
   void retryAll(RaftNode node) {
     asked.values().forEach(round -> node.readIndex(round.context));
   }
 
   /**
-   * An answer.
+   * Handles a ReadIndex response.
    *
-   * @return when the question was first asked, for the lease; Long.MIN_VALUE for an answer that
-   *     nobody waits for
+   * @return when the request was first sent, to extend the lease; {@code Long.MIN_VALUE} if the
+   *     response must not extend it
    */
   long onAnswer(ByteString context, long index) {
     ReadIndexContext answer = ReadIndexContext.parse(context);
@@ -157,9 +156,9 @@ final class ReadQueue {
   }
 
   /**
-   * Answers the reads that a lock in the leader's memory blocks; the others go on.
+   * Fails the reads that a memory lock on the leader blocks.
    *
-   * @param first the read that the first of the locks is about
+   * @param first the position of the read that the first lock belongs to
    */
   private void refuseLocked(Round round, int first, List<@Nullable LockInfo> locks) {
     for (int i = 0; i < Math.min(locks.size(), round.lockChecked.size() - first); i++) {
@@ -171,14 +170,13 @@ final class ReadQueue {
     }
   }
 
-  /** Hands over the reads whose index is applied. */
+  /** Serves the reads whose index is applied. */
   void release(long appliedIndex, Consumer<ReadRequest> serve) {
     while (busy && !confirmed.isEmpty() && confirmed.peekFirst().index() <= appliedIndex) {
       confirmed.removeFirst().requests().forEach(serve);
     }
   }
 
-  /** Fails every read that has passed its deadline. */
   void expire(long nowNanos) {
     if (isEmpty()) {
       return;
@@ -202,7 +200,7 @@ final class ReadQueue {
     return true;
   }
 
-  /** No answer will come any more. Confirmed reads are served all the same. */
+  /** Fails the reads that have no read index yet. Confirmed ones are still served. */
   void failUnconfirmed(RegionErrorException error) {
     waiting.forEach(request -> request.fail(error));
     waiting.clear();

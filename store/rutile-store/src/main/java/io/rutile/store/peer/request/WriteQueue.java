@@ -24,13 +24,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Writes of one peer: those that wait to share an entry, and those proposed and not yet committed.
- * Owned by: store loop.
+ * Batches a peer's writes into entries, and tracks them until they are applied. Owned by: store
+ * loop.
  *
- * <p>Writes that come in one turn are joined into one entry as long as their header flags agree and
- * the entry stays below 40 % of the largest entry; a write above 20 % goes alone. On a crowded loop
- * they gather for longer, while earlier ones of the region are on their way: an entry costs every
- * replica much the same work, however many writes it has.
+ * <p>Writes of one loop iteration share an entry if their header flags agree and it stays below 40%
+ * of the maximum entry size. A write above 20% goes alone. On a crowded loop, writes also wait for
+ * the region's earlier ones, since an entry costs each replica about the same however many writes
+ * it holds.
  */
 final class WriteQueue {
   private static final double BATCH_SHARE = 0.4;
@@ -64,9 +64,9 @@ final class WriteQueue {
   }
 
   /**
-   * Proposes what waits, if it is time; what waits at a follower fails. Earlier writes are on their
-   * way until they are applied, not just committed: who was told of them often writes again at
-   * once, and those writes then join what has waited.
+   * Proposes the queued writes if they are due, or fails them on a follower. On a crowded loop they
+   * wait until earlier writes are applied, not just committed: those clients often write again at
+   * once, and can then join the batch.
    */
   void release() {
     if (waiting.isEmpty()) {
@@ -79,7 +79,7 @@ final class WriteQueue {
     }
   }
 
-  /** Proposes all that waits, as the leader. */
+  /** Proposes all queued writes. The peer must be the leader. */
   void propose() {
     int from = 0;
     int entries = 0;
@@ -198,7 +198,7 @@ final class WriteQueue {
     }
   }
 
-  /** The writes of entries up to {@code index}, which are committed now, by rising index. */
+  /** Removes and returns the writes up to the commit index, in index order. */
   List<PendingWrite> takeUpTo(long index) {
     if (inFlight.isEmpty()) {
       return List.of();
@@ -218,8 +218,8 @@ final class WriteQueue {
   }
 
   /**
-   * Writes of an earlier leadership may have higher indexes than those of the present one, which
-   * replaced them in the log; each is settled when its own index is.
+   * Writes of an earlier term may have higher indexes than those that replaced them in the log.
+   * Each is decided when its own index commits.
    */
   private List<PendingWrite> takeOfSeveralTerms(long index) {
     List<PendingWrite> taken = new ArrayList<>();
@@ -236,9 +236,8 @@ final class WriteQueue {
   }
 
   /**
-   * An entry of {@code term} is committed, and all writes up to it are taken: those of earlier
-   * terms that are left had their places behind it, where only entries of this term or later ones
-   * can be. So they will never take effect.
+   * Fails the remaining writes of terms before {@code term}. They were proposed at indexes after a
+   * committed entry of that term, so they can never commit.
    */
   void failSuperseded(long term) {
     while (!inFlight.isEmpty() && inFlight.getFirst().term() < term) {
@@ -267,13 +266,12 @@ final class WriteQueue {
     }
   }
 
-  /** What was not proposed yet will not be. */
   void failWaiting(RegionErrorException error) {
     waiting.forEach(request -> request.fail(error));
     waiting.clear();
   }
 
-  /** What was proposed may still be committed by others, but nobody here will learn of it. */
+  /** Fails the proposed writes as undetermined, since another leader may still commit them. */
   void abandonInFlight() {
     RegionErrorException error =
         RegionErrors.undeterminedResult(

@@ -12,7 +12,7 @@ import java.util.TreeMap;
 import java.util.concurrent.atomic.AtomicLong;
 import org.junit.jupiter.api.Test;
 
-/** The cache of a log's tail against a sorted map, and what it counts. */
+/** Checks the entry cache and its byte count against a sorted map. */
 class EntryCacheTest {
   private static final long SEED = FirstSeed.get();
 
@@ -63,7 +63,7 @@ class EntryCacheTest {
         cache.evictBelow(below);
         model.headMap(below).clear();
       } else {
-        // Now and then far away: then nothing of before may stay.
+        // Sometimes leave a gap, which must clear the cache.
         long at = random.nextInt(50) == 0 ? last + 10 : first + random.nextLong(last - first + 2);
         List<Entry> added = entries(at, 1 + random.nextInt(40), step);
         if (!model.isEmpty() && at > last + 1) {
