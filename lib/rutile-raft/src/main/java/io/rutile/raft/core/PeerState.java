@@ -23,16 +23,18 @@ import org.jspecify.annotations.Nullable;
  */
 final class PeerState {
   final long id;
-
-  /** Replaced when the append limits change. */
-  RaftConfig config;
-
+  final RaftConfig config;
   final RaftLogView log;
   final Outbox outbox = new Outbox();
 
   Configuration configuration;
   Role role = new Role.Follower(0);
   boolean quiesced;
+
+  // The append limits, which start as configured and may change.
+  long maxSizePerMessage;
+  int maxInflightMessages;
+  long maxInflightBytes;
 
   /** The driver does not want this peer to become leader. */
   boolean campaignsHeld;
@@ -70,6 +72,9 @@ final class PeerState {
   PeerState(RaftConfig config, RaftStorage storage) {
     this.id = config.id();
     this.config = config;
+    this.maxSizePerMessage = config.maxSizePerMessage();
+    this.maxInflightMessages = config.maxInflightMessages();
+    this.maxInflightBytes = config.maxInflightBytes();
     InitialState initial = storage.initialState();
     this.term = initial.hardState().getTerm();
     this.vote = initial.hardState().getVote();

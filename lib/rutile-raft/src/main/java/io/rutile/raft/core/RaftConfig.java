@@ -65,27 +65,6 @@ public record RaftConfig(
     require(maxCommittedSizePerReady > 0, "maxCommittedSizePerReady must be positive");
   }
 
-  RaftConfig withAppends(long sizePerMessage, int inflightMessages, long inflightBytes) {
-    return new RaftConfig(
-        id,
-        electionTicks,
-        minElectionTicks,
-        maxElectionTicks,
-        heartbeatTicks,
-        applied,
-        sizePerMessage,
-        inflightMessages,
-        inflightBytes,
-        maxUncommittedSize,
-        maxCommittedSizePerReady,
-        preVote,
-        checkQuorum,
-        skipBroadcastCommit,
-        mayOweLease,
-        priority,
-        random);
-  }
-
   private static void require(boolean condition, String message) {
     if (!condition) {
       throw RaftException.config(message);

@@ -35,7 +35,9 @@ public final class Replication {
 
   /** Sets the maximum size of an append, and the in-flight limits for each follower. */
   public void setAppendLimits(long sizePerMessage, int inflightMessages, long inflightBytes) {
-    peer.config = peer.config.withAppends(sizePerMessage, inflightMessages, inflightBytes);
+    peer.maxSizePerMessage = sizePerMessage;
+    peer.maxInflightMessages = inflightMessages;
+    peer.maxInflightBytes = inflightBytes;
     if (peer.role instanceof Leader leader) {
       for (int i = 0; i < leader.progress.size(); i++) {
         leader.progress.at(i).inflights().setLimits(inflightMessages, inflightBytes);
@@ -152,12 +154,7 @@ public final class Replication {
 
   Progress newProgress(long id, long memberSince, long next) {
     return new Progress(
-        id,
-        peer.now,
-        memberSince,
-        next,
-        peer.config.maxInflightMessages(),
-        peer.config.maxInflightBytes());
+        id, peer.now, memberSince, next, peer.maxInflightMessages, peer.maxInflightBytes);
   }
 
   private @Nullable Progress self(Leader leader) {
@@ -342,7 +339,7 @@ public final class Replication {
     if (!evenEmpty && to.next() > peer.log.lastIndex()) {
       return false;
     }
-    if (!full && !peer.log.prefetch(to.next(), peer.config.maxSizePerMessage())) {
+    if (!full && !peer.log.prefetch(to.next(), peer.maxSizePerMessage)) {
       return false;
     }
     long prevTerm = peer.log.termAt(to.next() - 1);
@@ -351,7 +348,7 @@ public final class Replication {
     }
     List<Entry> entries;
     try {
-      entries = full ? List.of() : peer.log.entries(to.next(), peer.config.maxSizePerMessage());
+      entries = full ? List.of() : peer.log.entries(to.next(), peer.maxSizePerMessage);
     } catch (CompactedException compacted) {
       return sendSnapshot(to);
     }

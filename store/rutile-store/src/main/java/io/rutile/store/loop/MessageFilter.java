@@ -14,6 +14,7 @@ import io.rutile.store.peer.Peer;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.StoreContext;
+import io.rutile.store.peer.log.PeerMessenger;
 import io.rutile.store.region.Epochs;
 import io.rutile.store.region.LocalKeys;
 import io.rutile.store.region.LocalRecords;
@@ -130,7 +131,9 @@ final class MessageFilter {
         return Verdict.DROP;
       }
     }
-    if (message.hasExtraMsg() || !mayCreate(message.getMessage()) || wasStopped(message)) {
+    if (message.hasExtraMsg()
+        || !PeerMessenger.mayCreatePeer(message.getMessage())
+        || wasStopped(message)) {
       return Verdict.DROP;
     }
     List<RegionImage> blocking = blocking(message);
@@ -149,8 +152,8 @@ final class MessageFilter {
         Longs.toByteArray(message.getToPeer().getId()));
   }
 
-  private static boolean isMember(Region tombstone, long peerId) {
-    return tombstone.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
+  private static boolean isMember(Region region, long peerId) {
+    return region.getPeersList().stream().anyMatch(peer -> peer.getId() == peerId);
   }
 
   private @Nullable RegionLocalState stored(long regionId) {
@@ -183,11 +186,6 @@ final class MessageFilter {
     if (tombstone.hasMergeState()) {
       answer.setMergeTarget(tombstone.getMergeState().getTarget());
     }
-  }
-
-  private static boolean mayCreate(Message message) {
-    return isVote(message)
-        || (message.getMsgType() == MessageType.MsgHeartbeat && message.getCommit() == 0);
   }
 
   /** Whether the message comes from a peer that has no leader, and may be stale. */
@@ -235,11 +233,7 @@ final class MessageFilter {
   /** Reserves the snapshot's range, unless other local regions overlap it. */
   private Verdict classifySnapshot(Peer peer, Message message) {
     Region region = SnapshotFiles.dataOf(message.getSnapshot()).getRegion();
-    boolean member = false;
-    for (var candidate : region.getPeersList()) {
-      member |= candidate.getId() == peer.peerId();
-    }
-    if (!member || peer.isFrozen() || peer.isRestoring()) {
+    if (!isMember(region, peer.peerId()) || peer.isFrozen() || peer.isRestoring()) {
       return Verdict.DROP;
     }
     List<RegionImage> others = overlapping(peer.regionId(), region);

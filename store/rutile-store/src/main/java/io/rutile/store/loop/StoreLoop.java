@@ -480,17 +480,6 @@ public final class StoreLoop implements Agent, PeerHost {
   }
 
   @Override
-  public void buildSnapshot(long regionId) {
-    long requestedNanos = store.clock().monotonicNanos();
-    store
-        .workers()
-        .build(() ->
-            mailbox.offer(
-                new PeerCommand.SnapshotBuilt(
-                    regionId, SnapshotBuilds.run(store, regionId, requestedNanos))));
-  }
-
-  @Override
   public void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done) {
     links.transport().sendSnapshot(head, source, done);
   }

@@ -13,7 +13,6 @@ import io.rutile.region.RegionErrors;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.Periods;
-import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.leadership.Leadership;
 import io.rutile.store.peer.leadership.LockReplication;
 import io.rutile.store.peer.log.PeerLog;
@@ -119,15 +118,9 @@ public final class AdminCommands {
     RegionImage image = replica.image();
     RaftNode node = replica.node();
     CompletableFuture<Void> done = request.done();
-    RegionErrorException error =
-        RequestChecks.region(
-            replica.store(),
-            request.context().proto(),
-            request.context().term(),
-            image,
-            node.term());
+    RegionErrorException error = replica.check(request.context());
     if (error == null && !node.isLeader()) {
-      error = RequestChecks.notLeader(image, node.leaderId());
+      error = replica.notLeader();
     }
     if (error == null && replica.state() == PeerState.Merging) {
       error = RegionErrors.proposalInMergingMode(image.id());

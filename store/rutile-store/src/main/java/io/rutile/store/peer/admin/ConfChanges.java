@@ -227,15 +227,8 @@ public final class ConfChanges {
     } catch (RegionErrorException e) {
       return e.getMessage();
     }
-    Peer self = null;
-    for (Peer member : after.getPeersList()) {
-      if (member.getId() == replica.peerId()) {
-        self = member;
-      }
-    }
-    if (changes.size() <= 1
-        && (self == null || self.getRole() == PeerRole.Learner)
-        && !changes.isEmpty()) {
+    Peer self = new RegionImage(after, replica.image().self()).peer(replica.peerId());
+    if (changes.size() == 1 && (self == null || self.getRole() == PeerRole.Learner)) {
       return "the leader would remove itself";
     }
     return null;

@@ -1,8 +1,5 @@
 package io.rutile.store.peer.admin;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.rutile.base.error.CorruptionException;
-import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.metapb.Peer;
@@ -18,6 +15,7 @@ import io.rutile.raft.core.RaftStatus;
 import io.rutile.raft.tracker.ProgressState;
 import io.rutile.store.apply.MergePlan;
 import io.rutile.store.apply.PeerChanges;
+import io.rutile.store.peer.log.PeerStorage;
 import io.rutile.store.peer.log.Replica;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
@@ -145,18 +143,10 @@ final class MergeChecks {
   }
 
   private static boolean isObstacle(Entry entry, long matched) {
-    if (entry.getData().isEmpty()) {
-      return false;
-    }
-    try {
-      RaftCmdRequest command = RaftCmdRequest.parseFrom(entry.getData());
-      AdminRequest admin = command.getAdminRequest();
-      return command.hasAdminRequest()
-          && (admin.getCmdType() != AdminCmdType.CompactLog
-              || admin.getCompactLog().getCompactIndex() > matched);
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
-    }
+    RaftCmdRequest command = PeerStorage.commandOf(entry);
+    AdminRequest admin = command.getAdminRequest();
+    return command.hasAdminRequest()
+        && (admin.getCmdType() != AdminCmdType.CompactLog
+            || admin.getCompactLog().getCompactIndex() > matched);
   }
 }

@@ -14,12 +14,10 @@ import io.rutile.proto.raftserverpb.ExtraMessageType;
 import io.rutile.proto.raftserverpb.MergeState;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
-import io.rutile.raft.core.RaftNode;
 import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.apply.ApplyCommand;
 import io.rutile.store.peer.api.PeerCommand;
-import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.api.StoreCommand;
 import io.rutile.store.peer.leadership.RegionHeartbeat;
 import io.rutile.store.peer.log.Replica;
@@ -93,14 +91,13 @@ public final class MergeSource {
 
   /** Answers whether an epoch change is in flight. A prepared merge counts until it ends. */
   void onQueryEpochChange(PeerCommand.QueryEpochChange request) {
-    RaftNode node = replica.node();
-    if (node.isLeader()) {
+    if (replica.node().isLeader()) {
       request
           .done()
           .complete(
               replica.adminProposals().isEpochChanging() || replica.state() == PeerState.Merging);
     } else {
-      request.refuse(RequestChecks.notLeader(replica.image(), node.leaderId()));
+      request.refuse(replica.notLeader());
     }
   }
 

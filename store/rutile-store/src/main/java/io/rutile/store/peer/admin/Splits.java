@@ -167,7 +167,7 @@ public final class Splits {
     List<byte[]> keys = truncateToRows(request.keys());
     RegionErrorException error = null;
     if (!replica.node().isLeader()) {
-      error = RequestChecks.notLeader(image, replica.node().leaderId());
+      error = replica.notLeader();
     } else if (request.epoch().getVersion() != image.version()) {
       error = RequestChecks.epochNotMatch(replica.store(), request.epoch().getVersion(), image);
     } else {

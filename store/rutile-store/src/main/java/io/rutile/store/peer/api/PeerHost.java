@@ -38,9 +38,6 @@ public interface PeerHost {
   /** Whether many peers have work in this iteration. */
   boolean isCrowded();
 
-  /** Builds a snapshot on a worker, which answers with {@link PeerCommand.SnapshotBuilt}. */
-  void buildSnapshot(long regionId);
-
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
 
   /** Deletes the log of a region whose peer is gone. Any thread. */

@@ -144,7 +144,7 @@ public final class PeerMessenger {
   }
 
   /** Messages that make a store create the peer they are for. */
-  static boolean mayCreatePeer(Message message) {
+  public static boolean mayCreatePeer(Message message) {
     return message.getMsgType() == MessageType.MsgRequestVote
         || message.getMsgType() == MessageType.MsgRequestPreVote
         || (message.getMsgType() == MessageType.MsgHeartbeat && message.getCommit() == 0);

@@ -2,6 +2,7 @@ package io.rutile.store.peer.log;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.base.error.CorruptionException;
+import io.rutile.base.error.ErrorCodes;
 import io.rutile.engine.api.RaftLog;
 import io.rutile.proto.eraftpb.ConfState;
 import io.rutile.proto.eraftpb.Entry;
@@ -10,6 +11,7 @@ import io.rutile.proto.eraftpb.HardState;
 import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
+import io.rutile.proto.raftcmdpb.RaftCmdRequest;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.raft.core.Ready;
 import io.rutile.raft.log.CompactedException;
@@ -77,7 +79,7 @@ public final class PeerStorage implements RaftStorage {
     this.lastTermFrom = lastIndex;
   }
 
-  public static ConfState confStateOf(Region region) {
+  static ConfState confStateOf(Region region) {
     ConfState.Builder state = ConfState.newBuilder();
     boolean joint = false;
     for (Peer peer : region.getPeersList()) {
@@ -95,6 +97,16 @@ public final class PeerStorage implements RaftStorage {
       }
     }
     return joint ? state.build() : state.clearVotersOutgoing().build();
+  }
+
+  /** Decodes a normal entry. An empty entry is an empty command. */
+  public static RaftCmdRequest commandOf(Entry entry) {
+    try {
+      return RaftCmdRequest.parseFrom(entry.getData());
+    } catch (InvalidProtocolBufferException e) {
+      throw new CorruptionException(
+          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
+    }
   }
 
   @Override

@@ -6,10 +6,13 @@ import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftApplyState;
 import io.rutile.raft.core.RaftConfig;
 import io.rutile.raft.core.RaftNode;
+import io.rutile.region.RegionContext;
+import io.rutile.region.RegionErrorException;
 import io.rutile.store.apply.AdminOutcome;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.PeerSlot;
 import io.rutile.store.peer.api.PeerStart;
+import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.region.ReadView;
 import io.rutile.store.region.RegionHandle;
@@ -19,6 +22,7 @@ import io.rutile.store.settings.ElectionConfig;
 import io.rutile.store.settings.RaftstoreConfig;
 import java.time.Duration;
 import java.util.SplittableRandom;
+import org.jspecify.annotations.Nullable;
 
 /**
  * The state that a peer's log determines: region metadata, apply progress and snapshot status,
@@ -280,6 +284,15 @@ public final class Replica {
   public long ticksOf(Duration period) {
     long tick = Math.max(1, store.config().election().baseTick().toMillis());
     return Math.max(1, period.toMillis() / tick);
+  }
+
+  /** Checks a request's peer ID, term and epoch. Returns null if they match. */
+  public @Nullable RegionErrorException check(RegionContext context) {
+    return RequestChecks.region(store, context.proto(), context.term(), image, node.term());
+  }
+
+  public RegionErrorException notLeader() {
+    return RequestChecks.notLeader(image, node.leaderId());
   }
 
   public void markDirty() {

@@ -1,5 +1,6 @@
 package io.rutile.store.peer.log;
 
+import io.rutile.engine.api.EngineException;
 import io.rutile.proto.eraftpb.Message;
 import io.rutile.proto.eraftpb.Snapshot;
 import io.rutile.proto.metapb.Peer;
@@ -14,12 +15,15 @@ import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
 import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.snapshot.FileSnapshotSource;
+import io.rutile.store.snapshot.SnapshotBuilder;
 import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotPace;
 import io.rutile.store.snapshot.SnapshotRegistry;
 import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Builds and sends a leader's snapshots. Owned by: store loop.
@@ -29,6 +33,8 @@ import org.jspecify.annotations.Nullable;
  * ignores several prechecks may not support them, and gets its snapshot anyway.
  */
 final class SnapshotSender {
+  private static final Logger LOG = LoggerFactory.getLogger(SnapshotSender.class);
+
   private static final long ASK_AGAIN_NANOS = TimeUnit.SECONDS.toNanos(1);
   private static final int UNANSWERED_MAX = 3;
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(10);
@@ -158,7 +164,53 @@ final class SnapshotSender {
     askedPeer = 0;
     building = true;
     hurryIfUrgent();
-    replica.host().buildSnapshot(replica.regionId());
+    StoreContext store = replica.store();
+    long regionId = replica.regionId();
+    long requestedNanos = store.clock().monotonicNanos();
+    store
+        .workers()
+        .build(() -> {
+          Snapshot snapshot = generate(store, regionId, requestedNanos);
+          replica.host().post(regionId, new PeerCommand.SnapshotBuilt(regionId, snapshot));
+        });
+  }
+
+  /** Runs on a worker. Returns null if the region cannot be copied now. */
+  private static @Nullable Snapshot generate(
+      StoreContext store, long regionId, long requestedNanos) {
+    long began = store.clock().monotonicNanos();
+    store.metrics().snapshots().makes(began - requestedNanos);
+    Snapshot made = writeFiles(store, regionId);
+    if (made != null) {
+      long bytes = SnapshotFiles.dataOf(made).getFileSize();
+      store.metrics().snapshots().made(store.clock().monotonicNanos() - began, bytes);
+    } else {
+      store.metrics().snapshots().notMade();
+    }
+    return made;
+  }
+
+  private static @Nullable Snapshot writeFiles(StoreContext store, long regionId) {
+    SnapshotPace pace = store.snapshotRegistry().pace();
+    try {
+      return SnapshotBuilder.build(
+          store.engine(),
+          bytes -> pace.throttle(bytes, store.config().snapshots().ioMaxBytesPerSecond()),
+          store.snapshotRegistry().directory(),
+          regionId,
+          PeerStorage::confStateOf);
+    } catch (EngineException e) {
+      if (!store.quarantine().onReadFailure(regionId, e)) {
+        throw e;
+      }
+      return null;
+    } catch (SnapshotFiles.SnapshotException e) {
+      LOG.atWarn()
+          .addKeyValue("region_id", regionId)
+          .setCause(e)
+          .log("failed to generate snapshot");
+      return null;
+    }
   }
 
   void onBuilt(@Nullable Snapshot snapshot) {

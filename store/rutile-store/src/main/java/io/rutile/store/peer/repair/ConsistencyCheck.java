@@ -19,7 +19,6 @@ import io.rutile.store.apply.RegionHash;
 import io.rutile.store.peer.admin.AdminProposer;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.PeerHost;
-import io.rutile.store.peer.api.RequestChecks;
 import io.rutile.store.peer.log.Replica;
 import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
@@ -66,8 +65,7 @@ final class ConsistencyCheck {
   void check(PeerCommand.CheckConsistency check) {
     CompletableFuture<Void> done = check.done();
     if (!replica.node().isLeader()) {
-      done.completeExceptionally(
-          RequestChecks.notLeader(replica.image(), replica.node().leaderId()));
+      done.completeExceptionally(replica.notLeader());
       return;
     }
     long regionId = replica.regionId();

@@ -1,19 +1,16 @@
 package io.rutile.store.peer.repair;
 
-import com.google.protobuf.InvalidProtocolBufferException;
-import io.rutile.base.error.CorruptionException;
-import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.eraftpb.Entry;
 import io.rutile.proto.eraftpb.EntryType;
 import io.rutile.proto.eraftpb.HardState;
 import io.rutile.proto.pdpb.PeerReport;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
-import io.rutile.proto.raftcmdpb.RaftCmdRequest;
 import io.rutile.proto.raftserverpb.PeerState;
 import io.rutile.proto.raftserverpb.RaftLocalState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 import io.rutile.raft.core.RaftStatus;
 import io.rutile.store.pd.RegionReporter;
+import io.rutile.store.peer.log.PeerStorage;
 import io.rutile.store.peer.log.Replica;
 import java.util.List;
 
@@ -76,20 +73,11 @@ final class RecoveryReport {
     }
     for (Entry entry : replica.storage().entries(from, status.persisted() + 1, Long.MAX_VALUE)) {
       if (entry.getEntryType() == EntryType.EntryNormal
-          && !entry.getData().isEmpty()
-          && parse(entry).getAdminRequest().getCmdType() == AdminCmdType.CommitMerge) {
+          && PeerStorage.commandOf(entry).getAdminRequest().getCmdType()
+              == AdminCmdType.CommitMerge) {
         return true;
       }
     }
     return false;
-  }
-
-  private static RaftCmdRequest parse(Entry entry) {
-    try {
-      return RaftCmdRequest.parseFrom(entry.getData());
-    } catch (InvalidProtocolBufferException e) {
-      throw new CorruptionException(
-          ErrorCodes.RAFTSTORE_PROTOBUF, "entry " + entry.getIndex() + " cannot be decoded", e);
-    }
   }
 }

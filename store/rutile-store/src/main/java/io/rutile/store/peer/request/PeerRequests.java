@@ -21,7 +21,6 @@ import io.rutile.store.peer.api.LogAppend;
 import io.rutile.store.peer.api.PeerCommand;
 import io.rutile.store.peer.api.ReadRequest;
 import io.rutile.store.peer.api.RequestChecks;
-import io.rutile.store.peer.api.StoreContext;
 import io.rutile.store.peer.api.WriteRequest;
 import io.rutile.store.peer.leadership.Leadership;
 import io.rutile.store.peer.log.Replica;
@@ -57,16 +56,10 @@ public final class PeerRequests {
   private List<WriteRequest> heldBack = List.of();
 
   public PeerRequests(Replica replica, Leadership leadership) {
-    StoreContext store = replica.store();
     this.replica = replica;
     this.leadership = leadership;
     this.writes = new WriteQueue(replica);
-    this.reads =
-        new ReadQueue(
-            replica.peerId(),
-            store.config().election().readIndexRetryTicks(),
-            store.clock().wallMillis() << 20,
-            store.hooks()::blocked);
+    this.reads = new ReadQueue(replica);
   }
 
   public void write(WriteRequest request) {
@@ -88,13 +81,7 @@ public final class PeerRequests {
   private @Nullable RegionErrorException refusal(WriteRequest request) {
     RaftNode node = replica.node();
     RegionImage image = replica.image();
-    RegionErrorException error =
-        RequestChecks.region(
-            replica.store(),
-            request.context().proto(),
-            request.context().term(),
-            image,
-            node.term());
+    RegionErrorException error = replica.check(request.context());
     if (error == null) {
       boolean flashback = WriteFlags.isFlashback(request.flags());
       error = RequestChecks.flashback(image, flashback);
@@ -145,13 +132,7 @@ public final class PeerRequests {
   private @Nullable RegionErrorException refusal(ReadRequest request) {
     RaftNode node = replica.node();
     RegionImage image = replica.image();
-    RegionErrorException error =
-        RequestChecks.region(
-            replica.store(),
-            request.context().proto(),
-            request.context().term(),
-            image,
-            node.term());
+    RegionErrorException error = replica.check(request.context());
     if (error != null) {
       return error;
     }
@@ -199,29 +180,22 @@ public final class PeerRequests {
 
   /** Answers the clients that are waiting for a follower's stalled disk. */
   public void releaseStalled() {
-    RaftNode node = replica.node();
-    if (node.leaderId() != 0) {
+    if (replica.node().leaderId() != 0) {
       writes.acknowledgeCommitted();
-      reads.failAll(RequestChecks.notLeader(replica.image(), node.leaderId()));
+      reads.failAll(replica.notLeader());
     }
   }
 
   private RegionErrorException notLeader() {
     leadership.onMisdirectedRequest();
-    return RequestChecks.notLeader(replica.image(), replica.node().leaderId());
+    return replica.notLeader();
   }
 
   /**
    * Completes a read with an engine snapshot. Its lease, safe ts or read index has been checked.
    */
   private void serve(ReadRequest request) {
-    RegionErrorException error =
-        RequestChecks.region(
-            replica.store(),
-            request.context().proto(),
-            request.context().term(),
-            replica.image(),
-            replica.node().term());
+    RegionErrorException error = replica.check(request.context());
     ReadView view = replica.handle().view();
     if (error != null) {
       request.fail(error);
@@ -270,7 +244,7 @@ public final class PeerRequests {
   public void awaitApplied(PeerCommand.AwaitApplied request) {
     RaftNode node = replica.node();
     if (!node.isLeader()) {
-      request.refuse(RequestChecks.notLeader(replica.image(), node.leaderId()));
+      request.refuse(replica.notLeader());
     } else if (!request.epoch().equals(replica.image().epoch())) {
       long asked = request.epoch().getVersion();
       request.refuse(RequestChecks.epochNotMatch(replica.store(), asked, replica.image()));
@@ -289,7 +263,7 @@ public final class PeerRequests {
       released.forEach(this::write);
     }
     writes.release();
-    reads.ask(replica.node(), replica.host().iterationNanos());
+    reads.ask();
   }
 
   /** Proposes the queued writes, unless they are worth batching for longer. */
@@ -351,7 +325,7 @@ public final class PeerRequests {
   }
 
   public void tick() {
-    reads.tick(replica.node());
+    reads.tick();
     reads.expire(replica.host().iterationNanos());
   }
 
@@ -374,13 +348,12 @@ public final class PeerRequests {
 
   /** Repeats the pending ReadIndex requests, which the old leader will not answer. */
   public void onLeaderChanged() {
-    reads.retryAll(replica.node());
+    reads.retryAll();
   }
 
   /** Fails what only a leader can complete. Proposed writes stay, since they may still commit. */
   public void onStepDown() {
-    RegionErrorException error =
-        RequestChecks.notLeader(replica.image(), replica.node().leaderId());
+    RegionErrorException error = replica.notLeader();
     failAdminCommands(error);
     reads.failUnconfirmed(error);
   }

@@ -2,11 +2,11 @@ package io.rutile.store.peer.request;
 
 import com.google.protobuf.ByteString;
 import io.rutile.proto.kvrpcpb.LockInfo;
-import io.rutile.raft.core.RaftNode;
 import io.rutile.region.ReadGuard;
 import io.rutile.region.RegionErrorException;
 import io.rutile.region.RegionErrors;
 import io.rutile.store.peer.api.ReadRequest;
+import io.rutile.store.peer.log.Replica;
 import io.rutile.store.transport.ReadIndexContext;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
@@ -15,7 +15,6 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.function.Consumer;
-import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
@@ -55,9 +54,8 @@ final class ReadQueue {
 
   private record Confirmed(long index, List<ReadRequest> requests) {}
 
-  private final long peerId;
+  private final Replica replica;
   private final int retryTicks;
-  private final Function<LockInfo, RuntimeException> blocked;
   private List<ReadRequest> waiting = new ArrayList<>();
   private final Map<Long, Round> asked = new LinkedHashMap<>();
   private final ArrayDeque<Confirmed> confirmed = new ArrayDeque<>(1);
@@ -66,16 +64,11 @@ final class ReadQueue {
   /** False only if all three queues are empty, which saves most peers from touching them. */
   private boolean busy;
 
-  /**
-   * @param firstId must differ between runs of the process, so that a late response matches nothing
-   * @param blocked makes the error for a read that a lock blocks
-   */
-  ReadQueue(
-      long peerId, int retryTicks, long firstId, Function<LockInfo, RuntimeException> blocked) {
-    this.peerId = peerId;
-    this.retryTicks = retryTicks;
-    this.blocked = blocked;
-    this.nextId = firstId;
+  ReadQueue(Replica replica) {
+    this.replica = replica;
+    this.retryTicks = replica.store().config().election().readIndexRetryTicks();
+    // Differs between runs of the process, so that a late response matches nothing.
+    this.nextId = replica.store().clock().wallMillis() << 20;
   }
 
   boolean isEmpty() {
@@ -89,7 +82,7 @@ final class ReadQueue {
   }
 
   /** Sends one ReadIndex request for all waiting reads. */
-  void ask(RaftNode node, long nowNanos) {
+  void ask() {
     if (!busy || waiting.isEmpty()) {
       return;
     }
@@ -97,32 +90,32 @@ final class ReadQueue {
     List<ReadRequest> lockChecked = new ArrayList<>();
     List<ReadGuard.Replica> guards = new ArrayList<>();
     for (ReadRequest read : waiting) {
-      if (read.guard() instanceof ReadGuard.Replica replica && replica.startTs() != 0) {
+      if (read.guard() instanceof ReadGuard.Replica guard && guard.startTs() != 0) {
         lockChecked.add(read);
-        guards.add(replica);
+        guards.add(guard);
       }
     }
-    ByteString context = ReadIndexContext.question(peerId, id, guards);
-    asked.put(id, new Round(waiting, lockChecked, context, nowNanos));
+    ByteString context = ReadIndexContext.question(replica.peerId(), id, guards);
+    asked.put(id, new Round(waiting, lockChecked, context, replica.host().iterationNanos()));
     waiting = new ArrayList<>();
-    node.readIndex(context);
+    replica.node().readIndex(context);
   }
 
   /** Retries the requests that have gone unanswered for too long. */
-  void tick(RaftNode node) {
+  void tick() {
     if (isEmpty()) {
       return;
     }
     for (Round round : asked.values()) {
       if (++round.ticks >= retryTicks) {
         round.ticks = 0;
-        node.readIndex(round.context);
+        replica.node().readIndex(round.context);
       }
     }
   }
 
-  void retryAll(RaftNode node) {
-    asked.values().forEach(round -> node.readIndex(round.context));
+  void retryAll() {
+    asked.values().forEach(round -> replica.node().readIndex(round.context));
   }
 
   /**
@@ -133,7 +126,7 @@ final class ReadQueue {
    */
   long onAnswer(ByteString context, long index) {
     ReadIndexContext answer = ReadIndexContext.parse(context);
-    if (answer == null || answer.peerId() != peerId) {
+    if (answer == null || answer.peerId() != replica.peerId()) {
       return Long.MIN_VALUE;
     }
     Round round = asked.get(answer.id());
@@ -165,7 +158,7 @@ final class ReadQueue {
       LockInfo lock = locks.get(i);
       ReadRequest read = round.lockChecked.get(first + i);
       if (lock != null && round.requests.remove(read)) {
-        read.done().completeExceptionally(blocked.apply(lock));
+        read.done().completeExceptionally(replica.store().hooks().blocked(lock));
       }
     }
   }

@@ -73,7 +73,7 @@ final class WriteQueue {
       return;
     }
     if (!node.isLeader()) {
-      failWaiting(RequestChecks.notLeader(replica.image(), node.leaderId()));
+      failWaiting(replica.notLeader());
     } else if (!replica.host().isCrowded() || replica.appliedIndex() == node.lastIndex()) {
       propose();
     }
