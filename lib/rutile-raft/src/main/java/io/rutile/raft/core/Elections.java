@@ -260,13 +260,13 @@ public final class Elections {
       return;
     }
     peer.unreachableLeader = leaderId;
-    int turn = 0;
+    int position = 0;
     for (long voter : peer.configuration.members()) {
-      turn += voter < peer.id && voter != leaderId && peer.configuration.isVoter(voter) ? 1 : 0;
+      position += voter < peer.id && voter != leaderId && peer.configuration.isVoter(voter) ? 1 : 0;
     }
     int first = peer.config.minElectionTicks() + (peer.config.preVote() ? -EARLY_TICKS : 1);
     peer.electionTimeout =
-        Math.min(first + STAGGER_TICKS * turn, peer.config.maxElectionTicks() - 1);
+        Math.min(first + STAGGER_TICKS * position, peer.config.maxElectionTicks() - 1);
   }
 
   private void requestVotes(MessageType type, long term, boolean transfer) {

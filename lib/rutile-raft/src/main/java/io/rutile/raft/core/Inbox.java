@@ -98,7 +98,7 @@ final class Inbox {
       }
       return;
     }
-    if (elections.withholdsVote() && wouldPromise(request, pre)) {
+    if (elections.withholdsVote() && couldElectSuccessor(request, pre)) {
       if (!elections.isForced(request)) {
         if (peer.role.kind() != RaftRole.LEADER && (pre || request.getTerm() == peer.term())) {
           elections.deferRequest(request);
@@ -117,7 +117,7 @@ final class Inbox {
    * Whether granting the request could help elect a successor to the last leader heard from. The
    * request's term may already be ours, if another message announced it since.
    */
-  private boolean wouldPromise(Message request, boolean pre) {
+  private boolean couldElectSuccessor(Message request, boolean pre) {
     return request.getTerm() > peer.term() || (!pre && peer.vote() == 0 && peer.leaderId() == 0);
   }
 

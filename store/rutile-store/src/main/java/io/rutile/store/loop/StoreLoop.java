@@ -416,7 +416,7 @@ public final class StoreLoop implements Agent, PeerHost {
     PeerStart start = links.starts().afterSplit(region, index);
     Peer peer = newPeer(start);
     if (early != null && early.peerId() == peer.peerId()) {
-      peer.inheritPromises(early);
+      peer.inheritEmbargo(early);
     }
     peers.put(region.getId(), peer);
     store.directory().putRange(null, peer.image());

@@ -524,8 +524,8 @@ public final class Peer {
   // Splits, merges and removal.
 
   /** Takes over the vote embargo of the uninitialized peer that a split replaces with this one. */
-  public void inheritPromises(Peer uninitialized) {
-    leadership.failover().succeed(uninitialized.leadership.failover());
+  public void inheritEmbargo(Peer uninitialized) {
+    leadership.failover().inheritEmbargo(uninitialized.leadership.failover());
   }
 
   /** Applies this merge source's whole log and then freezes it, at its target's request. */

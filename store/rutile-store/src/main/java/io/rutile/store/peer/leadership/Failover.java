@@ -64,7 +64,7 @@ public final class Failover {
    * Takes over from the uninitialized peer that a split replaces. Unlike after a restart, what that
    * one acknowledged is known.
    */
-  public void succeed(Failover early) {
+  public void inheritEmbargo(Failover early) {
     stamp = early.stamp;
     restartEmbargoNanos = early.restartEmbargoNanos;
     waitUntilNanos = restartEmbargoNanos;
@@ -185,9 +185,9 @@ public final class Failover {
     }
     scheduled = true;
     // With no failed leader to blame, an election may be in flight: it goes first.
-    int turns = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
+    int position = rank >= 0 && isAbandoned(view()) ? rank : Math.max(rank, 0) + 1;
     // Among regions that are due, the active ones go first.
-    return now() + turns * staggerNanos() - (node.isQuiesced() ? 0 : 1);
+    return now() + position * staggerNanos() - (node.isQuiesced() ? 0 : 1);
   }
 
   /** Campaigns if the region still needs it. Returns when to call again, or {@link #NEVER}. */

@@ -311,7 +311,7 @@ public final class PeerStorage implements RaftStorage {
 
   @Override
   public Snapshot snapshot(long requestIndex, long to) {
-    return snapshots.provide(requestIndex, truncatedIndex, to);
+    return snapshots.snapshot(requestIndex, truncatedIndex, to);
   }
 
   void close() {

@@ -62,7 +62,7 @@ final class SnapshotSender {
   }
 
   /** Implements {@code RaftStorage.snapshot}: throws until a recent enough one is built. */
-  Snapshot provide(long requestIndex, long truncatedIndex, long to) {
+  Snapshot snapshot(long requestIndex, long truncatedIndex, long to) {
     Snapshot ready = built;
     if (ready != null) {
       long index = ready.getMetadata().getIndex();
