@@ -1,6 +1,6 @@
 ----------------------------- MODULE RegionMerge -----------------------------
 (*
-How two neighbouring regions become one. The code is PeerMerge in rutile-store.
+How two neighbouring regions become one. The code is MergeSource in rutile-store.
 
 The problem. Each region is a group of its own: its peers agree on a log of entries, and each peer
 applies them when it gets to it. A merge needs two logs to agree on one moment. Before it the source
