@@ -5,6 +5,8 @@ import io.grpc.Server;
 import io.grpc.ServerTransportFilter;
 import io.grpc.netty.NettyServerBuilder;
 import io.grpc.stub.StreamObserver;
+import io.rutile.proto.kvrpcpb.RawScanRequest;
+import io.rutile.proto.kvrpcpb.RawScanResponse;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.metapb.Store;
@@ -107,6 +109,13 @@ final class ScriptedCluster implements AutoCloseable {
   }
 
   private final class Stores extends TikvGrpc.TikvImplBase {
+    @Override
+    public void rawScan(RawScanRequest scan, StreamObserver<RawScanResponse> call) {
+      Request request = Request.newBuilder().setRawScan(scan).build();
+      received.add(request);
+      reply(call, script.apply(request).join().getRawScan());
+    }
+
     @Override
     public StreamObserver<BatchCommandsRequest> batchCommands(
         StreamObserver<BatchCommandsResponse> stream) {

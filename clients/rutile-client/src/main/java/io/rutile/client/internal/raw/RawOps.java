@@ -16,6 +16,7 @@ import io.rutile.client.internal.route.Keyspace;
 import io.rutile.client.internal.route.RegionCursor;
 import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.ResponseLimit;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.route.ScanSpec;
 import io.rutile.client.internal.rpc.Rpc;
@@ -137,16 +138,26 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
   /** The keys that exist, in no particular order. */
   public CompletableFuture<List<Entry>> getAll(Collection<byte[]> keys) {
     List<Entry> found = Collections.synchronizedList(new ArrayList<>());
-    return Fanout.ofKeys(router)
-        .send(
+    Fanout.Step<ByteString> step =
+        (route, batch, backoff) ->
+            router
+                .attempt(
+                    route,
+                    ResponseLimit.forBatch(Rpc.RAW_BATCH_GET, batch.size(), backoff),
+                    c -> RawBatchGetRequest.newBuilder().setContext(c).addAllKeys(batch).build(),
+                    backoff)
+                .thenApply(response -> {
+                  response.ifPresent(read ->
+                      checked(read.getPairsList())
+                          .forEach(pair -> found.add(Entry.of(pair, router.keyspace()))));
+                  return response.isPresent();
+                });
+    Fanout<ByteString> fanout = Fanout.ofKeys(router);
+    return fanout
+        .run(
             router.keyspace().toSortedRequests(keys),
-            Rpc.RAW_BATCH_GET,
-            (context, batch) ->
-                RawBatchGetRequest.newBuilder().setContext(context).addAllKeys(batch).build(),
-            (batch, response) ->
-                checked(response.getPairsList())
-                    .forEach(pair -> found.add(Entry.of(pair, router.keyspace()))),
-            router.backoff(timeout))
+            router.backoff(timeout),
+            ResponseLimit.splitting(fanout, step))
         .thenApply(done -> found);
   }
 
@@ -246,7 +257,11 @@ public record RawOps(Router router, Duration timeout, boolean atomic) {
         timeout,
         (route, page, backoff) ->
             router
-                .attempt(route, Rpc.RAW_SCAN, context -> scanRequest(context, spec, page), backoff)
+                .attempt(
+                    route,
+                    page.via(Rpc.RAW_SCAN),
+                    context -> scanRequest(context, spec, page),
+                    backoff)
                 .thenApply(response -> response.map(found -> checked(found.getKvsList()))));
   }
 

@@ -1,9 +1,14 @@
 package io.rutile.client.internal.route;
 
 import static com.google.protobuf.UnsafeByteOperations.unsafeWrap;
+import static io.rutile.client.internal.route.ResponseLimit.SHORT_READ_ENTRIES;
+import static java.util.concurrent.CompletableFuture.completedFuture;
+import static java.util.concurrent.CompletableFuture.failedFuture;
 
 import com.google.protobuf.ByteString;
+import com.google.protobuf.MessageLite;
 import io.rutile.base.bytes.Bytes;
+import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.KvPair;
 import java.time.Duration;
 import java.util.ArrayList;
@@ -15,13 +20,11 @@ import java.util.concurrent.CompletableFuture;
 /**
  * Scans a range page by page and region by region, in either direction. The protocol limits a page
  * by count, so the count adapts to the entries seen so far to keep pages near {@link #PAGE_BYTES}.
+ * Where larger entries follow, a page exceeds the {@link ResponseLimit} and is read again, shorter.
  */
 public final class RegionCursor implements Cursor {
   private static final int PAGE_BYTES = 1 << 20;
   private static final int FIRST_PAGE_ENTRIES = 32;
-
-  /** A scan whose limit is at most this asks for all of it at once. */
-  private static final int SHORT_SCAN_ENTRIES = 128;
 
   private static final int PAGE_ENTRIES_MAX = 4096;
 
@@ -34,8 +37,17 @@ public final class RegionCursor implements Cursor {
     Arrays.fill(ABOVE_ALL_KEYS, (byte) 0xFF);
   }
 
-  /** A page's bounds as in scan requests: {@code from} is the upper one in a reverse scan. */
-  public record Page(ByteString from, ByteString to, int limit) {}
+  /**
+   * A page's bounds as in scan requests: {@code from} is the upper one in a reverse scan.
+   *
+   * @param shared whether it may use the stream that all requests share
+   */
+  public record Page(ByteString from, ByteString to, int limit, boolean shared) {
+    /** How to send the request for this page. */
+    public <Q extends MessageLite, A> Rpc<Q, A> via(Rpc<Q, A> scan) {
+      return shared ? scan : ResponseLimit.bounded(scan, limit);
+    }
+  }
 
   /** One attempt to read a page. */
   @FunctionalInterface
@@ -55,6 +67,7 @@ public final class RegionCursor implements Cursor {
   private byte[] end;
   private long remaining;
   private int pageEntries;
+  private boolean first = true;
 
   public RegionCursor(Router router, ScanSpec spec, Duration timeout, PageReader reader) {
     this.router = router;
@@ -65,7 +78,7 @@ public final class RegionCursor implements Cursor {
     byte[] bound = router.keyspace().endToRequest(spec.end());
     this.end = reverse && bound.length == 0 ? ABOVE_ALL_KEYS : bound;
     this.remaining = spec.isEmpty() ? 0 : spec.limit();
-    this.pageEntries = remaining <= SHORT_SCAN_ENTRIES ? SHORT_SCAN_ENTRIES : FIRST_PAGE_ENTRIES;
+    this.pageEntries = remaining <= SHORT_READ_ENTRIES ? SHORT_READ_ENTRIES : FIRST_PAGE_ENTRIES;
   }
 
   @Override
@@ -90,10 +103,23 @@ public final class RegionCursor implements Cursor {
     ByteString lower = unsafeWrap(route.contains(start) ? start : route.start());
     ByteString upper = unsafeWrap(Bytes.smallerEnd(end, route.end()));
     int limit = (int) Math.min(pageEntries, remaining);
-    Page page = reverse ? new Page(upper, lower, limit) : new Page(lower, upper, limit);
+    boolean shared = first && ResponseLimit.isShort(limit, backoff);
+    first = false;
+    Page page = new Page(reverse ? upper : lower, reverse ? lower : upper, limit, shared);
     return reader
         .read(route, page, backoff)
-        .thenApply(response -> response.map(pairs -> advance(route, pairs, limit)));
+        .exceptionallyCompose(failure -> {
+          pageEntries = ResponseLimit.shrink(limit);
+          return limit > 1 && ResponseLimit.isExceeded(failure)
+              ? completedFuture(Optional.empty())
+              : failedFuture(failure);
+        })
+        .thenApply(response -> {
+          if (response.isEmpty() && limit > SHORT_READ_ENTRIES) {
+            pageEntries = ResponseLimit.shrink(limit); // A store may be short of memory.
+          }
+          return response.map(pairs -> advance(route, pairs, limit));
+        });
   }
 
   private List<Entry> advance(Route route, List<KvPair> pairs, int limit) {

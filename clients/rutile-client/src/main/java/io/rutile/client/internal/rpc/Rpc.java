@@ -61,12 +61,24 @@ import org.jspecify.annotations.Nullable;
  *
  * @param regionErrorField reads a response's region error, the default instance if it is not set
  * @param slot null if {@code BatchCommands} cannot carry this RPC
+ * @param responseBytesMax a unary call with a larger response fails with OUT_OF_RANGE
  */
 public record Rpc<Q extends MessageLite, A>(
     MethodDescriptor<Q, A> method,
     Function<A, Error> regionErrorField,
     @Nullable Slot<Q, A> slot,
-    Resend resend) {
+    Resend resend,
+    int responseBytesMax) {
+  /** How gRPC, and so a gateway, describes a message above the receiver's limit. */
+  public static final String MESSAGE_TOO_LARGE = "gRPC message exceeds maximum size";
+
+  public Rpc(
+      MethodDescriptor<Q, A> method,
+      Function<A, Error> regionErrorField,
+      @Nullable Slot<Q, A> slot,
+      Resend resend) {
+    this(method, regionErrorField, slot, resend, Integer.MAX_VALUE);
+  }
 
   /** What to do about a request that was sent but not answered. */
   public enum Resend {
@@ -225,7 +237,12 @@ public record Rpc<Q extends MessageLite, A>(
 
   /** This RPC, but never resent. */
   public Rpc<Q, A> atMostOnce() {
-    return new Rpc<>(method, regionErrorField, slot, Resend.NEVER);
+    return new Rpc<>(method, regionErrorField, slot, Resend.NEVER, responseBytesMax);
+  }
+
+  /** This RPC as a call of its own, with a limit on its response. */
+  public Rpc<Q, A> unary(int responseBytes) {
+    return new Rpc<>(method, regionErrorField, null, resend, responseBytes);
   }
 
   public @Nullable Error regionError(A response) {

@@ -15,14 +15,19 @@ import io.rutile.rpc.channel.ServerTarget;
 public record UnaryTransport(ChannelPool channels) implements Transport {
   @Override
   public <Q extends MessageLite, A> Call<A> send(ServerTarget store, Rpc<Q, A> rpc, Q request) {
-    return new UnaryCall<>(channels.channel(store), rpc.method(), request);
+    return new UnaryCall<>(channels.channel(store), rpc.method(), request, rpc.responseBytesMax());
   }
 
   private static final class UnaryCall<Q, A> extends Call<A> {
     private final ClientCall<Q, A> call;
+    private final int responseBytesMax;
 
-    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request) {
-      call = channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new SendTracer()));
+    /** Owned by the event loop. */
+    private long responseBytes;
+
+    UnaryCall(Channel channel, MethodDescriptor<Q, A> method, Q request, int responseBytesMax) {
+      this.responseBytesMax = responseBytesMax;
+      call = channel.newCall(method, CallOptions.DEFAULT.withStreamTracerFactory(new Tracer()));
       call.start(new Listener(), new Metadata());
       call.request(1);
       call.sendMessage(request);
@@ -32,6 +37,16 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
     @Override
     public void abandon(String reason) {
       call.cancel(reason, null);
+    }
+
+    /** gRPC has such a limit too, but logs a line for each frame that arrives beyond it. */
+    private void onResponseBytes(long bytes) {
+      responseBytes += bytes;
+      if (responseBytes > responseBytesMax && !isDone()) {
+        String reason = Rpc.MESSAGE_TOO_LARGE + " " + responseBytesMax;
+        call.cancel(reason, null);
+        fail(Status.OUT_OF_RANGE.withDescription(reason));
+      }
     }
 
     private final class Listener extends ClientCall.Listener<A> {
@@ -48,7 +63,7 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
       }
     }
 
-    private final class SendTracer extends ClientStreamTracer.Factory {
+    private final class Tracer extends ClientStreamTracer.Factory {
       @Override
       public ClientStreamTracer newClientStreamTracer(
           ClientStreamTracer.StreamInfo info, Metadata headers) {
@@ -56,6 +71,11 @@ public record UnaryTransport(ChannelPool channels) implements Transport {
           @Override
           public void outboundMessage(int sequence) {
             markSent();
+          }
+
+          @Override
+          public void inboundWireSize(long bytes) {
+            onResponseBytes(bytes);
           }
         };
       }

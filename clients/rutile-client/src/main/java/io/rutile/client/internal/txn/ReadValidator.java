@@ -11,6 +11,7 @@ import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.RegionCursor;
 import io.rutile.client.internal.route.RequestException;
 import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.route.ResponseLimit;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.route.ScanSpec;
@@ -78,9 +79,12 @@ final class ReadValidator {
    * Fails with CONFLICT unless the reads still hold. The caller checks the safe point afterwards.
    */
   CompletableFuture<Void> validate(ReadSet.Unprotected reads) {
+    Fanout<ByteString> fanout = Fanout.ofKeys(router);
     return CompletableFuture.allOf(
-        Fanout.ofKeys(router)
-            .run(router.keyspace().toSortedRequests(reads.keys()), txn.backoff(), this::checkKeys),
+        fanout.run(
+            router.keyspace().toSortedRequests(reads.keys()),
+            txn.backoff(),
+            ResponseLimit.splitting(fanout, this::checkKeys)),
         Fanout.runAll(reads.ranges(), PARALLEL_RANGES, this::checkRange));
   }
 
@@ -94,7 +98,10 @@ final class ReadValidator {
             backoff,
             () ->
                 router.attempt(
-                    route, Rpc.BATCH_GET, c -> request.setContext(checking(c)).build(), backoff))
+                    route,
+                    ResponseLimit.forBatch(Rpc.BATCH_GET, keys.size(), backoff),
+                    c -> request.setContext(checking(c)).build(),
+                    backoff))
         .thenCompose(response ->
             Futures.ifPresent(
                 response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)))
@@ -122,7 +129,10 @@ final class ReadValidator {
             backoff,
             () ->
                 router.attempt(
-                    route, Rpc.SCAN, c -> request.setContext(checking(c)).build(), backoff))
+                    route,
+                    page.via(Rpc.SCAN),
+                    c -> request.setContext(checking(c)).build(),
+                    backoff))
         .thenCompose(response ->
             Futures.ifPresent(
                 response, r -> unchanged(route, r.getError(), r.getPairsList(), backoff)));

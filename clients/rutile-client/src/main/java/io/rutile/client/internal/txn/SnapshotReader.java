@@ -10,6 +10,7 @@ import io.rutile.client.internal.route.Fanout;
 import io.rutile.client.internal.route.Futures;
 import io.rutile.client.internal.route.RegionCursor;
 import io.rutile.client.internal.route.Replica;
+import io.rutile.client.internal.route.ResponseLimit;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.route.Router;
 import io.rutile.client.internal.route.ScanSpec;
@@ -105,8 +106,12 @@ public final class SnapshotReader {
                       pairs -> pairs.forEach(p -> found.add(Entry.of(p, router.keyspace()))));
                   return read.isPresent();
                 });
-    return Fanout.ofKeys(router)
-        .run(router.keyspace().toSortedRequests(keys), router.backoff(timeout), step)
+    Fanout<ByteString> fanout = Fanout.ofKeys(router);
+    return fanout
+        .run(
+            router.keyspace().toSortedRequests(keys),
+            router.backoff(timeout),
+            ResponseLimit.splitting(fanout, step))
         .thenCompose(done -> gc.verify(found, timeout));
   }
 
@@ -115,7 +120,11 @@ public final class SnapshotReader {
     BatchGetRequest.Builder request =
         BatchGetRequest.newBuilder().addAllKeys(keys).setVersion(timestamp);
     return router
-        .attempt(route, Rpc.BATCH_GET, c -> request.setContext(bypass.addTo(c)).build(), backoff)
+        .attempt(
+            route,
+            ResponseLimit.forBatch(Rpc.BATCH_GET, keys.size(), backoff),
+            c -> request.setContext(bypass.addTo(c)).build(),
+            backoff)
         .thenCompose(response ->
             Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
   }
@@ -141,7 +150,8 @@ public final class SnapshotReader {
             .setKeyOnly(spec.keysOnly())
             .setVersion(timestamp);
     return router
-        .attempt(route, Rpc.SCAN, c -> request.setContext(bypass.addTo(c)).build(), backoff)
+        .attempt(
+            route, page.via(Rpc.SCAN), c -> request.setContext(bypass.addTo(c)).build(), backoff)
         .thenCompose(response ->
             Futures.ifPresent(response, r -> unlocked(r.getError(), r.getPairsList(), backoff)));
   }

@@ -1,0 +1,68 @@
+package io.rutile.client.internal.route;
+
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
+import com.google.common.collect.Lists;
+import com.google.protobuf.MessageLite;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.rpc.Rpc;
+import java.util.List;
+
+/**
+ * Bounds the response of a scan or batch get, which the protocol limits only by count.
+ *
+ * <p>Such a read gets a call of its own, which is cancelled once its response has passed the limit.
+ * That refusal, a gateway's and a store's all make the caller ask for fewer entries, and none
+ * disturbs other requests. Only the first attempt of a short read uses the shared stream, which is
+ * cheaper.
+ */
+public final class ResponseLimit {
+  /** A read of up to this many entries is short. */
+  static final int SHORT_READ_ENTRIES = 128;
+
+  private static final int RESPONSE_BYTES_MAX = 16 << 20;
+  private static final int SHRINK_FACTOR = 4;
+
+  private ResponseLimit() {}
+
+  /** How to send a batch get of {@code keys} keys. */
+  public static <Q extends MessageLite, A> Rpc<Q, A> forBatch(
+      Rpc<Q, A> rpc, int keys, Backoff backoff) {
+    return isShort(keys, backoff) ? rpc : bounded(rpc, keys);
+  }
+
+  static boolean isShort(int entries, Backoff backoff) {
+    return entries <= SHORT_READ_ENTRIES && !backoff.retrying();
+  }
+
+  /** A single entry cannot be split, so it may have any size. */
+  static <Q extends MessageLite, A> Rpc<Q, A> bounded(Rpc<Q, A> rpc, int entries) {
+    return rpc.unary(entries == 1 ? Integer.MAX_VALUE : RESPONSE_BYTES_MAX);
+  }
+
+  /** Makes a step of {@code fanout} split a batch whose response is too large. */
+  public static <T> Fanout.Step<T> splitting(Fanout<T> fanout, Fanout.Step<T> step) {
+    return (route, batch, backoff) ->
+        step.send(route, batch, backoff)
+            .exceptionallyCompose(failure -> {
+              if (batch.size() == 1 || !isExceeded(failure)) {
+                return failedFuture(failure);
+              }
+              List<List<T>> smaller = Lists.partition(batch, shrink(batch.size()));
+              return Fanout.runAll(
+                      smaller, 1, keys -> fanout.run(keys, backoff, splitting(fanout, step)))
+                  .thenApply(done -> true);
+            });
+  }
+
+  static int shrink(int entries) {
+    return Math.max(1, entries / SHRINK_FACTOR);
+  }
+
+  /** Whether a store, a gateway or this client has refused a response for its size. */
+  static boolean isExceeded(Throwable failure) {
+    String message = String.valueOf(Futures.unwrap(failure).getMessage());
+    return RequestException.is(failure, Kind.REJECTED)
+        && (message.contains("request is too large") || message.contains(Rpc.MESSAGE_TOO_LARGE));
+  }
+}
