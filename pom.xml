@@ -82,12 +82,14 @@
     <azure.identity.version>1.19.0</azure.identity.version>
     <bouncycastle.version>1.87</bouncycastle.version>
     <errorprone.version>2.52.0</errorprone.version>
+    <fdb.version>7.4.1</fdb.version>
     <google.api.version>2.9.4</google.api.version>
     <google.auth.version>1.61.0</google.auth.version>
     <google.http.version>2.2.1</google.http.version>
     <google.kms.version>v1-rev20260319-2.0.0</google.kms.version>
     <google.storage.version>v1-rev20261107-2.9.2</google.storage.version>
     <grpc.version>1.85.1</grpc.version>
+    <gson.version>2.14.0</gson.version>
     <guava.version>33.6.0-jre</guava.version>
     <hdrhistogram.version>2.2.2</hdrhistogram.version>
     <jackson.version>3.2.4</jackson.version>
@@ -316,6 +318,11 @@
         </exclusions>
       </dependency>
       <dependency>
+        <groupId>com.google.code.gson</groupId>
+        <artifactId>gson</artifactId>
+        <version>${gson.version}</version>
+      </dependency>
+      <dependency>
         <groupId>com.google.guava</groupId>
         <artifactId>guava</artifactId>
         <version>${guava.version}</version>
@@ -532,6 +539,11 @@
         <groupId>org.bouncycastle</groupId>
         <artifactId>bcpkix-jdk18on</artifactId>
         <version>${bouncycastle.version}</version>
+      </dependency>
+      <dependency>
+        <groupId>org.foundationdb</groupId>
+        <artifactId>fdb-java</artifactId>
+        <version>${fdb.version}</version>
       </dependency>
       <dependency>
         <groupId>org.hdrhistogram</groupId>

@@ -18,6 +18,10 @@
 
   <dependencies>
     <dependency>
+      <groupId>com.google.code.gson</groupId>
+      <artifactId>gson</artifactId>
+    </dependency>
+    <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-channel</artifactId>
     </dependency>
@@ -28,6 +32,11 @@
     <dependency>
       <groupId>io.rutile</groupId>
       <artifactId>rutile-proto</artifactId>
+    </dependency>
+    <dependency>
+      <groupId>org.foundationdb</groupId>
+      <artifactId>fdb-java</artifactId>
+      <scope>test</scope>
     </dependency>
     <dependency>
       <groupId>org.slf4j</groupId>

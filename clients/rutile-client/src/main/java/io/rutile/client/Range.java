@@ -57,6 +57,21 @@ public record Range(Bytes start, Bytes end) {
     return new Range(contains(next) ? next : end, end);
   }
 
+  /**
+   * Returns the keys of this range that are below {@code key}, to continue a reverse scan that
+   * ended there.
+   */
+  public Range before(Bytes key) {
+    if (key.isEmpty()) { // As an end, it would mean no bound.
+      Bytes lowest = Bytes.wrap(new byte[1]);
+      return new Range(lowest, lowest);
+    }
+    if (key.compareTo(start) <= 0) {
+      return new Range(start, start);
+    }
+    return contains(key) ? new Range(start, key) : this;
+  }
+
   /** Returns whether a key lies in this range. */
   public boolean contains(Bytes key) {
     return io.rutile.base.bytes.Bytes.inRange(key.array(), start.array(), end.array());

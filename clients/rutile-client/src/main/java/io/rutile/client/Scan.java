@@ -4,10 +4,12 @@ import io.rutile.base.error.Async;
 import io.rutile.client.internal.route.Cursor;
 import io.rutile.client.internal.route.Entry;
 import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.MappedCursor;
 import io.rutile.client.internal.route.ScanSpec;
 import java.util.Iterator;
 import java.util.List;
 import java.util.NoSuchElementException;
+import java.util.Optional;
 import java.util.Spliterator;
 import java.util.Spliterators;
 import java.util.concurrent.CompletableFuture;
@@ -73,6 +75,37 @@ public final class Scan implements Iterable<KeyValue> {
 
   private Scan with(ScanSpec changed) {
     return new Scan(calls, source, changed);
+  }
+
+  /** This scan with each entry replaced by what {@code mapper} yields, if anything. */
+  Scan mapped(Function<Entry, Optional<Entry>> mapper) {
+    return new Scan(calls, outer -> new MappedCursor(source, outer, mapper), spec);
+  }
+
+  /**
+   * Reads one page of at most {@code size} entries.
+   *
+   * <p>A token is URL-safe and can be handed to a browser. It holds only a position: however it is
+   * altered, the page comes from this scan's range, and from the snapshot or transaction that this
+   * scan reads. It is not encrypted, so it reveals the first or last key of a page that was shown.
+   *
+   * @param token from {@link Page#next} or {@link Page#previous}; null or empty for the first page
+   * @throws IllegalArgumentException if {@code size} is not positive, or the token is malformed or
+   *     points outside this scan's range
+   * @throws IllegalStateException if this scan has a {@linkplain #limit limit}
+   */
+  public Page page(int size, @Nullable String token) {
+    return Calls.await(readPage(size, token));
+  }
+
+  /** Like {@link #page}, without blocking. */
+  public CompletableFuture<Page> pageAsync(int size, @Nullable String token) {
+    return calls.async(readPage(size, token));
+  }
+
+  private CompletableFuture<Page> readPage(int size, @Nullable String token) {
+    PageRequest request = new PageRequest(spec, size, token);
+    return with(request.toScan()).readAll().thenApply(request::toPage);
   }
 
   /**

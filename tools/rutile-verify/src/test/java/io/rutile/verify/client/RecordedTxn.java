@@ -6,6 +6,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyReader;
 import io.rutile.client.KeyValue;
+import io.rutile.client.Page;
 import io.rutile.client.Range;
 import io.rutile.client.Scan;
 import io.rutile.client.Transaction;
@@ -198,28 +199,36 @@ final class RecordedTxn {
     boolean reverse = random.nextBoolean();
     int limit = random.nextBoolean() ? Integer.MAX_VALUE : 1 + random.nextInt(3);
     Scan forward = reader.scan(Range.of(Bytes.of(keys.getFirst()), Bytes.of(keys.getLast() + "0")));
-    Scan scan = (reverse ? forward.reverse() : forward).limit(limit);
+    Scan whole = reverse ? forward.reverse() : forward;
+    Scan scan = whole.limit(limit);
     List<String> order = reverse ? keys.reversed() : keys;
     Map<String, Optional<String>> own = begin("scan " + order + " limit " + limit);
     scanned = true;
     boolean streams = random.nextBoolean();
     List<KeyValue> each = new ArrayList<>();
-    return either(
-            () -> collect(scan),
-            () -> streams ? scan.forEachAsync(each::add).thenApply(_ -> each) : scan.toListAsync())
-        .thenAccept(found -> {
-          int next = 0;
-          for (int i = 0; i < order.size() && next < limit; i++) {
-            boolean exists =
-                next < found.size() && found.get(next).key().equals(Bytes.of(order.get(i)));
-            observe(
-                order.get(i),
-                exists ? Optional.of(found.get(next++).value()) : Optional.empty(),
-                own,
-                false);
-          }
-          assertThat(found).as("%s", this).hasSize(next);
-        });
+    CompletableFuture<List<KeyValue>> entries =
+        random.nextInt(4) == 0
+            ? either(() -> whole.page(limit, null), () -> whole.pageAsync(limit, null))
+                .thenApply(Page::entries)
+            : either(
+                () -> collect(scan),
+                () ->
+                    streams
+                        ? scan.forEachAsync(each::add).thenApply(_ -> each)
+                        : scan.toListAsync());
+    return entries.thenAccept(found -> {
+      int next = 0;
+      for (int i = 0; i < order.size() && next < limit; i++) {
+        boolean exists =
+            next < found.size() && found.get(next).key().equals(Bytes.of(order.get(i)));
+        observe(
+            order.get(i),
+            exists ? Optional.of(found.get(next++).value()) : Optional.empty(),
+            own,
+            false);
+      }
+      assertThat(found).as("%s", this).hasSize(next);
+    });
   }
 
   private List<KeyValue> collect(Scan scan) {

@@ -6,8 +6,10 @@ import io.rutile.base.testing.FirstSeed;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyReader;
 import io.rutile.client.KeyValue;
+import io.rutile.client.Page;
 import io.rutile.client.Range;
 import io.rutile.client.Scan;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
@@ -64,6 +66,27 @@ final class ScanChecks {
       assertThat((keysOnly ? scan.keysOnly() : scan).stream().toList())
           .as("%s, reverse %s, limit %d", range, reverse, limit)
           .isEqualTo(expected);
+      if (limit == Long.MAX_VALUE) {
+        checkPages(keysOnly ? scan.keysOnly() : scan, expected, 10 + random.nextInt(50));
+      }
     }
+  }
+
+  /** Pages to the end, and back to the start. */
+  private static void checkPages(Scan scan, List<KeyValue> expected, int size) {
+    List<Page> pages = new ArrayList<>(List.of(scan.page(size, null)));
+    while (pages.getLast().next().isPresent()) {
+      pages.add(scan.page(size, pages.getLast().next().orElseThrow()));
+    }
+    assertThat(pages.stream().flatMap(page -> page.entries().stream()).toList())
+        .isEqualTo(expected);
+    assertThat(pages).hasSize(Math.max(1, Math.ceilDiv(expected.size(), size)));
+    Page page = pages.removeLast();
+    while (!pages.isEmpty()) {
+      page = scan.page(size, page.previous().orElseThrow());
+      assertThat(page.entries()).isEqualTo(pages.removeLast().entries());
+      assertThat(page.next()).isPresent();
+    }
+    assertThat(page.previous()).isEmpty();
   }
 }

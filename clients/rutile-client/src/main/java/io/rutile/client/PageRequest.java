@@ -1,0 +1,108 @@
+package io.rutile.client;
+
+import io.rutile.client.internal.route.ScanSpec;
+import java.nio.ByteBuffer;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.Base64;
+import java.util.Collections;
+import java.util.List;
+import java.util.Optional;
+import java.util.zip.CRC32;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Turns a page token into a scan, and that scan's entries into a {@link Page}. Immutable.
+ *
+ * <p>A token is a direction, a boundary key and their CRC-32, in URL-safe Base64. The checksum only
+ * catches accidents. Safety comes from the boundary being able to narrow the range and nothing
+ * else.
+ */
+final class PageRequest {
+  /** The page starts at the boundary. */
+  private static final byte UP = 1;
+
+  /** The page ends just below the boundary. */
+  private static final byte DOWN = 2;
+
+  private final ScanSpec scan;
+  private final int size;
+  private final boolean down;
+
+  /** Null on the first page, and never empty. */
+  private final byte @Nullable [] boundary;
+
+  PageRequest(ScanSpec scan, int size, @Nullable String token) {
+    if (size <= 0) {
+      throw new IllegalArgumentException("page size must be positive: " + size);
+    }
+    if (scan.limit() != Long.MAX_VALUE) {
+      throw new IllegalStateException("a scan with a limit cannot be read in pages");
+    }
+    this.scan = scan;
+    this.size = size;
+    if (token == null || token.isEmpty()) {
+      down = scan.reverse();
+      boundary = null;
+      return;
+    }
+    byte[] bytes = decode(token);
+    down = bytes[0] == DOWN;
+    boundary = Arrays.copyOfRange(bytes, 1, bytes.length - Integer.BYTES);
+    if (Arrays.compareUnsigned(boundary, scan.start()) < 0
+        || (scan.end().length > 0 && Arrays.compareUnsigned(boundary, scan.end()) > 0)) {
+      throw new IllegalArgumentException("the page token belongs to another range");
+    }
+  }
+
+  /** Reads away from the boundary, and one entry further to learn whether there are more. */
+  ScanSpec toScan() {
+    byte[] start = boundary == null || down ? scan.start() : boundary;
+    byte[] end = boundary == null || !down ? scan.end() : boundary;
+    return new ScanSpec(start, end, down, scan.keysOnly(), size + 1L);
+  }
+
+  Page toPage(List<KeyValue> found) {
+    List<KeyValue> entries = new ArrayList<>(found.subList(0, Math.min(size, found.size())));
+    Optional<String> onward = Optional.empty();
+    if (found.size() > size) {
+      byte[] last = entries.get(size - 1).key().array();
+      onward =
+          Optional.of(
+              down ? encode(DOWN, last) : encode(UP, io.rutile.base.bytes.Bytes.next(last)));
+    }
+    Optional<String> back = Optional.ofNullable(boundary).map(key -> encode(down ? UP : DOWN, key));
+    if (down == scan.reverse()) {
+      return new Page(entries, onward, back);
+    }
+    Collections.reverse(entries);
+    return new Page(entries, back, onward);
+  }
+
+  private static String encode(byte direction, byte[] key) {
+    ByteBuffer token = ByteBuffer.allocate(1 + key.length + Integer.BYTES).put(direction).put(key);
+    token.putInt(checksum(token.array()));
+    return Base64.getUrlEncoder().withoutPadding().encodeToString(token.array());
+  }
+
+  private static byte[] decode(String token) {
+    byte[] bytes;
+    try {
+      bytes = Base64.getUrlDecoder().decode(token);
+    } catch (IllegalArgumentException e) {
+      throw new IllegalArgumentException("malformed page token", e);
+    }
+    if (bytes.length <= 1 + Integer.BYTES
+        || (bytes[0] != UP && bytes[0] != DOWN)
+        || ByteBuffer.wrap(bytes).getInt(bytes.length - Integer.BYTES) != checksum(bytes)) {
+      throw new IllegalArgumentException("malformed page token");
+    }
+    return bytes;
+  }
+
+  private static int checksum(byte[] token) {
+    CRC32 crc = new CRC32();
+    crc.update(token, 0, token.length - Integer.BYTES);
+    return (int) crc.getValue();
+  }
+}

@@ -1,0 +1,64 @@
+package io.rutile.client.internal.route;
+
+import io.rutile.base.bytes.Bytes;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import java.util.function.Function;
+
+/**
+ * Drops some entries of a scan and changes the values of the others. The scan's limit counts those
+ * that remain. Its calls follow one another.
+ */
+public final class MappedCursor implements Cursor {
+  private final Cursor source;
+  private final Function<Entry, Optional<Entry>> mapper;
+  private final boolean keysOnly;
+  private long remaining;
+
+  /** Stays set if the mapper throws, so that another attempt does not skip the page. */
+  private Optional<List<Entry>> unmapped = Optional.empty();
+
+  /**
+   * @param mapper keeps an entry's key, and sees its value even in a scan of keys only
+   */
+  public MappedCursor(
+      Function<ScanSpec, Cursor> scans, ScanSpec spec, Function<Entry, Optional<Entry>> mapper) {
+    this.source =
+        scans.apply(new ScanSpec(spec.start(), spec.end(), spec.reverse(), false, Long.MAX_VALUE));
+    this.mapper = mapper;
+    this.keysOnly = spec.keysOnly();
+    this.remaining = spec.limit();
+  }
+
+  @Override
+  public CompletableFuture<List<Entry>> nextPage() {
+    return Futures.retry(() ->
+        remaining == 0
+            ? Futures.finish(List.of())
+            : unmapped
+                .map(CompletableFuture::completedFuture)
+                .orElseGet(source::nextPage)
+                .thenApply(this::map));
+  }
+
+  /** Yields nothing if the whole page is dropped. */
+  private Optional<List<Entry>> map(List<Entry> page) {
+    unmapped = Optional.of(page);
+    List<Entry> kept = new ArrayList<>();
+    for (int i = 0; i < page.size() && kept.size() < remaining; i++) {
+      mapper
+          .apply(page.get(i))
+          .ifPresent(entry -> kept.add(keysOnly ? new Entry(entry.key(), Bytes.EMPTY) : entry));
+    }
+    unmapped = Optional.empty();
+    remaining -= kept.size();
+    return kept.isEmpty() && !page.isEmpty() ? Optional.empty() : Optional.of(kept);
+  }
+
+  @Override
+  public void onSeen(Entry entry) {
+    source.onSeen(entry);
+  }
+}
