@@ -302,6 +302,10 @@ public final class Rutile implements AutoCloseable {
     return new Watch(watches, watches.open(prefix.array(), fromTimestamp), router);
   }
 
+  Router router() {
+    return router;
+  }
+
   /** Returns the raw keys of the cluster or keyspace. */
   public RawKv raw() {
     return raw;

@@ -1,6 +1,7 @@
 package io.rutile.client;
 
 import io.rutile.client.internal.route.Replica;
+import io.rutile.client.internal.txn.GcHold;
 import io.rutile.client.internal.txn.SnapshotReader;
 import java.time.Duration;
 import java.util.Collection;
@@ -41,6 +42,10 @@ public final class Snapshot implements KeyReader {
   /** Returns this snapshot with another limit than that of {@link ClientOptions#withTimeout}. */
   public Snapshot withTimeout(Duration limit) {
     return new Snapshot(reader.withTimeout(Calls.positive("timeout", limit)), calls);
+  }
+
+  GcHold holdGc(String serviceId, Duration ttl) {
+    return Calls.await(reader.holdGc(serviceId, ttl));
   }
 
   @Override

@@ -398,6 +398,14 @@ public final class GrpcPdClient implements PdClient {
   }
 
   @Override
+  public CompletableFuture<Long> updateKeyspaceServiceSafePoint(
+      int keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
+    return SafePointCalls.orElse(
+        safePoints.holdKeyspace(keyspaceId, serviceId, ttlSeconds, safePoint),
+        () -> updateServiceGcSafePoint(serviceId, ttlSeconds, safePoint));
+  }
+
+  @Override
   public CompletableFuture<List<KeyValue>> metaGet(byte[] key, byte[] end) {
     GetRequest request =
         GetRequest.newBuilder()

@@ -144,6 +144,12 @@ public interface PdClient extends AutoCloseable {
   CompletableFuture<Long> updateServiceGcSafePoint(
       String serviceId, long ttlSeconds, long safePoint);
 
+  /** Like {@link #updateServiceGcSafePoint}, for whichever safe point governs a keyspace. */
+  default CompletableFuture<Long> updateKeyspaceServiceSafePoint(
+      int keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
+    return updateServiceGcSafePoint(serviceId, ttlSeconds, safePoint);
+  }
+
   /** Resource groups of no keyspace. */
   default CompletableFuture<List<ResourceGroup>> resourceGroups() {
     return unsupported("resourceGroups");

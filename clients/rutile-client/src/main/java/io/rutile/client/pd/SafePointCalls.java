@@ -3,6 +3,7 @@ package io.rutile.client.pd;
 import static java.util.concurrent.CompletableFuture.completedFuture;
 import static java.util.concurrent.CompletableFuture.failedFuture;
 
+import com.google.protobuf.ByteString;
 import io.rutile.proto.pdpb.GCSafePointV2;
 import io.rutile.proto.pdpb.GCState;
 import io.rutile.proto.pdpb.GetAllGCSafePointV2Request;
@@ -18,6 +19,8 @@ import io.rutile.proto.pdpb.GetGCStateResponse;
 import io.rutile.proto.pdpb.KeyspaceScope;
 import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.RequestHeader;
+import io.rutile.proto.pdpb.UpdateServiceSafePointV2Request;
+import io.rutile.proto.pdpb.UpdateServiceSafePointV2Response;
 import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.Supplier;
@@ -126,7 +129,24 @@ final class SafePointCalls {
                     Collectors.toMap(GCSafePointV2::getKeyspaceId, GCSafePointV2::getGcSafePoint)));
   }
 
-  private static <T> CompletableFuture<T> orElse(
+  CompletableFuture<Long> holdKeyspace(
+      int keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
+    return calls
+        .call(
+            PDGrpc.getUpdateServiceSafePointV2Method(),
+            id ->
+                UpdateServiceSafePointV2Request.newBuilder()
+                    .setHeader(header(id))
+                    .setKeyspaceId(keyspaceId)
+                    .setServiceId(ByteString.copyFromUtf8(serviceId))
+                    .setTtl(ttlSeconds)
+                    .setSafePoint(safePoint)
+                    .build(),
+            UpdateServiceSafePointV2Response::getHeader)
+        .thenApply(UpdateServiceSafePointV2Response::getMinSafePoint);
+  }
+
+  static <T> CompletableFuture<T> orElse(
       CompletableFuture<T> answer, Supplier<CompletableFuture<T>> before) {
     return answer.exceptionallyCompose(failure ->
         UnaryCalls.toPdException(UnaryCalls.unwrap(failure)).kind()

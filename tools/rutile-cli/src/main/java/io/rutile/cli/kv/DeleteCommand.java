@@ -1,6 +1,5 @@
 package io.rutile.cli.kv;
 
-import com.google.common.collect.Iterables;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.Bytes;
@@ -8,18 +7,16 @@ import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import java.util.Arrays;
-import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.TimeUnit;
+import org.jspecify.annotations.Nullable;
 import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Option;
 import picocli.CommandLine.Parameters;
 
-@Command(name = "delete", description = "Deletes a key, if it exists.")
+@Command(name = "delete", description = "Deletes a key if it exists, or a range of keys.")
 final class DeleteCommand extends KvSubcommand {
-  private static final int KEYS_PER_TRANSACTION = 1000;
-
   /** Covers transactions that begin while a range is being checked. */
   private static final long CLOCK_MARGIN = TimeStamp.compose(TimeUnit.DAYS.toMillis(1), 0);
 
@@ -28,17 +25,25 @@ final class DeleteCommand extends KvSubcommand {
 
   @Option(
       names = "--prefix",
-      description = "Delete all keys that begin with KEY; this is not atomic")
+      description =
+          "Delete all keys that begin with KEY; this is not atomic, and running it again resumes it")
   private boolean prefix;
+
+  @Option(
+      names = "--to",
+      paramLabel = "END",
+      description = "Like --prefix, for the keys from KEY up to but excluding END")
+  private @Nullable String to;
 
   @Override
   int run() {
     Bytes keyBytes = decodeKey(key);
+    Range range = range(keyBytes);
     try (Rutile db = connect()) {
-      if (prefix && raw) {
-        return deleteRaw(db, Range.prefix(keyBytes));
-      } else if (prefix) {
-        deleteAll(db, Range.prefix(keyBytes));
+      if (range != null && raw) {
+        return deleteRaw(db, range);
+      } else if (range != null) {
+        deleteAll(db, range);
       } else if (raw) {
         db.raw().delete(keyBytes);
       } else {
@@ -46,6 +51,17 @@ final class DeleteCommand extends KvSubcommand {
       }
     }
     return ExitCode.OK;
+  }
+
+  private @Nullable Range range(Bytes first) {
+    if (to == null) {
+      return prefix ? prefixRange(key) : null;
+    }
+    Bytes end = decodeKey(to);
+    if (prefix || first.compareTo(end) > 0) {
+      throw usageError(prefix ? "give either --prefix or --to" : "KEY must not be above --to");
+    }
+    return Range.of(first, end);
   }
 
   /** Without a keyspace, raw keys share a column family with the long values of transactions. */
@@ -82,10 +98,11 @@ final class DeleteCommand extends KvSubcommand {
     return matches ? Optional.of(Bytes.of(key)) : Optional.empty();
   }
 
-  private static void deleteAll(Rutile db, Range range) {
-    Iterable<KeyValue> entries = db.snapshot().scan(range).keysOnly();
-    for (List<KeyValue> batch : Iterables.partition(entries, KEYS_PER_TRANSACTION)) {
-      db.update(txn -> batch.forEach(entry -> txn.delete(entry.key())));
+  private void deleteAll(Rutile db, Range range) {
+    Progress progress = progress("Deleted");
+    long deleted = bulk(db, progress, null).deleteRange(range);
+    if (progress.wasShown()) {
+      tell(progress.describe(deleted) + ".");
     }
   }
 }

@@ -7,13 +7,15 @@ import picocli.CommandLine.Command;
     name = "kv",
     mixinStandardHelpOptions = true,
     synopsisSubcommandLabel = "COMMAND",
-    description = "Reads, writes and watches keys.",
+    description = "Reads, writes, watches, exports and imports keys.",
     subcommands = {
       PutCommand.class,
       GetCommand.class,
       DeleteCommand.class,
       ScanCommand.class,
-      WatchCommand.class
+      WatchCommand.class,
+      ExportCommand.class,
+      ImportCommand.class
     },
     exitCodeListHeading = "Exit codes:%n",
     exitCodeList = {

@@ -1,5 +1,6 @@
 package io.rutile.cli.kv;
 
+import io.rutile.base.clock.Clock;
 import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Causes;
 import io.rutile.base.tls.TlsFiles;
@@ -8,13 +9,16 @@ import io.rutile.cli.command.HelpRequests;
 import io.rutile.cli.command.PdEndpoints;
 import io.rutile.cli.pdctl.TlsFlags;
 import io.rutile.cli.tikvctl.KeyText;
+import io.rutile.client.Bulk;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.KeyReader;
+import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.RutileClientException;
 import io.rutile.client.UndeterminedException;
 import java.io.IOException;
+import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.concurrent.Callable;
@@ -41,7 +45,8 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   enum Encoding {
     TEXT,
     ESCAPED,
-    HEX
+    HEX,
+    TUPLE
   }
 
   @Option(
@@ -65,8 +70,8 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
       names = {"-i", "--input"},
       paramLabel = "FORMAT",
       description =
-          "Format of keys and values in arguments: text (default), hex, or escaped as in the"
-              + " output, such as a\\x00b")
+          "Format of keys and values in arguments: text (default), hex, escaped as in the"
+              + " output, such as a\\x00b, or tuple, such as (\"order\", 42)")
   private Encoding input = Encoding.TEXT;
 
   @Option(
@@ -95,12 +100,12 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
       return UNDETERMINED;
     } catch (RutileClientException e) {
       tell("rutile: " + e.getMessage());
-      return ExitCode.SOFTWARE;
+      return e.getCause() instanceof UndeterminedException ? UNDETERMINED : ExitCode.SOFTWARE;
     } catch (IOException e) {
       if ("Broken pipe".equals(e.getMessage())) {
         return BROKEN_PIPE;
       }
-      tell("rutile: I/O error on a standard stream: " + Causes.describe(e));
+      tell("rutile: I/O error: " + Causes.describe(e));
       return ExitCode.SOFTWARE;
     }
   }
@@ -123,13 +128,34 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
 
   /** Returns the raw keys, or a snapshot at {@code timestamp} or, if that is null, at present. */
   final KeyReader reader(Rutile db, @Nullable Long timestamp) {
+    requireHistory(timestamp);
     if (raw) {
-      if (timestamp != null) {
-        throw usageError("--at cannot be used with --raw: raw keys have no history");
-      }
       return db.raw();
     }
     return timestamp == null ? db.snapshot() : db.snapshot(timestamp);
+  }
+
+  final void requireHistory(@Nullable Long timestamp) {
+    if (raw && timestamp != null) {
+      throw usageError("--at cannot be used with --raw: raw keys have no history");
+    }
+  }
+
+  final Progress progress(String verb) {
+    return new Progress(verb, Clock.system(), this::tell);
+  }
+
+  final Bulk bulk(Rutile db, Progress progress, @Nullable Path checkpoint) {
+    Bulk bulk = (raw ? Bulk.ofRaw(db) : Bulk.of(db)).withProgress(progress);
+    return checkpoint == null ? bulk : bulk.withCheckpoint(checkpoint);
+  }
+
+  /** A tuple is no prefix of one whose last string continues with an escaped zero byte. */
+  final Range prefixRange(String argument) {
+    Bytes prefix = decode(argument);
+    return input == Encoding.TUPLE && argument.startsWith("(") && !prefix.isEmpty()
+        ? Range.of(prefix, prefix.concat(Bytes.fromHex("ff")))
+        : Range.prefix(prefix);
   }
 
   final Bytes decode(String argument) {
@@ -142,6 +168,7 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
         case TEXT -> Bytes.of(argument);
         case ESCAPED -> Bytes.of(KeyText.unescape(argument));
         case HEX -> Bytes.of(KeyText.ofHex(argument));
+        case TUPLE -> TupleText.parse(argument);
       };
     } catch (RutileException e) {
       throw usageError(String.valueOf(e.getMessage()));
@@ -149,10 +176,11 @@ abstract class KvSubcommand implements Callable<Integer>, HelpRequests.TakesData
   }
 
   final Bytes decodeKey(String argument) {
-    if (argument.isEmpty()) {
+    Bytes key = decode(argument);
+    if (key.isEmpty()) {
       throw usageError("the key must not be empty");
     }
-    return decode(argument);
+    return key;
   }
 
   final long positive(String flag, long value) {

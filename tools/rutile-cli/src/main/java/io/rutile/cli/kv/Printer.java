@@ -20,7 +20,8 @@ final class Printer implements AutoCloseable {
   enum Format {
     ESCAPED,
     HEX,
-    JSON
+    JSON,
+    TUPLE
   }
 
   /** The flag that chooses the format. */
@@ -29,8 +30,8 @@ final class Printer implements AutoCloseable {
         names = {"-o", "--output"},
         paramLabel = "FORMAT",
         description =
-            "escaped (default): text with \\xNN for unprintable bytes; hex; or json: an object"
-                + " per line, with key_hex or value_hex for what is not UTF-8")
+            "escaped (default): text with \\xNN for unprintable bytes; hex; tuple: as in (\"order\", 42), or escaped for"
+                + " what is not a tuple; or json: an object per line, with key_hex or value_hex for what is not UTF-8")
     private Format format = Format.ESCAPED;
 
     Printer printer(Streams streams) {
@@ -58,6 +59,9 @@ final class Printer implements AutoCloseable {
     return switch (format) {
       case ESCAPED -> text(name, bytes.toString());
       case HEX -> text(name, bytes.toHex());
+      case TUPLE ->
+          text(
+              name, name.equals("key") ? TupleText.formatKey(bytes) : TupleText.formatValue(bytes));
       case JSON ->
           Utf8.isWellFormed(bytes.toByteArray())
               ? text(name, bytes.toUtf8())

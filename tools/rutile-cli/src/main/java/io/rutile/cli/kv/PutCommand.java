@@ -37,7 +37,7 @@ final class PutCommand extends KvSubcommand {
   @Override
   int run() throws IOException {
     if (ttlSeconds != null && !raw) {
-      throw usageError("--ttl needs --raw: transactional keys do not expire");
+      throw usageError("--ttl needs --raw: transactional keys expire only through the Java client");
     }
     Duration ttl = ttlSeconds == null ? null : Duration.ofSeconds(positive("--ttl", ttlSeconds));
     Bytes keyBytes = decodeKey(key);

@@ -1,7 +1,6 @@
 package io.rutile.cli.kv;
 
 import io.rutile.cli.command.TimestampFlag;
-import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
@@ -12,18 +11,10 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.ExitCode;
 import picocli.CommandLine.Mixin;
 import picocli.CommandLine.Option;
-import picocli.CommandLine.Parameters;
 
 @Command(name = "scan", description = "Prints keys and their values in order, one per line.")
 final class ScanCommand extends KvSubcommand {
-  @Parameters(arity = "0..1", paramLabel = "PREFIX", description = "Only keys that begin with this")
-  private String prefix = "";
-
-  @Option(names = "--from", paramLabel = "KEY", description = "First key of the range")
-  private String from = "";
-
-  @Option(names = "--to", paramLabel = "KEY", description = "End of the range, exclusive")
-  private String to = "";
+  @Mixin private RangeFlags keys;
 
   @Option(names = "--limit", paramLabel = "N", description = "Stop after this many keys")
   private @Nullable Long limit;
@@ -45,7 +36,7 @@ final class ScanCommand extends KvSubcommand {
 
   @Override
   int run() throws IOException {
-    Range range = range();
+    Range range = keys.range(this);
     long entries = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
     try (Rutile db = connect();
         Printer printer = output.printer(streams())) {
@@ -60,20 +51,5 @@ final class ScanCommand extends KvSubcommand {
       }
     }
     return ExitCode.OK;
-  }
-
-  private Range range() {
-    if (!prefix.isEmpty()) {
-      if (!from.isEmpty() || !to.isEmpty()) {
-        throw usageError("give either a prefix or --from and --to");
-      }
-      return Range.prefix(decode(prefix));
-    }
-    Bytes start = decode(from);
-    Bytes end = decode(to);
-    if (!end.isEmpty() && start.compareTo(end) > 0) {
-      throw usageError("--from must not be above --to, even with --reverse");
-    }
-    return Range.of(start, end);
   }
 }

@@ -3,6 +3,7 @@ package io.rutile.cli.kv;
 import io.rutile.cli.command.TimestampFlag;
 import io.rutile.client.Bytes;
 import io.rutile.client.Change;
+import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Watch;
 import java.io.IOException;
@@ -44,6 +45,7 @@ final class WatchCommand extends KvSubcommand {
     }
     long remaining = limit == null ? Long.MAX_VALUE : positive("--limit", limit);
     Bytes prefixBytes = decode(prefix);
+    Range range = prefixRange(prefix);
     try (Rutile db = connect();
         Watch watch = since == null ? db.watch(prefixBytes) : db.watch(prefixBytes, since);
         Printer printer = output.printer(streams())) {
@@ -52,8 +54,11 @@ final class WatchCommand extends KvSubcommand {
       Change change;
       do {
         change = watch.take();
-        print(change, printer);
-      } while (--remaining > 0 || !change.lastInCommit());
+        if (range.contains(change.key())) {
+          print(change, printer);
+          remaining--;
+        }
+      } while (remaining > 0 || !change.lastInCommit());
     }
     return ExitCode.OK;
   }

@@ -93,6 +93,40 @@ class KvCommandTest {
   }
 
   @Test
+  void acceptsAndPrintsTuples() {
+    kv("put (\"t\",10) (\"tea\",2.5) -i tuple");
+    kv("put (\"t\",9) text -i tuple");
+    kv("put (\"t\\x00\",1) sibling -i tuple");
+
+    assertThat(kv("scan (\"t\") -i tuple -o tuple"))
+        .isEqualTo("(\"t\", 9)\ttext\n(\"t\", 10)\t(\"tea\", 2.5)\n");
+    kv("delete (\"t\") --prefix -i tuple");
+    assertThat(kv("scan \\x02t -i escaped -o tuple")).isEqualTo("(\"t\\x00\", 1)\tsibling\n");
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"", " --raw"})
+  void importsWhatItExported(String mode, @TempDir Path directory) {
+    kv("put e/1 one" + mode);
+    kv("put e/2 \\xff -i escaped" + mode);
+    String lines = "{\"key\":\"e/1\",\"value\":\"one\"}\n{\"key\":\"e/2\",\"value_hex\":\"ff\"}\n";
+    Path file = directory.resolve("e.jsonl");
+    String resumable = " --checkpoint " + directory.resolve("checkpoint") + mode;
+
+    assertThat(kv("export e/" + mode)).isEqualTo(lines);
+    kv("export e/ --file " + file + resumable);
+    kv("delete e/1 --to e/2" + mode);
+    assertThat(kv("scan e/ --keys-only" + mode)).isEqualTo("e/2\n");
+    kv("import " + file + resumable);
+
+    assertThat(kv("scan e/ -o json" + mode)).isEqualTo(lines);
+    assertThat(stderr.toString()).contains("Exported 2 keys", "Imported 2 keys.");
+    stdin = (lines + "oops").getBytes(UTF_8);
+    assertThat(exitCode(stdout, "import" + mode)).isEqualTo(1);
+    assertThat(stderr.toString()).contains("line 3: ", "Lines 1 to 2 were written.");
+  }
+
+  @Test
   void readsThePast() {
     try (Rutile db = Rutile.connect(cluster.endpoint())) {
       kv("put past old");
@@ -185,6 +219,13 @@ class KvCommandTest {
         "delete  --prefix | must not be empty",
         "scan --from b --to a | must not be above",
         "scan a --to b | either a prefix",
+        "get (1 -i tuple | expected a comma",
+        "get (tea) -i tuple | at character 2",
+        "get () -i tuple | must not be empty",
+        "delete b --to a | must not be above",
+        "export --checkpoint c | needs --file",
+        "export --raw --at 1 | no history",
+        "import | redirect stdin",
         "watch --raw | cannot be watched",
         "scan --limit 0 | must be positive"
       })

@@ -4,13 +4,16 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 
 import io.rutile.base.tls.TlsFiles;
+import io.rutile.client.Bulk;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
 import io.rutile.client.PermissionDeniedException;
+import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Watch;
 import io.rutile.pd.PdServer;
 import io.rutile.server.node.StoreNode;
+import java.io.OutputStream;
 import java.nio.file.Path;
 import java.util.List;
 import java.util.Map;
@@ -59,6 +62,11 @@ class WatchAccessTest {
           .hasMessageContaining("alice");
       db.update(txn -> txn.put(Bytes.of("a/2"), Bytes.of("after")));
       assertThat(own.take().key()).isEqualTo(Bytes.of("a/2"));
+
+      // A tenant may not hold back GC, and exports all the same.
+      Range prefix = Range.prefix(Bytes.of("a/"));
+      assertThat(Bulk.of(db).exportTo(OutputStream.nullOutputStream(), prefix).entries())
+          .isEqualTo(2);
     }
   }
 }

@@ -40,7 +40,8 @@ public final class Escaped {
     }
   }
 
-  private static boolean isPrintable(int codePoint) {
+  /** Whether a terminal shows the character, and does nothing else with it. */
+  public static boolean isPrintable(int codePoint) {
     return switch (Character.getType(codePoint)) {
       case Character.CONTROL,
           Character.FORMAT,

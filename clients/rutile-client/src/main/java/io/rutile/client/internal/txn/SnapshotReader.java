@@ -70,6 +70,11 @@ public final class SnapshotReader {
     return gc.verify(true, timeout);
   }
 
+  /** Keeps GC from the timestamp, until the caller releases or abandons the hold. */
+  public CompletableFuture<GcHold> holdGc(String serviceId, Duration ttl) {
+    return new GcHold(router, serviceId, timestamp, ttl, timeout).acquire();
+  }
+
   public CompletableFuture<Optional<byte[]>> get(byte[] key) {
     byte[] target = router.keyspace().toRequest(key);
     Backoff backoff = router.backoff(timeout);

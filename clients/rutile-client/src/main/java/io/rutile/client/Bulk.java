@@ -1,0 +1,173 @@
+package io.rutile.client;
+
+import static java.util.Objects.requireNonNull;
+
+import io.rutile.client.internal.route.Router;
+import io.rutile.client.internal.transfer.Checkpoint;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.function.LongConsumer;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * Exports, imports and deletes any number of keys in bounded memory.
+ *
+ * <pre>{@code
+ * Bulk.of(production).exportTo(file, Range.prefix(Bytes.of("order/")));
+ * try (InputStream in = Files.newInputStream(file)) {
+ *   Bulk.of(staging).importFrom(in);
+ * }
+ * }</pre>
+ *
+ * <p>The format is one JSON object per line, in key order: {@code {"key":"a","value":"b"}}. What is
+ * not printable UTF-8 appears in hexadecimal, as {@code key_hex} or {@code value_hex}.
+ *
+ * <p>Imports and deletions are not atomic. They use many small transactions, so watches and log
+ * backups see them. Immutable: each {@code with} method returns a changed copy.
+ */
+public final class Bulk {
+  /**
+   * The result of an export.
+   *
+   * @param entries the number of lines
+   * @param timestamp that of the snapshot, from which a watch can continue; empty for raw keys
+   */
+  public record Export(long entries, OptionalLong timestamp) {}
+
+  final Rutile db;
+  final boolean raw;
+  final LongConsumer progress;
+  final @Nullable Long timestamp;
+  private final @Nullable Path checkpoint;
+
+  private Bulk(
+      Rutile db,
+      boolean raw,
+      LongConsumer progress,
+      @Nullable Long timestamp,
+      @Nullable Path checkpoint) {
+    this.db = requireNonNull(db, "db");
+    this.raw = raw;
+    this.progress = requireNonNull(progress, "progress");
+    this.timestamp = timestamp;
+    this.checkpoint = checkpoint;
+  }
+
+  /** Returns the operations on a client's transactional keys. */
+  public static Bulk of(Rutile db) {
+    return new Bulk(db, false, entries -> {}, null, null);
+  }
+
+  /** Returns the operations on its raw keys. Their export is no snapshot, and omits TTLs. */
+  public static Bulk ofRaw(Rutile db) {
+    return new Bulk(db, true, entries -> {}, null, null);
+  }
+
+  /**
+   * Reports how many entries are done, every few thousand and on the calling thread. If {@code
+   * listener} throws, the operation stops.
+   */
+  public Bulk withProgress(LongConsumer listener) {
+    return new Bulk(db, raw, listener, timestamp, checkpoint);
+  }
+
+  /**
+   * Exports the snapshot at an earlier timestamp instead of the present one.
+   *
+   * @throws IllegalStateException for raw keys
+   */
+  public Bulk withTimestamp(long snapshotTimestamp) {
+    if (raw) {
+      throw new IllegalStateException("raw keys have no history");
+    }
+    return new Bulk(db, false, progress, snapshotTimestamp, checkpoint);
+  }
+
+  /**
+   * Makes an import, or an export to a file, resumable: after any failure or crash, the same call
+   * continues where it stopped. It keeps its state in {@code file}, and deletes that when it is
+   * done. An unfinished export holds back GC for another hour.
+   */
+  public Bulk withCheckpoint(Path file) {
+    return new Bulk(db, raw, progress, timestamp, requireNonNull(file, "file"));
+  }
+
+  /**
+   * Writes one snapshot of a range to a file, which is created or replaced only once the export is
+   * complete. It holds back GC meanwhile, if the client has the right to.
+   *
+   * @throws SnapshotTooOldException if GC has passed the snapshot
+   * @throws IllegalArgumentException if the checkpoint is not one of this export
+   */
+  public Export exportTo(Path file, Range range) throws IOException {
+    return new Exporter(this, range).toFile(file);
+  }
+
+  /**
+   * Like {@link #exportTo(Path, Range)}, for a stream, which it flushes and leaves open.
+   *
+   * @throws IllegalStateException if a checkpoint is set
+   */
+  public Export exportTo(OutputStream out, Range range) throws IOException {
+    if (checkpoint != null) {
+      throw new IllegalStateException("only an export to a file can be resumed");
+    }
+    return new Exporter(this, range).toStream(out);
+  }
+
+  /**
+   * Writes the entries of an export, overwriting existing keys. The lines may be in any order, and
+   * the last one for a key wins. Empty lines, CRLF and a UTF-8 or UTF-16 byte order mark are
+   * accepted. The stream stays open.
+   *
+   * @return the number of entries, with those of the runs that it resumes
+   * @throws ImportException if a line is bad, or reading or writing fails midway
+   * @throws IllegalArgumentException if the checkpoint is not one of this input and destination
+   */
+  public long importFrom(InputStream in) throws IOException {
+    return new Importer(this, in).run();
+  }
+
+  /**
+   * Deletes the keys of a range, in ascending order. A key that is written meanwhile may remain. To
+   * resume after a failure, call it again.
+   *
+   * @return the number of keys that it found and deleted
+   */
+  public long deleteRange(Range range) {
+    long deleted = 0;
+    for (Range left = range; ; ) {
+      // Each round has its own snapshot, so GC never overtakes it.
+      WriteRound round = new WriteRound();
+      for (KeyValue entry :
+          (raw ? db.raw() : db.snapshot()).scan(left).keysOnly().limit(WriteRound.ENTRIES_MAX)) {
+        round.add(entry);
+        left = left.after(entry.key());
+        if (round.isFull()) {
+          break;
+        }
+      }
+      if (round.entries().isEmpty()) {
+        return deleted;
+      }
+      Calls.awaitWrite(round.delete(db, raw));
+      deleted += round.entries().size();
+      progress.accept(deleted);
+    }
+  }
+
+  /** The checkpoint of a job on this client's keys, if one is wanted. */
+  Optional<Checkpoint> checkpoint(String job) {
+    Router router = db.router();
+    String keys =
+        (raw ? "raw" : "transactional")
+            + " keys of cluster "
+            + Long.toUnsignedString(router.cluster().pd().clusterId())
+            + router.keyspace().id().map(id -> ", keyspace " + id).orElse("");
+    return Optional.ofNullable(checkpoint).map(file -> new Checkpoint(file, job + ", " + keys));
+  }
+}

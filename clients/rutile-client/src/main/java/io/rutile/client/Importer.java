@@ -1,0 +1,171 @@
+package io.rutile.client;
+
+import io.rutile.client.internal.route.Entry;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
+import io.rutile.client.internal.transfer.Checkpoint;
+import io.rutile.client.internal.transfer.JsonLines;
+import io.rutile.client.internal.transfer.LineReader;
+import java.io.IOException;
+import java.io.InputStream;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Optional;
+import java.util.concurrent.CompletableFuture;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One import. It parses a {@link WriteRound} while the one before is being written, so two are in
+ * memory. All lines before a bad one are written before it is reported. Owned by the calling
+ * thread.
+ */
+final class Importer {
+  /**
+   * Consecutive lines.
+   *
+   * @param numbers the line of each entry
+   * @param end the state once they are written
+   * @param failure why the line after them cannot be read
+   */
+  private record Lines(
+      WriteRound round, List<Long> numbers, Checkpoint.State end, @Nullable Exception failure) {}
+
+  private final Bulk bulk;
+  private final LineReader input;
+  private final Optional<Checkpoint> checkpoint;
+  private long linesWritten;
+  private long entriesWritten;
+
+  Importer(Bulk bulk, InputStream in) throws IOException {
+    this.bulk = bulk;
+    this.input = new LineReader(in);
+    this.checkpoint = bulk.checkpoint("import");
+  }
+
+  long run() throws IOException {
+    if (checkpoint.isPresent()) {
+      resume(checkpoint.get());
+    }
+    Lines lines = read();
+    while (true) {
+      CompletableFuture<Void> write = lines.round().put(bulk.db, bulk.raw);
+      Lines next = lines.round().isFull() ? read() : null;
+      finish(lines, write);
+      if (next == null) {
+        break;
+      }
+      lines = next;
+    }
+    if (lines.failure() != null) {
+      throw stopped("line " + (linesWritten + 1) + ": ", lines.failure(), 0);
+    }
+    if (checkpoint.isPresent()) {
+      checkpoint.get().delete();
+    }
+    return entriesWritten;
+  }
+
+  /** Skips the lines that are written, and proves that the checkpoint can be saved. */
+  private void resume(Checkpoint saved) throws IOException {
+    Checkpoint.State state = saved.load().orElse(position());
+    String line;
+    while (input.lines() < state.position() && (line = input.next()) != null) {
+      entriesWritten += line.isBlank() ? 0 : 1;
+    }
+    if (!position().equals(state)) {
+      throw new IllegalArgumentException(
+          "the first "
+              + state.position()
+              + " lines are not those that were imported before; delete "
+              + saved.file()
+              + " to start again");
+    }
+    linesWritten = state.position();
+    saved.save(state);
+  }
+
+  private Checkpoint.State position() {
+    return new Checkpoint.State(input.lines(), input.checksum());
+  }
+
+  /** Reads until a round is full, the input ends or a line is bad. */
+  private Lines read() {
+    WriteRound round = new WriteRound();
+    List<Long> numbers = new ArrayList<>();
+    Checkpoint.State end = position();
+    try {
+      String line;
+      while (!round.isFull() && (line = input.next()) != null) {
+        if (!line.isBlank()) {
+          Entry entry = JsonLines.parse(line);
+          round.add(new KeyValue(Bytes.wrap(entry.key()), Bytes.wrap(entry.value())));
+          numbers.add(input.lines());
+        }
+        end = position();
+      }
+      return new Lines(round, numbers, end, null);
+    } catch (IllegalArgumentException | IOException e) {
+      return new Lines(round, numbers, end, e);
+    }
+  }
+
+  private void finish(Lines lines, CompletableFuture<Void> write) {
+    await(lines, 0, lines.numbers().size(), write);
+    linesWritten = lines.end().position();
+    entriesWritten += lines.numbers().size();
+    try {
+      if (checkpoint.isPresent()) {
+        checkpoint.get().save(lines.end());
+      }
+    } catch (IOException e) {
+      throw stopped("cannot save the checkpoint: ", e, 0);
+    }
+    bulk.progress.accept(entriesWritten);
+  }
+
+  /** Waits for the write of some entries. If it is refused, bisects them to find the line. */
+  private void await(Lines lines, int from, int to, CompletableFuture<Void> write) {
+    try {
+      Calls.awaitWrite(write);
+    } catch (RutileClientException e) {
+      long lastSent = lines.numbers().get(lines.numbers().size() - 1);
+      linesWritten = lines.numbers().get(from) - 1;
+      if (!isRefusal(e)) {
+        throw stopped("", e, lastSent);
+      }
+      if (to - from == 1) {
+        long line = linesWritten + 1;
+        throw stopped("line " + line + ": ", e, lastSent > line ? lastSent : 0);
+      }
+      int middle = (from + to) >>> 1;
+      await(lines, from, middle, lines.round().slice(from, middle).put(bulk.db, bulk.raw));
+      await(lines, middle, to, lines.round().slice(middle, to).put(bulk.db, bulk.raw));
+    }
+  }
+
+  /** A raw batch that is refused after its first region is undetermined, with that cause. */
+  private static boolean isRefusal(RutileClientException e) {
+    return e instanceof RejectedException
+        || e instanceof PermissionDeniedException
+        || (e.getCause() != null
+            && RequestException.is(e.getCause(), Kind.REJECTED, Kind.PERMISSION_DENIED));
+  }
+
+  /**
+   * @param lastSent the last line that may have been written too, or 0
+   */
+  private ImportException stopped(String where, Exception cause, long lastSent) {
+    String written =
+        linesWritten == 0
+            ? "No line was written"
+            : linesWritten == 1
+                ? "Line 1 was written"
+                : "Lines 1 to " + linesWritten + " were written";
+    if (lastSent > 0) {
+      String others = " lines up to " + lastSent + " may have been";
+      written = linesWritten == 0 ? "Some" + others + " written" : written + ", and other" + others;
+    }
+    return new ImportException(
+        where + cause.getMessage() + ". " + written + ".", linesWritten, cause);
+  }
+}

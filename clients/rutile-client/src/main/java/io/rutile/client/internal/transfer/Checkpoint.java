@@ -1,0 +1,82 @@
+package io.rutile.client.internal.transfer;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.DSYNC;
+import static java.nio.file.StandardOpenOption.TRUNCATE_EXISTING;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import java.io.IOException;
+import java.io.InputStream;
+import java.nio.file.Files;
+import java.nio.file.NoSuchFileException;
+import java.nio.file.Path;
+import java.util.Optional;
+import java.util.regex.Matcher;
+import java.util.regex.Pattern;
+
+/**
+ * A small file with which an export or import continues after a crash. It is replaced atomically,
+ * and a file that is not a checkpoint of the same job is never touched.
+ *
+ * @param job one line of ASCII that identifies the work and its cluster
+ */
+public record Checkpoint(Path file, String job) {
+  private static final String HEADER = "rutile checkpoint 1\n";
+  private static final Pattern CONTENT =
+      Pattern.compile(HEADER + "(.*)\n(\\d{1,19}) (\\d{1,19})\n");
+  private static final int BYTES_MAX = 64 << 10;
+
+  /**
+   * Where a job stands.
+   *
+   * @param position an export's timestamp, or the lines that an import has written
+   * @param tag the ID of an export, or the checksum of those lines
+   */
+  public record State(long position, long tag) {}
+
+  /**
+   * Yields nothing if the file is missing or empty.
+   *
+   * @throws IllegalArgumentException if it is anything but a checkpoint of this job
+   */
+  public Optional<State> load() throws IOException {
+    if (Files.exists(file) && !Files.isRegularFile(file)) {
+      throw new IllegalArgumentException("the checkpoint " + file + " is not a regular file");
+    }
+    String text;
+    try (InputStream in = Files.newInputStream(file)) {
+      text = new String(in.readNBytes(BYTES_MAX), ISO_8859_1);
+    } catch (NoSuchFileException e) {
+      return Optional.empty();
+    }
+    if (text.isEmpty()) {
+      return Optional.empty();
+    }
+    Matcher content = CONTENT.matcher(text);
+    if (!content.matches()) {
+      throw new IllegalArgumentException(file + " exists and is not a checkpoint");
+    }
+    if (!content.group(1).equals(job)) {
+      throw new IllegalArgumentException(
+          file
+              + " is the checkpoint of another job ("
+              + content.group(1)
+              + "); delete it to start again");
+    }
+    return Optional.of(
+        new State(Long.parseLong(content.group(2)), Long.parseLong(content.group(3))));
+  }
+
+  public void save(State state) throws IOException {
+    Path next = file.resolveSibling(file.getFileName() + ".next");
+    String text = HEADER + job + "\n" + state.position() + " " + state.tag() + "\n";
+    Files.writeString(next, text, ISO_8859_1, CREATE, WRITE, TRUNCATE_EXISTING, DSYNC);
+    Files.move(next, file, ATOMIC_MOVE);
+  }
+
+  public void delete() throws IOException {
+    Files.deleteIfExists(file);
+  }
+}

@@ -1,0 +1,90 @@
+package io.rutile.client.internal.transfer;
+
+import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
+import static java.nio.file.StandardOpenOption.CREATE;
+import static java.nio.file.StandardOpenOption.READ;
+import static java.nio.file.StandardOpenOption.WRITE;
+
+import com.google.common.base.Utf8;
+import io.rutile.client.internal.route.Entry;
+import java.io.Closeable;
+import java.io.IOException;
+import java.io.OutputStream;
+import java.nio.channels.Channels;
+import java.nio.channels.FileChannel;
+import java.nio.channels.OverlappingFileLockException;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.util.Optional;
+
+/**
+ * An export's file under a temporary name, so that a file with the final name is always complete.
+ * Owned by one thread.
+ */
+public final class PartialExport implements Closeable {
+  /** The complete lines that an earlier run has left. */
+  public record Kept(long entries, Optional<byte[]> lastKey) {}
+
+  private final Path path;
+  private final FileChannel channel;
+
+  /** Opens or creates the file, and locks it against other exports. */
+  public PartialExport(Path path) throws IOException {
+    this.path = path;
+    this.channel = FileChannel.open(path, CREATE, READ, WRITE);
+    try {
+      if (channel.tryLock() == null) {
+        throw new OverlappingFileLockException();
+      }
+    } catch (OverlappingFileLockException e) {
+      channel.close();
+      throw new IOException("another export is writing " + path, e);
+    } catch (IOException e) {
+      channel.close();
+      throw e;
+    }
+  }
+
+  /** Cuts the file off before its first line that is torn or corrupt. */
+  public Kept recover() throws IOException {
+    LineReader lines = new LineReader(Channels.newInputStream(channel));
+    long fileBytes = channel.size();
+    long keptBytes = 0;
+    Kept kept = new Kept(0, Optional.empty());
+    try {
+      for (String line = lines.next(); line != null; line = lines.next()) {
+        Entry entry = JsonLines.parse(line);
+        long end = keptBytes + Utf8.encodedLength(line) + 1;
+        if (end > fileBytes) {
+          break; // Its line feed is missing.
+        }
+        keptBytes = end;
+        kept = new Kept(kept.entries() + 1, Optional.of(entry.key()));
+      }
+    } catch (IllegalArgumentException torn) {
+      // The export continues from the line before.
+    }
+    channel.truncate(keptBytes).position(keptBytes);
+    return kept;
+  }
+
+  public void clear() throws IOException {
+    channel.truncate(0);
+  }
+
+  /** Appends to the file, without buffering. */
+  public OutputStream out() {
+    return Channels.newOutputStream(channel);
+  }
+
+  /** Makes the file durable, and replaces {@code target} with it. */
+  public void publish(Path target) throws IOException {
+    channel.force(true);
+    Files.move(path, target, ATOMIC_MOVE);
+  }
+
+  @Override
+  public void close() throws IOException {
+    channel.close();
+  }
+}

@@ -1,0 +1,352 @@
+package io.rutile.verify.client;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+import static java.nio.charset.StandardCharsets.UTF_8;
+import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
+import static org.awaitility.Awaitility.await;
+
+import io.rutile.cli.pdctl.PdHttp;
+import io.rutile.cli.testing.OneNode;
+import io.rutile.client.Bulk;
+import io.rutile.client.Bytes;
+import io.rutile.client.ImportException;
+import io.rutile.client.KeyReader;
+import io.rutile.client.KeyValue;
+import io.rutile.client.Range;
+import io.rutile.client.Rutile;
+import io.rutile.client.SnapshotTooOldException;
+import io.rutile.client.internal.txn.GcHold;
+import io.rutile.client.internal.txn.Txns;
+import io.rutile.rpc.channel.HostPort;
+import io.rutile.server.gateway.Gateway;
+import java.io.ByteArrayInputStream;
+import java.io.ByteArrayOutputStream;
+import java.io.IOException;
+import java.io.InputStream;
+import java.io.OutputStream;
+import java.nio.charset.Charset;
+import java.nio.file.Files;
+import java.nio.file.Path;
+import java.nio.file.StandardOpenOption;
+import java.time.Duration;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.SplittableRandom;
+import java.util.function.LongConsumer;
+import java.util.stream.Collectors;
+import java.util.stream.IntStream;
+import java.util.stream.Stream;
+import org.junit.jupiter.api.AfterAll;
+import org.junit.jupiter.api.BeforeAll;
+import org.junit.jupiter.api.BeforeEach;
+import org.junit.jupiter.api.Test;
+import org.junit.jupiter.api.Timeout;
+import org.junit.jupiter.api.io.TempDir;
+import org.junit.jupiter.params.ParameterizedTest;
+import org.junit.jupiter.params.provider.CsvSource;
+import org.junit.jupiter.params.provider.ValueSource;
+
+/**
+ * Exports, imports and range deletions, in a keyspace with the cluster's GC and one with its own.
+ */
+@Timeout(180)
+class BulkTest {
+  private static final class Crash extends RuntimeException {}
+
+  private static final LongConsumer CRASH =
+      _ -> {
+        throw new Crash();
+      };
+
+  /** So large that an import of this many takes two rounds, and an export reports progress. */
+  private static final int ROWS = 50;
+
+  private static final String VALUE = "v".repeat(100_000);
+
+  @TempDir static Path directory;
+  private static OneNode cluster;
+  private static Rutile db;
+  private static Rutile staging;
+  private static int tests;
+
+  @TempDir Path files;
+  private String prefix;
+  private Range range;
+
+  @BeforeAll
+  static void start() {
+    cluster =
+        OneNode.start(directory, Map.of("storage.api-version", "2", "storage.enable-ttl", "true"));
+    db = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT"));
+    try (PdHttp pd = new PdHttp(cluster.pd.clientUrl(), null)) {
+      pd.post(
+          "/pd/api/v2/keyspaces",
+          Map.of("name", "staging", "config", Map.of("gc_management_type", "keyspace_level")));
+    }
+    staging = cluster.connect(OneNode.PATIENT.withKeyspace("staging"));
+  }
+
+  @AfterAll
+  static void stop() {
+    staging.close();
+    db.close();
+    cluster.close();
+  }
+
+  @BeforeEach
+  void chooseKeys() {
+    prefix = tests++ + "/";
+    range = Range.prefix(Bytes.of(prefix));
+  }
+
+  private String line(Object key, String value) {
+    return "{\"key\":\"" + prefix + key + "\",\"value\":\"" + value + "\"}\n";
+  }
+
+  private String largeRows() {
+    return IntStream.range(100, 100 + ROWS)
+        .mapToObj(i -> line(i, VALUE))
+        .collect(Collectors.joining());
+  }
+
+  private static InputStream input(String text) {
+    return new ByteArrayInputStream(text.getBytes(UTF_8));
+  }
+
+  private String exported(Bulk bulk) throws IOException {
+    ByteArrayOutputStream out = new ByteArrayOutputStream();
+    bulk.exportTo(out, range);
+    return out.toString(UTF_8);
+  }
+
+  /** The timestamps that exports hold, among the barriers of the cluster or of a keyspace. */
+  private static List<Long> holds(boolean keyspaceLevel) {
+    return cluster.pdClient().gcStates().join().getGcStatesList().stream()
+        .filter(state -> state.getIsKeyspaceLevelGc() == keyspaceLevel)
+        .flatMap(state -> state.getGcBarriersList().stream())
+        .filter(barrier -> barrier.getBarrierId().startsWith("rutile-export-"))
+        .map(barrier -> barrier.getBarrierTs())
+        .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExportComesBackByteForByteAndIsDeleted(boolean raw) throws IOException {
+    SplittableRandom random = ScanChecks.random();
+    NavigableMap<Bytes, Bytes> rows = ScanChecks.entries(Bytes.of(prefix), random, 100);
+    Stream.of("", "\"\\\n\r\t", "Zoë 😀 \ufffd", "\ufeff", "\u202e\u007f", "\u2028")
+        .forEach(text -> rows.put(Bytes.of(prefix + text + "."), Bytes.of(text)));
+    Bytes outside = range.end();
+    Bulk source = raw ? Bulk.ofRaw(db) : Bulk.of(db);
+    Bulk target = raw ? Bulk.ofRaw(staging) : Bulk.of(staging);
+    if (raw) {
+      db.raw().putAll(rows);
+      staging.raw().put(outside, outside);
+    } else {
+      db.update(txn -> rows.forEach(txn::put));
+      staging.update(txn -> txn.put(outside, outside));
+    }
+    Path file = files.resolve("rows.jsonl");
+
+    assertThat(source.exportTo(file, range).entries()).isEqualTo(rows.size());
+    try (InputStream in = Files.newInputStream(file)) {
+      assertThat(target.importFrom(in)).isEqualTo(rows.size());
+    }
+
+    assertThat(Files.readAllLines(file)).noneMatch(line -> line.matches(".*[\\p{C}\\p{Zl}].*"));
+    KeyReader copy = raw ? staging.raw() : staging.snapshot();
+    assertThat(copy.scan(range).stream().collect(Collectors.toMap(KeyValue::key, KeyValue::value)))
+        .isEqualTo(rows);
+    assertThat(target.deleteRange(range)).isEqualTo(rows.size());
+    KeyReader left = raw ? staging.raw() : staging.snapshot();
+    assertThat(left.scan(range)).isEmpty();
+    assertThat(left.get(outside)).isPresent();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExportHoldsGcUntilItEnds(boolean ownGc) throws IOException {
+    List<Long> held = new ArrayList<>();
+
+    long timestamp =
+        Bulk.of(ownGc ? staging : db)
+            .withProgress(_ -> held.addAll(holds(ownGc)))
+            .exportTo(OutputStream.nullOutputStream(), range)
+            .timestamp()
+            .orElseThrow();
+
+    assertThat(held).contains(timestamp);
+    await().until(() -> !holds(ownGc).contains(timestamp));
+  }
+
+  @Test
+  void aHoldIsRenewed() {
+    long timestamp = db.timestamp();
+    String id = "rutile-export-renewed";
+    GcHold hold =
+        new Txns(cluster.router(), null)
+            .snapshot(timestamp, OneNode.PATIENCE)
+            .holdGc(id, Duration.ofSeconds(2))
+            .join();
+
+    cluster.pdClient().updateServiceGcSafePoint(id, 0, timestamp).join();
+
+    await().until(() -> holds(false).contains(timestamp));
+    hold.release();
+    await().until(() -> !holds(false).contains(timestamp));
+  }
+
+  @Test
+  void anExportWorksThroughAGateway() throws Exception {
+    String rows = largeRows();
+    List<Long> held = new ArrayList<>();
+    var config =
+        new Gateway.Config(
+            new HostPort("127.0.0.1", 0), null, List.of(cluster.pd.clientUrl()), null);
+    try (Gateway gateway = Gateway.start(config);
+        Rutile remote =
+            Rutile.connect(
+                "127.0.0.1:" + gateway.port(), OneNode.PATIENT.withKeyspace("staging"))) {
+      Bulk.of(remote).importFrom(input(rows));
+
+      String exported = exported(Bulk.of(remote).withProgress(_ -> held.addAll(holds(true))));
+
+      assertThat(exported.equals(rows)).isTrue();
+      assertThat(held).isNotEmpty();
+    }
+  }
+
+  @Test
+  void aResumedExportIsStillOneSnapshot() throws IOException {
+    String before = largeRows();
+    Bulk.of(db).importFrom(input(before));
+    Path file = files.resolve("rows.jsonl");
+    Bulk resumable = Bulk.of(db).withCheckpoint(files.resolve("checkpoint"));
+    long tooOld = db.timestamp();
+
+    assertThatThrownBy(() -> resumable.withProgress(CRASH).exportTo(file, range))
+        .isInstanceOf(Crash.class);
+    assertThat(file).doesNotExist();
+    try (Stream<Path> all = Files.list(files)) {
+      Path partial =
+          all.filter(path -> path.toString().endsWith(".partial")).findAny().orElseThrow();
+      assertThat(Files.size(partial)).isPositive();
+      Files.writeString(partial, "{\"key\":\"torn", StandardOpenOption.APPEND);
+    }
+    Bulk.of(db).deleteRange(range);
+    long now = db.timestamp();
+    long safePoint = cluster.pdClient().updateGcSafePoint(now).join();
+    assertThat(safePoint).isStrictlyBetween(tooOld, now);
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> resumable.exportTo(file, Range.all()))
+        .withMessageContaining("another job");
+
+    assertThat(resumable.exportTo(file, range).entries()).isEqualTo(ROWS);
+
+    assertThat(Files.readString(file).equals(before)).isTrue();
+    assertThatThrownBy(() -> Bulk.of(db).withTimestamp(tooOld).exportTo(file, range))
+        .isInstanceOf(SnapshotTooOldException.class);
+    assertThat(Files.size(file)).isEqualTo(before.length());
+    assertThat(files.toFile().list()).containsExactly("rows.jsonl");
+  }
+
+  @Test
+  void aResumedImportSkipsWhatItHasWritten() throws IOException {
+    String rows = largeRows() + line(149, "the last line wins");
+    Path checkpoint = files.resolve("checkpoint");
+    Bulk resumable = Bulk.of(db).withCheckpoint(checkpoint);
+    assertThatThrownBy(() -> resumable.withProgress(CRASH).importFrom(input(rows)))
+        .isInstanceOf(Crash.class);
+    db.update(txn -> txn.delete(Bytes.of(prefix + 100)));
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> resumable.importFrom(input(line(0, "other") + rows)))
+        .withMessageContaining("not those that were imported");
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Bulk.of(staging).withCheckpoint(checkpoint).importFrom(input(rows)))
+        .withMessageContaining("another job");
+    assertThat(resumable.importFrom(input(rows))).isEqualTo(ROWS + 1);
+
+    assertThat(db.snapshot().scan(range).keysOnly()).hasSize(ROWS - 1);
+    assertThat(db.snapshot().get(Bytes.of(prefix + 149))).contains(Bytes.of("the last line wins"));
+    assertThat(checkpoint).doesNotExist();
+  }
+
+  @Test
+  void anotherFileIsNeverTakenForACheckpoint() throws IOException {
+    Path data = Files.writeString(files.resolve("data"), line(1, "a"));
+
+    assertThatIllegalArgumentException()
+        .isThrownBy(() -> Bulk.of(db).withCheckpoint(data).importFrom(input("")));
+    assertThat(data).hasContent(line(1, "a"));
+  }
+
+  @Test
+  void aDeletionResumesByRunningAgain() throws IOException {
+    Bulk bulk = Bulk.of(db);
+    bulk.importFrom(
+        input(IntStream.range(0, 8200).mapToObj(i -> line(i, "")).collect(Collectors.joining())));
+
+    assertThatThrownBy(() -> bulk.withProgress(CRASH).deleteRange(range)).isInstanceOf(Crash.class);
+
+    assertThat(bulk.deleteRange(range)).isBetween(1L, 8199L);
+    assertThat(db.snapshot().scan(range)).isEmpty();
+  }
+
+  @ParameterizedTest
+  @ValueSource(strings = {"UTF-8", "UTF-16LE", "UTF-16BE"})
+  void byteOrderMarksCarriageReturnsAndEmptyLinesAreAccepted(Charset charset) throws IOException {
+    String clean = line(1, "Zoë") + line(2, "Ċ") + line(3, VALUE);
+    String saved = "\ufeff" + clean.strip().replace("\n", "\r\n \r\n");
+
+    Bulk.of(db).importFrom(new ByteArrayInputStream(saved.getBytes(charset)));
+
+    assertThat(exported(Bulk.of(db))).isEqualTo(clean);
+  }
+
+  @ParameterizedTest
+  @CsvSource(
+      delimiter = '|',
+      value = {
+        "{\"key\":\"a\",\"val | invalid JSON",
+        "{\"key\":\"a\",\"value\":\"\"}{} | invalid JSON",
+        "[] | one object per line",
+        "{\"key\":\"a\"} | \"value\" is missing",
+        "{\"key\":\"\",\"value\":\"\"} | the key is empty",
+        "{\"key\":\"a\",\"value\":5} | not a JSON number",
+        "{\"key\":\"a\",\"key_hex\":\"61\"} | given twice",
+        "{\"key\":\"a\",\"value_hex\":\"6\"} | not hexadecimal",
+        "{\"key\":\"\\ud800\",\"value\":\"\"} | not valid Unicode",
+        "{\"key\":\"a\",\"value\":\"\",\"ttl\":\"1\"} | unknown field \"ttl\"",
+        "{\"key\":\"Zoë\",\"value\":\"\"} | not valid UTF-8"
+      })
+  void aBadLineIsNamedAndThoseBeforeItAreWritten(String bad, String reason) throws IOException {
+    String text = line(1, "a") + "\r\n" + bad + "\n" + line(2, "b");
+
+    assertThatThrownBy(
+            () -> Bulk.of(db).importFrom(new ByteArrayInputStream(text.getBytes(ISO_8859_1))))
+        .isInstanceOfSatisfying(
+            ImportException.class, e -> assertThat(e.linesWritten()).isEqualTo(2))
+        .hasMessageStartingWith("line 3: ")
+        .hasMessageContaining(reason)
+        .hasMessageEndingWith("Lines 1 to 2 were written.");
+    assertThat(exported(Bulk.of(db))).isEqualTo(line(1, "a"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aLineThatTheStoreRefusesIsNamedToo(boolean raw) throws IOException {
+    Bulk bulk = raw ? Bulk.ofRaw(db) : Bulk.of(db);
+    String good = line(1, "a") + line(2, "b");
+
+    assertThatThrownBy(
+            () -> bulk.importFrom(input(good + line("k".repeat(9000), "") + line(3, "c"))))
+        .hasMessageStartingWith("line 3: ")
+        .hasMessageContaining("Lines 1 to 2 were written");
+    assertThat(exported(bulk)).startsWith(good);
+  }
+}
