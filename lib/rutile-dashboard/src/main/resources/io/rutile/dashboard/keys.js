@@ -2,6 +2,7 @@
 // where there are any: groups of eight bytes, each followed by 255 less the zeros that fill it up.
 
 const GROUP = 8;
+const KEYSPACE_PREFIX = 4;
 const SIGN = 0x80;
 
 function fromHex(hex) {
@@ -62,6 +63,20 @@ function printable(key) {
     byte >= 0x20 && byte < 0x7f && byte !== 0x5c ? String.fromCharCode(byte) : `\\x${byte.toString(16).padStart(2, '0')}`).join('');
 }
 
+/**
+ * A key of API V2 with the ID of its keyspace, or null. It begins with x (r for RawKV) and that ID in three bytes.
+ * Only IDs whose first byte is zero count, so that text keys of API V1 stay text.
+ */
+function ofKeyspace(key) {
+  const mode = { x: 'keyspace', r: 'raw keyspace' }[String.fromCharCode(key[0])];
+  if (!mode || key.length < KEYSPACE_PREFIX || key[1] !== 0) {
+    return null;
+  }
+  const keyspace = `${mode} ${key[2] * 256 + key[3]}`;
+  const rest = key.subarray(KEYSPACE_PREFIX);
+  return rest.length === 0 ? keyspace : `${keyspace}, ${ofTable(rest) || printable(rest)}`;
+}
+
 /** A bound of a region. */
 export function keyText(hex, end = false) {
   if (!hex) {
@@ -69,7 +84,7 @@ export function keyText(hex, end = false) {
   }
   const key = fromHex(hex);
   const inside = decoded(key) || key;
-  return ofTable(inside) || printable(inside);
+  return ofKeyspace(inside) || ofTable(inside) || printable(inside);
 }
 
 /**
