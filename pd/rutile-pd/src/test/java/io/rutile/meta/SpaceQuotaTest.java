@@ -222,10 +222,11 @@ class SpaceQuotaTest {
         MetaKv.await(quota.exemptTxn(txn(put("/app/a", 20_000)), 0));
       }
       List<Future<?>> writes = new ArrayList<>();
-      for (int i = 0; i < 20; i++) {
+      for (int i = 0; i < 60; i++) {
         writes.add(clients.submit(() -> write(put("/app/b", 1))));
       }
-      await().atMost(Duration.ofSeconds(7)).until(() -> writes.stream().allMatch(Future::isDone));
+      // If each write waited for its own second, they would take twice as long as this.
+      await().atMost(Duration.ofSeconds(30)).until(() -> writes.stream().allMatch(Future::isDone));
       assertThat(writes).allMatch(write -> write.state() == Future.State.SUCCESS);
       assertThat(store.footprint().totalBytes()).isLessThan(HEAP_LIMIT + 10_000);
     } finally {

@@ -18,7 +18,7 @@ class SpecificationTest {
   }
 
   @Test
-  void commitOutcomes() {
+  void percolatorOutcome() {
     holds("PercolatorOutcome", "PercolatorOutcome.cfg");
   }
 
