@@ -105,6 +105,7 @@ class RangeRecoveryTest {
     two.getRangesBuilder().addAllIntact(round().get(2L).getChecksList());
     Region created = round().get(2L).getCreates(0);
     assertThat(created.getRegionEpoch().getVersion()).isGreaterThan(3);
+    assertThat(cluster.gaps).containsExactly("[, inf)");
 
     peer(two.clearRanges(), created).setIsServing(true);
     round();

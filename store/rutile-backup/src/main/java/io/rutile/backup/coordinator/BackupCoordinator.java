@@ -4,6 +4,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.gap.LogGap;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.BackupRange;
 import io.rutile.proto.backup.BackupRequest;
@@ -32,8 +33,10 @@ public final class BackupCoordinator {
    * @param backupTs 0 for raw data
    * @param keys including the deletes of an incremental backup
    * @param bytes of the files
+   * @param erasures range deletions and unsafe recoveries after {@code backupTs}. They erase
+   *     history, so the backup may lack rows that existed at that time
    */
-  public record Result(long backupTs, long keys, int files, long bytes) {}
+  public record Result(long backupTs, long keys, int files, long bytes, List<LogGap> erasures) {}
 
   public BackupCoordinator(ClusterClient cluster, CoordinatorContext context) {
     this.cluster = cluster;
@@ -59,13 +62,24 @@ public final class BackupCoordinator {
       if (meta.getApiVersion() == APIVersion.V2) {
         storage.saveKeyspaces(cluster.keyspaces());
       }
+      List<LogGap> erasures = spec.raw() ? List.of() : erasures(meta);
       storage.saveMeta(meta);
       return new Result(
           meta.getEndVersion(),
           Checksum.of(meta.getFilesList()).keys(),
           meta.getFilesCount(),
-          meta.getFilesList().stream().mapToLong(File::getSize).sum());
+          meta.getFilesList().stream().mapToLong(File::getSize).sum(),
+          erasures);
     }
+  }
+
+  /**
+   * Not a reason to refuse: a cluster that deletes ranges all day could then never be backed up.
+   */
+  private List<LogGap> erasures(BackupMeta meta) {
+    return cluster.gapsSince(meta.getEndVersion()).stream()
+        .filter(gap -> gap.kind().erasesHistory() && Backup.touches(gap, Backup.span(meta)))
+        .toList();
   }
 
   /** The metadata without the files. */

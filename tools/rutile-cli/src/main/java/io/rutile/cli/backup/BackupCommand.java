@@ -125,6 +125,11 @@ public final class BackupCommand implements Runnable {
     if (!raw) {
       out.println("RawKV data is not included; back it up separately, with --raw");
     }
+    if (!result.erasures().isEmpty()) {
+      out.println(
+          "warning: the backup may lack rows that were erased after its timestamp, by "
+              + result.erasures().getFirst().describe());
+    }
   }
 
   private byte[] prefix(ClusterClient cluster) {

@@ -247,7 +247,8 @@ class LogBackupTest {
     try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
       assertThat(LogArchive.open(storage).gaps(0, after))
           .extracting(gap -> KeyCodec.decode(gap.range().start()))
-          .containsExactly("user1".getBytes(StandardCharsets.UTF_8));
+          // The first scan may have run after the deletion, and added a gap back to the start.
+          .containsOnly("user1".getBytes(StandardCharsets.UTF_8));
     }
   }
 

@@ -211,12 +211,15 @@ class RestoreChecksTest {
     write(source, "cut1", "v");
     Path base = backup("cut", "cut");
     Path beside = backup("uncut", "uncut");
+    long before = patiently(source.db()::timestamp);
     source.destroyRange("cut", "cuu");
 
     assertFails(
         tryBackup(source, directory.resolve("cut-next"), "cut", "--since", base),
         "a range deletion",
         "take a full backup");
+    assertThat(tryBackup(source, directory.resolve("cut-past"), "cut", "--at", before).out())
+        .contains("may lack rows");
     backup("uncut-next", "uncut", "--since", beside);
     backup("cut-later-next", "cut", "--since", backup("cut-later", "cut"));
   }

@@ -107,6 +107,7 @@ class DashboardFaultTest {
   void aStalledLogComesFirstAndBackupsAreListed() throws IOException {
     Path log = directory.resolve("log");
     rutile("log-backup", "start", log.toString());
+    rutile("kv", "put", "key", "value");
     rutile("backup", directory.resolve("<b>sunday").toString());
     browser.click("Backups");
     browser.awaitText("main", "running", "<b>sunday", "exported", "backup-stream-");
