@@ -67,7 +67,9 @@ public final class LogBackupCommand implements Runnable {
       for (Store store : cluster.members()) {
         if (!cluster.stores().logsChanges(store.getId())) {
           throw new BackupException(
-              "log-backup.enable is false on the store at " + store.getAddress());
+              "log-backup.enable is false on the store at "
+                  + store.getAddress()
+                  + "; if that is a gateway, use PD's own address");
         }
       }
       long startTs = cluster.logAdmin().start(cluster.pd().clusterId(), backend, cipher);
