@@ -169,8 +169,9 @@ public final class Rutile implements AutoCloseable {
    *
    * @param token from {@link UndeterminedException#token}
    * @return the commit timestamp, or nothing if the transaction did not commit and never will
-   * @throws SnapshotTooOldException if GC may have removed the evidence
-   * @throws UnavailableException if the cluster did not answer in time; ask again
+   * @throws UndeterminedException if the cluster did not answer in time; ask again
+   * @throws SnapshotTooOldException if GC may have removed the evidence, so that the outcome will
+   *     never be known
    * @throws IllegalArgumentException if the token is corrupt, or from another cluster or keyspace
    */
   public OptionalLong outcome(String token) {

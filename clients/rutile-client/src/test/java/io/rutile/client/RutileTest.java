@@ -361,6 +361,20 @@ class RutileTest {
   }
 
   @Test
+  void anOutcomeThatTimesOutIsStillUndetermined() {
+    String token = tokenOfACommitInDoubt();
+    cluster.script = request -> new CompletableFuture<>();
+    ClientOptions hasty =
+        ClientOptions.DEFAULT.withConnectTimeout(PATIENCE).withTimeout(Duration.ofMillis(50));
+
+    try (Rutile other = Rutile.connect(cluster.address(), hasty)) {
+      assertThatThrownBy(() -> other.outcome(token))
+          .isInstanceOfSatisfying(
+              UndeterminedException.class, e -> assertThat(e.token()).contains(token));
+    }
+  }
+
+  @Test
   void aRollbackProvesNothingIfTheSafePointPassesMeanwhile() {
     String token = tokenOfACommitInDoubt();
     Response.Builder rolledBack = Response.newBuilder();

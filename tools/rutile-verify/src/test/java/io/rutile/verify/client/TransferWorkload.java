@@ -76,7 +76,7 @@ final class TransferWorkload {
         ledger.merge(from, -amount, Long::sum);
         ledger.merge(to, amount, Long::sum);
         // GC may pass the transfer only once its locks are resolved.
-        patiently(() -> other.snapshot().getAll(List.of(from, to)));
+        repeatAfter(UnavailableException.class, () -> other.snapshot().getAll(List.of(from, to)));
       }
     } finally {
       open.remove(Thread.currentThread());
@@ -129,16 +129,17 @@ final class TransferWorkload {
   /** Asks until the cluster answers. */
   static OptionalLong outcome(Rutile db, UndeterminedException doubt, Random random) {
     String token = doubt.token().orElseThrow();
-    return patiently(
+    return repeatAfter(
+        UndeterminedException.class,
         () -> random.nextBoolean() ? db.outcome(token) : db.outcomeAsync(token).join());
   }
 
-  private static <T> T patiently(Supplier<T> read) {
+  private static <T> T repeatAfter(Class<? extends RuntimeException> timeout, Supplier<T> read) {
     while (true) {
       try {
         return read.get();
       } catch (RuntimeException e) {
-        if (!(Futures.unwrap(e) instanceof UnavailableException)) {
+        if (!timeout.isInstance(Futures.unwrap(e))) {
           throw e;
         }
       }

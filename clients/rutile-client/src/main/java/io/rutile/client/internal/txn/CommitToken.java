@@ -1,10 +1,13 @@
 package io.rutile.client.internal.txn;
 
 import com.google.protobuf.ByteString;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.route.Router;
 import java.nio.ByteBuffer;
 import java.util.Base64;
 import java.util.zip.CRC32C;
+import org.jspecify.annotations.Nullable;
 
 /**
  * What it takes to find out later whether a transaction committed. Applications store its text, so
@@ -57,7 +60,7 @@ record CommitToken(long clusterId, int keyspaceId, long startTs, ByteString prim
         "invalid commit token: pass the text of UndeterminedException.token() unchanged");
   }
 
-  String encode() {
+  private String encode() {
     ByteBuffer out = ByteBuffer.allocate(FIXED_BYTES + primary.size());
     out.put(VERSION).putLong(clusterId).putInt(keyspaceId).putLong(startTs);
     primary.copyTo(out);
@@ -81,6 +84,15 @@ record CommitToken(long clusterId, int keyspaceId, long startTs, ByteString prim
       throw new IllegalArgumentException(
           "the commit token is from " + origin() + ", but this client uses " + local.origin());
     }
+  }
+
+  RequestException undetermined(Throwable cause) {
+    return undetermined(
+        "transaction " + startTs + " may or may not have committed: " + cause.getMessage(), cause);
+  }
+
+  RequestException undetermined(String message, @Nullable Throwable cause) {
+    return new RequestException(Kind.UNDETERMINED, message, cause).withToken(encode());
   }
 
   private String origin() {

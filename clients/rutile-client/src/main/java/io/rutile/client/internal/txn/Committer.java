@@ -22,7 +22,6 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 import java.util.function.LongFunction;
-import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -114,7 +113,7 @@ final class Committer {
         .handle((commitTs, failure) -> {
           if (failure != null) {
             String reason = "; settling it failed: " + Futures.unwrap(failure).getMessage();
-            throw undetermined(doubt.getMessage() + reason, doubt.getCause());
+            throw token().undetermined(doubt.getMessage() + reason, doubt.getCause());
           }
           if (commitTs != 0) {
             background.accept(commitSecondaries(commitTs));
@@ -130,19 +129,9 @@ final class Committer {
         });
   }
 
-  private CommitToken token() {
-    return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
-  }
-
   /** Safe for use by any thread. */
-  RequestException undetermined(Throwable cause) {
-    return undetermined(
-        "transaction " + txn.startTs() + " may or may not have committed: " + cause.getMessage(),
-        cause);
-  }
-
-  private RequestException undetermined(String message, @Nullable Throwable cause) {
-    return new RequestException(Kind.UNDETERMINED, message, cause).withToken(token().encode());
+  CommitToken token() {
+    return CommitToken.of(txn.router(), txn.startTs(), prewriter.primary());
   }
 
   private CompletableFuture<Long> awaitVisible(long commitTs) {
@@ -154,14 +143,15 @@ final class Committer {
         .handle((reached, failure) -> {
           if (failure != null) {
             Throwable cause = Futures.unwrap(failure);
-            throw undetermined(
-                "transaction "
-                    + txn.startTs()
-                    + " committed at "
-                    + commitTs
-                    + ", but new snapshots may not have it yet: "
-                    + cause.getMessage(),
-                cause);
+            throw token()
+                .undetermined(
+                    "transaction "
+                        + txn.startTs()
+                        + " committed at "
+                        + commitTs
+                        + ", but new snapshots may not have it yet: "
+                        + cause.getMessage(),
+                    cause);
           }
           return commitTs;
         });
@@ -263,13 +253,13 @@ final class Committer {
       return failedFuture(giveUp(failure));
     }
     if (!RequestException.is(failure, Kind.CONFLICT, Kind.ALREADY_EXISTS)) {
-      return failedFuture(undetermined(Futures.unwrap(failure)));
+      return failedFuture(token().undetermined(Futures.unwrap(failure)));
     }
     // Some key is not committed and never will be, unless GC has removed its commit record.
     return snapshot
         .checkSafePoint()
         .handle((recent, unproven) -> {
-          throw unproven == null ? giveUp(failure) : undetermined(Futures.unwrap(unproven));
+          throw unproven == null ? giveUp(failure) : token().undetermined(Futures.unwrap(unproven));
         });
   }
 

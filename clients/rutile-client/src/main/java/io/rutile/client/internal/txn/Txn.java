@@ -277,7 +277,7 @@ public final class Txn {
    */
   public synchronized RequestException onInterrupted(RequestException interrupt) {
     interrupted = true;
-    return committer == null ? interrupt : committer.undetermined(interrupt);
+    return committer == null ? interrupt : committer.token().undetermined(interrupt);
   }
 
   /** Does all that precedes the prewrite. Yields nothing if there is nothing to commit. */

@@ -1,6 +1,11 @@
 package io.rutile.client.internal.txn;
 
+import static java.util.concurrent.CompletableFuture.failedFuture;
+
 import io.rutile.client.internal.route.Backoff;
+import io.rutile.client.internal.route.Futures;
+import io.rutile.client.internal.route.RequestException;
+import io.rutile.client.internal.route.RequestException.Kind;
 import io.rutile.client.internal.route.Router;
 import java.time.Duration;
 import java.util.concurrent.CompletableFuture;
@@ -68,14 +73,21 @@ public final class Txns {
   }
 
   /**
-   * Yields the commit ts of a token's transaction, or 0 if it will never commit.
+   * Yields the commit ts of a token's transaction, or 0 if it will never commit. A timeout is
+   * UNDETERMINED, because a caller takes TIMEOUT to mean that nothing was written.
    *
    * @throws IllegalArgumentException if the token is malformed, or not from this keyspace
    */
   public CompletableFuture<Long> outcome(String token, Duration timeout) {
     CommitToken parsed = CommitToken.parse(token);
     parsed.requireIssuedFor(router);
-    return outcomes.settle(parsed, backoff(timeout));
+    return outcomes
+        .settle(parsed, backoff(timeout))
+        .exceptionallyCompose(failure ->
+            failedFuture(
+                RequestException.is(failure, Kind.TIMEOUT)
+                    ? parsed.undetermined(Futures.unwrap(failure))
+                    : failure));
   }
 
   /** Reads at a new timestamp. */
