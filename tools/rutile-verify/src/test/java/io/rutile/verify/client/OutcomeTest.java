@@ -114,21 +114,27 @@ class OutcomeTest {
     PRIMARY_ONLY_LOCKED
   }
 
-  /** Locks outlive the test, so only settling can have removed them. */
+  /** 1PC needs one region, and only in an async commit does a secondary key decide anything. */
   static Stream<Arguments> cases() {
-    List<Named<TransactionOptions>> modes = new ArrayList<>();
-    CommitMode.ALL.forEach(mode -> modes.add(Named.of(mode.toString(), mode.options())));
-    modes.add(Named.of("serializable", SERIALIZABLE));
-    modes.add(Named.of("pessimistic serializable", PESSIMISTIC.withSerializable(true)));
     List<Arguments> cases = new ArrayList<>();
-    for (Named<TransactionOptions> mode : modes) {
-      var options = Named.of(mode.getName(), mode.getPayload().withLockTtl(Duration.ofHours(1)));
+    for (CommitMode mode : CommitMode.ALL) {
       for (Shape shape : Shape.values()) {
-        cases.add(Arguments.of(options, shape, true));
-        cases.add(Arguments.of(options, shape, false));
+        if (shape == Shape.ONE_REGION
+            || (!mode.onePc() && (mode.asyncCommit() || shape != Shape.SECONDARY_OF_TWO))) {
+          cases.addAll(cases(mode.toString(), mode.options(), shape));
+        }
       }
     }
+    cases.addAll(cases("serializable", SERIALIZABLE, Shape.PRIMARY_OF_TWO));
+    cases.addAll(
+        cases("serializable", PESSIMISTIC.withSerializable(true), Shape.PRIMARY_ONLY_LOCKED));
     return cases.stream();
+  }
+
+  /** Locks outlive the test, so only settling can have removed them. */
+  private static List<Arguments> cases(String name, TransactionOptions options, Shape shape) {
+    var lasting = Named.of(name, options.withLockTtl(Duration.ofHours(1)));
+    return List.of(Arguments.of(lasting, shape, true), Arguments.of(lasting, shape, false));
   }
 
   private Bytes written(Shape shape) {
