@@ -79,7 +79,7 @@ class ExamplesTest {
   }
 
   @ParameterizedTest
-  @ValueSource(strings = {"bank", "booking", "queue", "spring-boot"})
+  @ValueSource(strings = {"bank", "booking", "orders", "queue", "spring-boot"})
   void passesOnJava17WithJunit5(String example) throws Exception {
     Optional<Path> java17 = findJava17();
     assumeTrue(java17.isPresent(), "needs a JDK 17 in /usr/lib/jvm");
