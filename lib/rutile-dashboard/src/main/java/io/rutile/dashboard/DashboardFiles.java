@@ -11,18 +11,18 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Serves the page's files at {@code /dashboard}, and at {@code /} a link to it.
+ * Serves the dashboard's static files at {@code /dashboard}, and an index page at {@code /}.
  *
- * <p>The browser is told to run and load nothing but these files. So a key, a label or a log line
- * that looks like HTML could do no harm even if the page failed to show it as text.
+ * <p>The content security policy lets the browser load and run only these files. So a key, label or
+ * log line that contains HTML is harmless even if the page fails to escape it.
  *
- * <p>Stateless; any thread may ask. Files are read when somebody asks for them.
+ * <p>Stateless and thread-safe. Files are read on each request.
  */
 public final class DashboardFiles {
-  /** Where the page and its JSON are. */
+  /** The path prefix of the dashboard and its JSON API. */
   public static final String ROOT = "/dashboard";
 
-  /** What a page of this server may load and do. */
+  /** The content security policy. */
   private static final String POLICY =
       "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self' data:; "
           + "connect-src 'self'; frame-src 'self'; base-uri 'none'; form-action 'none'; "
@@ -30,7 +30,7 @@ public final class DashboardFiles {
 
   private static final String UPLOT = "/META-INF/resources/webjars/uplot/1.6.30/";
 
-  /** Files of others, by the name under which they are served. */
+  /** Third-party files, by the name under which they are served. */
   private static final Map<String, String> LIBRARIES =
       Map.of(
           "uplot.js", UPLOT + "dist/uPlot.iife.min.js",
@@ -48,7 +48,7 @@ public final class DashboardFiles {
   private DashboardFiles() {}
 
   /**
-   * @param links further pages for people that {@code /} names: path to what it is
+   * @param links further links for the index page: titles by path
    */
   public static void addTo(Router router, Map<String, String> links) {
     router

@@ -12,8 +12,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
 /**
- * The data of the charts: a point per sample for the last hour, and a point per minute for the last
- * day. Both the number of points and their size are bounded. Safe for use by any thread.
+ * The time series behind the charts: a point per sample for the last hour, and a point per minute
+ * for the last day. Both the number of points and their size are bounded. Thread-safe.
  */
 public final class LoadHistory {
   public static final String PATH = DashboardFiles.ROOT + "/api/history";

@@ -75,7 +75,7 @@ final class LoadWindow {
         peaks);
   }
 
-  /** Interpolated within its bucket, as Prometheus does. */
+  /** Interpolates within the bucket, as Prometheus does. */
   private @Nullable Double percentile(double share) {
     double rank = share * latencies.values().stream().mapToLong(Long::longValue).sum();
     double lower = 0;

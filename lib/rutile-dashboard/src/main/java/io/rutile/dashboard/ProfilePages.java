@@ -13,12 +13,12 @@ import java.util.Objects;
 import java.util.function.Supplier;
 
 /**
- * Profiles of this process over HTTP: {@code
+ * Serves profiles of this process over HTTP: {@code
  * ?seconds=10&frequency=99&event=cpu|alloc|lock&format=html|svg|pprof|collapsed}. A handler blocks
- * its virtual thread for as long as the profile takes.
+ * its virtual thread for the duration of the profile.
  */
 public final class ProfilePages implements AutoCloseable {
-  /** Forms of a profile. */
+  /** Output formats. */
   public enum Format {
     HTML,
     SVG,
@@ -29,7 +29,7 @@ public final class ProfilePages implements AutoCloseable {
   private static final String PROTOBUF = "application/protobuf";
   private static final long MAX_SECONDS = 600;
 
-  /** A graph is a page of its own: its scripts reach nothing of the server that it came from. */
+  /** Sandboxes a flame graph, so that its scripts cannot access the server. */
   private static final String GRAPH_POLICY =
       "sandbox allow-scripts allow-modals; default-src 'none'; script-src 'unsafe-inline'; "
           + "style-src 'unsafe-inline'; img-src data:";
@@ -38,18 +38,18 @@ public final class ProfilePages implements AutoCloseable {
   private final Supplier<String> server;
 
   /**
-   * @param server what the titles call this process
+   * @param server the process's name in titles
    */
   public ProfilePages(Supplier<String> server) {
     this.server = server;
   }
 
   /**
-   * Takes a profile.
+   * Takes a profile and renders it.
    *
-   * @param event unless the request names another
-   * @param seconds the same
-   * @param format for a request that shows no preference
+   * @param event the default event
+   * @param seconds the default duration
+   * @param format the default format
    */
   public HttpResponse answer(HttpRequest request, ProfileEvent event, long seconds, Format format)
       throws InterruptedException {
@@ -68,7 +68,7 @@ public final class ProfilePages implements AutoCloseable {
     };
   }
 
-  /** A profile of processor time as long as the request says. */
+  /** Takes a profile at the request's sampling frequency. */
   public ProfileReport take(HttpRequest request, ProfileEvent event, long seconds)
       throws InterruptedException {
     if (seconds < 1 || seconds > MAX_SECONDS) {
@@ -98,7 +98,9 @@ public final class ProfilePages implements AutoCloseable {
     };
   }
 
-  /** As TiKV's clients ask, by content type; as browsers do, by what they accept; or by name. */
+  /**
+   * Chooses by the format parameter, else by Content-Type (TiKV's clients) or Accept (browsers).
+   */
   private static Format format(HttpRequest request, Format otherwise) {
     String name = request.queryParameter("format", "");
     String accepted = Objects.requireNonNullElse(request.header("accept"), "");
@@ -122,9 +124,7 @@ public final class ProfilePages implements AutoCloseable {
     };
   }
 
-  /**
-   * Whether {@code go tool pprof} asks: it reads nothing but its own format, and does not say so.
-   */
+  /** Detects {@code go tool pprof}, which reads only its own format but sends no Accept header. */
   public static boolean isGoTool(HttpRequest request) {
     String program = request.header("user-agent");
     return program != null
@@ -136,7 +136,7 @@ public final class ProfilePages implements AutoCloseable {
     return PROTOBUF.equals(request.header("content-type")) ? PROTOBUF : "application/octet-stream";
   }
 
-  /** Ends a running profile early, so that it does not hold up the server's stop. */
+  /** Ends a running profile early, so that it does not delay shutdown. */
   @Override
   public void close() {
     profiles.close();

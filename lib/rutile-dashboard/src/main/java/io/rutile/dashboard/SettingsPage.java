@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** The settings of a running server with what each of them does, as JSON. Stateless. */
+/** Renders a running server's settings and their descriptions as JSON. Stateless. */
 public final class SettingsPage {
   private SettingsPage() {}
 
   /**
-   * @param values by key; an item without one is left out
-   * @param defaults the same for a server without a configuration
+   * @param values the current values by key; a setting without one is omitted
+   * @param defaults the values that a server without a configuration would have
    */
   public static HttpResponse of(
       List<ConfigItem> items,

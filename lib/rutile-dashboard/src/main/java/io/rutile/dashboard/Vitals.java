@@ -5,15 +5,16 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store answers to PD's probe, once a second. It reads nothing from disk, so a store whose
- * disk hangs still answers.
+ * A store's response to PD's health probe, which runs once a second. Producing it reads nothing
+ * from disk, so a store with a hung disk still responds.
  *
- * @param storeId 0 until the store serves
- * @param disk the store's verdict on its disks; null from release 0.3.0
- * @param slowWriteMillis running total of the time spent in slow Raft log writes
- * @param diskStallMillis age of the oldest disk write in flight
- * @param leaderlessRegions regions whose replica here has known no leader for a few seconds
- * @param logLagLimitMillis log backup lag that this store's flush interval no longer explains
+ * @param storeId 0 until the store is serving
+ * @param disk the health of the store's disks; null from release 0.3.0
+ * @param slowWriteMillis the running total of time spent in slow Raft log writes
+ * @param diskStallMillis the age of the oldest disk write in flight
+ * @param leaderlessRegions the regions whose local peer has had no leader for a few seconds
+ * @param logLagLimitMillis the log backup lag beyond which this store's flush interval no longer
+ *     explains it
  * @param corruption what the store has found corrupt and not yet removed
  * @param scrub null while the store starts, and from earlier releases
  * @param lateCommit the last day's latest commit at or below a resolved ts, if there was one
@@ -29,14 +30,14 @@ public record Vitals(
     @Nullable Scrub scrub,
     @Nullable String lateCommit) {
   /**
-   * @param percent of the running scrub
+   * @param percent the progress of the running scrub
    * @param finishedMillis when the last one finished; 0 if none has
    */
   public record Scrub(boolean running, int percent, long finishedMillis) {}
 
   public static final String PATH = DashboardFiles.ROOT + "/api/vitals";
 
-  /** The answer of a store that is still starting. */
+  /** The response of a store that is still starting. */
   public static final Vitals STARTING =
       new Vitals(0, Disk.OK, 0, 0, List.of(), 0, List.of(), null, null);
 

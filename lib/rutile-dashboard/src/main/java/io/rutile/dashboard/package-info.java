@@ -1,8 +1,8 @@
 /**
- * The page that shows a cluster, or one store, to people.
+ * The web dashboard for a cluster or a single store.
  *
- * <p>Owns the static files, which PD and stores serve alike. What the page shows it reads as JSON
- * from the server that it came from, and from nowhere else.
+ * <p>PD and stores serve the same static files. The page fetches its data as JSON, and only from
+ * the server that it was loaded from.
  */
 @NullMarked
 package io.rutile.dashboard;

@@ -1,4 +1,4 @@
-// The frame of the page: who answers, which section is shown, and what went wrong.
+// The page's shell: server identity, routing between sections, and the error banner.
 import { h, update } from './dom.js';
 import { get } from './server.js';
 import { showBackups } from './backups.js';
@@ -15,7 +15,7 @@ import { showSettings } from './settings.js';
 import { showSlowRequests } from './slow.js';
 import { showStore } from './store.js';
 
-/** Sections by the kind of server: path after #/, title, and what shows it. */
+/** The sections for each kind of server: the path after #/, the title and the render function. */
 const SECTIONS = {
   pd: [
     ['', 'Overview', showOverview],
@@ -46,19 +46,19 @@ const notice = document.getElementById('notice');
 let about;
 let leave = new AbortController();
 
-/** Says in one line what failed, or nothing. */
+/** Shows a failure in the banner, or hides the banner if it is null. */
 function tell(failure) {
   notice.hidden = !failure;
   notice.textContent = failure ? failure.message : '';
 }
 
-/** What a section gets: its parameters, when it is over, and a guard for what may fail. */
+/** The context passed to a section: its URL parameters, a signal that aborts on navigation, and an error handler. */
 function visit(parameters, signal) {
   return {
     about,
     parameters,
     signal,
-    /** Runs `work`; a failure goes to the top of the page until something succeeds. */
+    /** Runs `work`, showing a failure in the banner until a later attempt succeeds. */
     async attempt(work) {
       try {
         await work();

@@ -1,10 +1,10 @@
-// A chart of lines over time.
+// A time series line chart.
 import { h } from './dom.js';
 import { time } from './format.js';
 import { isDark } from './widgets.js';
 
 const HEIGHT = 160;
-/** Shorter spans have seconds on their axis. */
+/** Shorter time ranges show seconds on the axis. */
 const EXACT_SECONDS = 600;
 const STROKES = {
   light: ['#2f6f8f', '#b4472e', '#7a8b2a', '#8a5a9e', '#c98a1b', '#5b6570'],
@@ -16,7 +16,7 @@ export const BYTE_STEPS = Array.from({ length: 53 }, (unused, power) => 2 ** pow
 
 /** Redrawn when the theme or the width changes. */
 export class Chart {
-  /** @param options `steps`, the distances that grid lines may have; `strokes`, the lines' colours by theme */
+  /** @param options `steps`, the allowed grid line spacings; `strokes`, the line colors by theme */
   constructor(title, format, signal, options = {}) {
     this.format = format;
     this.options = options;
@@ -79,7 +79,7 @@ export class Chart {
       hooks: { drawAxes: [(chart) => this.drawMarks(chart, quiet)] },
       axes: [{ ...axis, size: 28, space: 80, values: ({ scales: { x } }, times) => times.map((at) => clock(at, x.max - x.min < EXACT_SECONDS)) },
         { ...axis, ...steps, size: 68, values: (chart, values) => values.map((value) => (value ? this.format(value) : '0')) }],
-      // Without a pointer the legend shows the newest values.
+      // When the cursor is not on the chart, the legend shows the newest values.
       series: [{ label: 'Time', value: (chart, at) => time((at || this.data[0].at(-1)) * 1000) },
         ...this.names.map((name, at) => ({
           label: name,

@@ -1,8 +1,8 @@
-// Elements are made from text and nodes, never from HTML: whatever users and keys contain shows as typed.
+// DOM helpers. Elements are built from text and nodes, never from HTML, so user data cannot inject markup.
 
 /**
- * An element. Attributes whose value is a function are listeners, `undefined` and `false` leave one out.
- * Children are nodes or texts, `null` is none.
+ * Creates an element. A function-valued attribute is an event listener; `undefined` and `false` omit the attribute.
+ * Children are nodes or strings; `null` is skipped.
  */
 export function h(tag, attributes = {}, ...children) {
   const element = document.createElement(tag);
@@ -17,14 +17,14 @@ export function h(tag, attributes = {}, ...children) {
   return element;
 }
 
-/** A control with its name in front, which stay together when a line is too short for both. */
+/** A labeled control. The two wrap to a new line together. */
 export function field(name, control) {
   return h('span', { class: 'field' }, h('label', { for: control.id }, name), control);
 }
 
 /**
- * Makes the children of `parent` equal to `wanted`, and leaves those alone that are equal already: a link that has the
- * focus keeps it when the page is brought up to date.
+ * Makes the children of `parent` equal to `wanted`. Unchanged children are left in place, so a focused link keeps its
+ * focus across a refresh.
  */
 export function update(parent, wanted) {
   wanted.forEach((next, at) => {

@@ -1,4 +1,4 @@
-// Numbers as people read them.
+// Human-readable numbers and times.
 
 const UNITS = ['B', 'KiB', 'MiB', 'GiB', 'TiB', 'PiB'];
 
@@ -13,13 +13,13 @@ export function bytes(count) {
   return `${digits(value)} ${UNITS[unit]}`;
 }
 
-/** The bytes of PD's "1.5GiB". */
+/** Parses a size in PD's format, such as "1.5GiB". */
 export function parseBytes(text) {
   const parts = /^([\d.]+)\s*([KMGTP]i?B|B)?$/.exec(String(text));
   return parts ? Number(parts[1]) * 1024 ** Math.max(0, 'BKMGTP'.indexOf((parts[2] || 'B')[0])) : 0;
 }
 
-/** Three digits that count. */
+/** Rounds to two significant digits below 10, three below 100, and to an integer above. */
 export function digits(value) {
   if (value === 0 || !Number.isFinite(value)) {
     return '0';

@@ -1,4 +1,4 @@
-// What is wrong with the cluster, above every section: in full on the overview, one line each elsewhere.
+// The cluster's health findings, shown above every section: in full on the overview, one line each elsewhere.
 import { h, update } from './dom.js';
 import { count, plural, time } from './format.js';
 import { keyText } from './keys.js';
@@ -19,7 +19,7 @@ const LINKS = {
 /** The latest diagnosis. It sends a `change` event when the findings or the stores' conditions change. */
 export const health = Object.assign(new EventTarget(), { status: 'unknown', findings: [], stores: {}, regions: 0, millis: 0 });
 
-/** Whether the page knows nothing current, because PD does not answer or has no leader. */
+/** Whether the page's data is out of date, because PD is unreachable or has no leader. */
 export function isStale() {
   return health.status === 'unreachable' || health.findings.some(({ kind }) => kind === 'pd-no-leader');
 }

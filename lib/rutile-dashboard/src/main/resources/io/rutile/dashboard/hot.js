@@ -1,4 +1,4 @@
-// Hot spots: traffic over the keys, from the first at the top to the last, and over time.
+// The hotspot heat map: traffic by key range (top to bottom) and time.
 import { h, update } from './dom.js';
 import { bytes, short, time } from './format.js';
 import { keyText } from './keys.js';
@@ -11,12 +11,12 @@ const HEIGHT = 420;
 const LABELS = 16;
 const LABEL_CHARS = 26;
 const BUSIEST = 10;
-/** Shorter spans have seconds on their axis. */
+/** Shorter time ranges show seconds on the axis. */
 const EXACT_MILLIS = 300_000;
 const KINDS = [['written_bytes', 'bytes written'], ['read_bytes', 'bytes read'], ['written_keys', 'keys written'], ['read_keys', 'keys read']];
 const SPANS = [[60, 'last hour'], [180, 'last 3 hours'], [1440, 'last day'], [2880, 'last 2 days']];
 
-/** From nothing to the most, in red, green and blue; the first is the ground of the page's cards. */
+/** RGB gradients from zero to the peak. The first color is the card background. */
 const LIGHT = [[255, 255, 255], [252, 226, 196], [244, 165, 104], [206, 83, 52], [110, 22, 48]];
 const DARK = [[30, 33, 37], [74, 34, 62], [163, 52, 66], [236, 120, 70], [253, 226, 150]];
 
@@ -36,14 +36,14 @@ function keyLabels(keys) {
   });
 }
 
-/** The colour of a share from 0 to 1. */
+/** The color for a value from 0 to 1. */
 function colour(colours, share) {
   const at = share * (colours.length - 1);
   const below = Math.min(Math.floor(at), colours.length - 2);
   return colours[below].map((value, i) => Math.round(value + (colours[below + 1][i] - value) * (at - below)));
 }
 
-/** Traffic spans many orders of magnitude: a thousandth of the most still shows. */
+/** A logarithmic scale, since traffic spans many orders of magnitude: a thousandth of the peak is still visible. */
 function share(value, most) {
   return value <= 0 ? 0 : Math.max(0.04, 1 + Math.log10(value / most) / 3);
 }
@@ -79,7 +79,7 @@ export class HeatMap {
     this.draw();
   }
 
-  /** When the first column begins: it is as wide as the second. */
+  /** The start time of the first column, which is assumed to be as wide as the second. */
   begin() {
     const ends = this.map.end_millis;
     return ends.length > 1 ? 2 * ends[0] - ends[1] : ends[0] - 60_000;
@@ -161,7 +161,7 @@ export class HeatMap {
   }
 }
 
-/** The ranges with the most traffic over the whole time. */
+/** The ranges with the most traffic over the whole time range. */
 function busiest({ start_keys: keys, values }) {
   return keys
     .map((key, range) => ({ key, end: keys[range + 1], mean: values.reduce((sum, column) => sum + column[range], 0) / values.length }))

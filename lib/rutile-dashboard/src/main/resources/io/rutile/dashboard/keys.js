@@ -1,5 +1,5 @@
-// Keys as people read them. Regions' bounds come in hexadecimal, and in the order-preserving form of transactions
-// where there are any: groups of eight bytes, each followed by 255 less the zeros that fill it up.
+// Human-readable keys. Region boundaries arrive in hexadecimal. For transactional data they are also in memory-comparable
+// encoding: groups of eight bytes, each followed by 255 minus its number of padding zeros.
 
 const GROUP = 8;
 const KEYSPACE_PREFIX = 4;
@@ -13,7 +13,7 @@ function toHex(key) {
   return Array.from(key, (byte) => byte.toString(16).padStart(2, '0')).join('');
 }
 
-/** The key inside of the order-preserving form, or null when it has not got it. */
+/** Decodes a memory-comparable key. Returns null if it is not one. */
 function decoded(key) {
   const inside = [];
   for (let at = 0; at + GROUP < key.length; at += GROUP + 1) {
@@ -29,7 +29,7 @@ function decoded(key) {
   return null;
 }
 
-/** A key in the order-preserving form. */
+/** The memory-comparable encoding of a key. */
 function encoded(key) {
   const groups = [];
   for (let at = 0; at <= key.length; at += GROUP) {
@@ -45,7 +45,7 @@ function number(key, at) {
   return view.getBigInt64(0) ^ (BigInt(SIGN) << 56n);
 }
 
-/** TiDB's name of a table, row or index, or null. */
+/** Describes a TiDB table, row or index key. Returns null for any other key. */
 function ofTable(key) {
   if (key[0] !== 't'.charCodeAt(0) || key.length < 1 + GROUP) {
     return null;
@@ -64,7 +64,7 @@ function printable(key) {
 }
 
 /**
- * A key of API V2 with the ID of its keyspace, or null. It begins with x (r for RawKV) and that ID in three bytes.
+ * Describes an API V2 key, or returns null. It begins with x (r for RawKV) and a three-byte keyspace ID.
  * Only IDs whose first byte is zero count, so that text keys of API V1 stay text.
  */
 function ofKeyspace(key) {
@@ -77,7 +77,7 @@ function ofKeyspace(key) {
   return rest.length === 0 ? keyspace : `${keyspace}, ${ofTable(rest) || printable(rest)}`;
 }
 
-/** A bound of a region. */
+/** Describes a region boundary. */
 export function keyText(hex, end = false) {
   if (!hex) {
     return end ? 'end' : 'start';
@@ -88,9 +88,9 @@ export function keyText(hex, end = false) {
 }
 
 /**
- * What to look a key up by that somebody typed: in the form that the regions' bounds have.
+ * Converts a key that the user typed to hexadecimal, in the same encoding as the region boundaries.
  *
- * @param bounds some of them, in hexadecimal
+ * @param bounds a sample of the boundaries, in hexadecimal
  */
 export function typedKey(text, bounds) {
   const key = new TextEncoder().encode(text);

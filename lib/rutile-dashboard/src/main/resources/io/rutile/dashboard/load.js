@@ -1,4 +1,4 @@
-// The charts of the history that the server keeps.
+// Charts of the server's load history.
 import { BYTE_STEPS, Chart, COUNT_STEPS } from './chart.js';
 import { h } from './dom.js';
 import { bytes, count, digits, seconds, short } from './format.js';
@@ -73,7 +73,7 @@ export class Load {
     Object.entries(this.charts).forEach(([name, chart]) => chart.show(times, lines[name], this.marks));
   }
 
-  /** The newest figures. */
+  /** Tiles with the latest values. */
   tiles() {
     const last = this.points.at(-1);
     if (!last) return [tile('Requests', '…', 'measuring'), tile('CPU', '…', 'measuring')];

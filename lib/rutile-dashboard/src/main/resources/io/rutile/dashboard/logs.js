@@ -1,4 +1,4 @@
-// Lines of the logs, newest first, of one server or of all at once.
+// Log search across one server or all of them, newest first.
 import { field, h } from './dom.js';
 import { get } from './server.js';
 import { allServers } from './servers.js';

@@ -1,4 +1,4 @@
-// What PD moves, splits and merges: running and recent operators.
+// PD's running and recently finished operators.
 import { h } from './dom.js';
 import { seconds } from './format.js';
 import { get, poll } from './server.js';

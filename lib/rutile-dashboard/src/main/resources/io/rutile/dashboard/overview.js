@@ -1,4 +1,4 @@
-// The cluster's first section: its stores, its history and its latest events.
+// The cluster overview: stores, load history and recent events.
 import { h, update } from './dom.js';
 import { eventTable } from './events.js';
 import { bytes, count, parseBytes, seconds } from './format.js';
@@ -18,7 +18,7 @@ const CONDITIONS = {
   'disk-stalled': ['Stalled disk', 'bad'],
 };
 
-/** The probe's verdict, and PD's own state once that has left Up: it decides scheduling, but changes later. */
+/** The health probe's result, plus PD's own state if it is not Up: that one drives scheduling, but changes later. */
 function state({ store }) {
   const [text, mood] = CONDITIONS[health.stores[store.id]] || ['Unknown'];
   const differs = store.state_name !== text && store.state_name !== 'Up' && !isStale();
@@ -112,7 +112,7 @@ export function showOverview(section, visit) {
     await load.refresh(await get('/dashboard/api/events?type=start&type=election'));
     draw();
   };
-  // These need no leader, so they are polled apart from the rest.
+  // These need no leader, so they are polled separately.
   const refreshMembers = async () => {
     events.show(await get(`/dashboard/api/events?limit=${EVENTS_SHOWN}`));
     const [list, { leader }] = await Promise.all([get('/pd/api/v1/health'), get('/pd/api/v1/members')]);

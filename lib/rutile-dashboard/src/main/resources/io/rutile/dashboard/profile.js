@@ -1,4 +1,4 @@
-// A flame graph of a running server: where its time, its memory or its waiting goes.
+// Flame graphs of a running server's CPU time, allocations or lock contention.
 import { h } from './dom.js';
 import { chooseServer } from './servers.js';
 
@@ -37,6 +37,6 @@ export async function showProfile(section, visit) {
     path = chosen;
   });
   if (visit.parameters.has('store')) {
-    record(); // somebody asked for this store's
+    record(); // opened from a store's flame graph link
   }
 }

@@ -1,4 +1,4 @@
-// Regions: in key order, the busiest, those that lack something, or one that is looked for.
+// The region list: in key order, by traffic, by health problem, or by search.
 import { field, h } from './dom.js';
 import { bytes, count, digits } from './format.js';
 import { health, isLost } from './health.js';
@@ -12,7 +12,7 @@ const MIB = 1024 * 1024;
 const REGIONS = '/pd/api/v1/regions';
 const REGION = '/pd/api/v1/region';
 
-/** A path below PD's region API or a kind of finding, and what it shows. */
+/** The views: a path below PD's region API or a kind of finding, and its title. */
 const CHOICES = [
   ['key', 'in key order'],
   ['regions-unavailable', 'unavailable'],
@@ -53,12 +53,12 @@ const COLUMNS = [
   { title: 'Read', number: true, sort: (region) => region.read_bytes, cell: (region) => flow(region.read_bytes) },
 ];
 
-/** Traffic since the report before, a minute earlier as a rule. */
+/** Traffic since the previous heartbeat, usually a minute earlier. */
 function flow(amount) {
   return amount ? bytes(amount) : digits(0);
 }
 
-/** Regions with that id, or with that key. */
+/** The regions that have this ID or contain this key. */
 async function find(text) {
   const found = [];
   if (/^\d+$/.test(text)) {

@@ -1,4 +1,4 @@
-// What the page asks of the server that it came from.
+// Requests to the server that the page was loaded from.
 
 const TIMEOUT_MILLIS = 60_000;
 /** Browsers open six connections to a server. Requests that wait for a frozen store must leave some to the health poll. */
@@ -9,7 +9,7 @@ const HEADERS = { 'PD-Allow-follower-handle': 'true' };
 const waiting = [];
 let running = 0;
 
-/** A failure whose message says what was tried. */
+/** A failed request. The message names its path. */
 export class Failure extends Error {}
 
 async function ask(path, timeoutMillis) {
@@ -27,7 +27,7 @@ async function ask(path, timeoutMillis) {
   return text;
 }
 
-/** The JSON of a page. Whole numbers that JavaScript cannot hold, as ids of clusters are, stay texts. */
+/** Fetches JSON without queueing. Integers too large for JavaScript, such as cluster IDs, are returned as strings. */
 export async function getAtOnce(path, timeoutMillis) {
   return JSON.parse(await ask(path, timeoutMillis), (name, value, context) =>
     typeof value === 'number' && context && /^\d+$/.test(context.source) && !Number.isSafeInteger(value)
@@ -35,7 +35,7 @@ export async function getAtOnce(path, timeoutMillis) {
       : value);
 }
 
-/** Like `getAtOnce`, after the requests that came first. */
+/** Like `getAtOnce`, but queues to limit the number of concurrent requests. */
 export async function get(path) {
   if (running < CONCURRENT) {
     running++;
@@ -54,8 +54,8 @@ export async function get(path) {
 }
 
 /**
- * Calls `work` now and every so many seconds, as long as somebody looks: not in a hidden tab, and not after `signal`.
- * The next call begins only when the one before has ended.
+ * Calls `work` now and then periodically. Pauses while the tab is hidden, and stops when `signal` aborts.
+ * The delay starts when the previous call has finished.
  */
 export function poll(seconds, signal, work) {
   let timer;

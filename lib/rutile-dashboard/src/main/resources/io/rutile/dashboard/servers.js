@@ -1,17 +1,17 @@
-// Which server a section is about: this one, or on PD's page any store too.
+// Selects the servers that a section shows: this one or, on PD's dashboard, any store too.
 import { field, h } from './dom.js';
 import { health } from './health.js';
 import { get } from './server.js';
 
 const API = '/dashboard/api';
 
-/** The stores that can be asked, as [name, path, id]. There are none before the first has joined. */
+/** The stores that have a status address, as [name, path, id]. There are none until the first has joined. */
 async function stores() {
   const known = await get('/pd/api/v1/stores').catch(() => ({ stores: [] }));
   return known.stores.filter(({ store }) => store.status_address).map(({ store: { id } }) => [`store ${id}`, pathOfStore(id), id]);
 }
 
-/** Every server whose logs and profiles this one can get: on a store's own page that one alone. */
+/** The servers whose logs and profiles are available here. On a store's dashboard, that is only the store. */
 export async function allServers(about) {
   if (about.kind === 'store') {
     return [['this store', API]];
@@ -20,7 +20,7 @@ export async function allServers(about) {
   return [...members.map(({ name }) => [`PD ${name}`, `${API}/members/${encodeURIComponent(name)}`]), ...await stores()];
 }
 
-/** Where a store's JSON is on PD's page. */
+/** The path at which PD serves a store's JSON API. */
 function pathOfStore(id) {
   return `${API}/stores/${id}`;
 }
@@ -49,10 +49,10 @@ export class StoreRows {
 }
 
 /**
- * Puts a choice of servers in front of `controls`, and calls `chosen` with the path below which the JSON is: at once,
- * and after each change. On a store's own page there is no choice.
+ * Prepends a server selector to `controls`, and calls `chosen` with the server's API path, immediately and after each
+ * change. A store's own dashboard has no selector.
  *
- * @param self what the members of PD have in common, when they are not to be chosen from one by one
+ * @param self the label of a single entry for all PD members, if they are not listed individually
  */
 export async function chooseServer(controls, visit, chosen, self) {
   if (visit.about.kind === 'store') {

@@ -1,4 +1,4 @@
-// What is set, what it does, and what differs from the defaults.
+// The server's settings, with their descriptions and defaults.
 import { field, h } from './dom.js';
 import { get } from './server.js';
 import { chooseServer } from './servers.js';

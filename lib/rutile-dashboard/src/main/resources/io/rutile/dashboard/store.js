@@ -1,4 +1,4 @@
-// The first section of a store's own page.
+// The overview on a store's own dashboard.
 import { h, update } from './dom.js';
 import { count } from './format.js';
 import { Load } from './load.js';

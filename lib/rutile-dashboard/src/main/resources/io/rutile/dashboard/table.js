@@ -1,11 +1,11 @@
-// Tables that sort, keep their place while the figures change, and turn into cards on a phone.
+// Sortable tables that update in place, and turn into cards on a phone.
 import { h, update } from './dom.js';
 
 /**
  * A table.
  *
- * @param caption what screen readers announce
- * @param columns each with `title`, `cell(row)` as text or node, and perhaps `sort(row)`, and `number` for figures
+ * @param caption the label for screen readers
+ * @param columns each has a `title`, a `cell(row)` that returns text or a node, and optionally `sort(row)` and `number`
  */
 export class Table {
   constructor(caption, columns, empty = 'No data.') {
@@ -22,7 +22,7 @@ export class Table {
     this.body.append(this.only('Loading …'));
   }
 
-  /** A row with a word about the whole table. */
+  /** A row that spans all columns, for a status message. */
   only(text) {
     return h('tr', { role: 'row' }, h('td', { role: 'cell', class: 'empty', colspan: this.columns.length }, text));
   }

@@ -2,7 +2,7 @@
 import { h } from './dom.js';
 import { time } from './format.js';
 
-/** The mood of a finding's severity, or of the cluster's status. */
+/** The badge style for a finding's severity, or for the cluster's status. */
 export const MOODS = { critical: 'bad', warning: 'busy', ok: 'good' };
 
 export function badge(text, mood) {

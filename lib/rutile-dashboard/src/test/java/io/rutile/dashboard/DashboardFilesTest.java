@@ -24,7 +24,7 @@ class DashboardFilesTest {
     DashboardFiles.addTo(router, Map.of("/metrics", "Metrics"));
   }
 
-  /** A file that is missing, or a library whose version moved, would leave the page empty. */
+  /** A missing file, or a stale library version in a path, would leave the page blank. */
   @Test
   void everythingThatThePageLoadsIsThere() {
     Set<String> seen = new HashSet<>();

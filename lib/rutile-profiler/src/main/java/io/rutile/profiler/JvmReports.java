@@ -7,13 +7,11 @@ import java.nio.file.Path;
 import javax.management.JMException;
 import javax.management.ObjectName;
 
-/** What the running JVM tells of itself, as text for people. Stateless; any thread may ask. */
+/** Human-readable diagnostic reports on the running JVM. Stateless and thread-safe. */
 public final class JvmReports {
   private JvmReports() {}
 
-  /**
-   * Live objects by class: count, bytes, name, largest first. The program stands still meanwhile.
-   */
+  /** A histogram of live objects by class, largest first. Pauses the JVM while it runs. */
   public static String liveClasses() {
     try {
       return command("gcClassHistogram");
@@ -22,7 +20,7 @@ public final class JvmReports {
     }
   }
 
-  /** Every thread with its stack; from Java 21 on virtual ones too. */
+  /** A thread dump. From Java 21 on, it includes virtual threads. */
   public static String threads() {
     try {
       Path directory = Files.createTempDirectory(WorkDirectory.path(), "rutile-threads");
@@ -45,7 +43,7 @@ public final class JvmReports {
     }
   }
 
-  /** What {@code jcmd} would print. */
+  /** Runs a diagnostic command, as {@code jcmd} does, and returns its output. */
   private static String command(String name, String... arguments) throws JMException {
     return String.valueOf(
         ManagementFactory.getPlatformMBeanServer()

@@ -1,14 +1,14 @@
 package io.rutile.profiler;
 
-/** What a profile counts. */
+/** The event that a profile samples. */
 public enum ProfileEvent {
-  /** Where processor time goes. */
+  /** CPU time. */
   CPU("CPU time"),
 
-  /** Where objects are made, by their bytes. */
+  /** Allocations, weighted by size. */
   ALLOCATION("Allocated memory"),
 
-  /** Where threads wait for monitors and locks, by the time that they wait. */
+  /** Waits for monitors and locks, weighted by duration. */
   LOCK("Lock contention");
 
   private final String title;
@@ -17,7 +17,7 @@ public enum ProfileEvent {
     this.title = title;
   }
 
-  /** For people. */
+  /** The display name. */
   public String title() {
     return title;
   }

@@ -15,8 +15,8 @@ import one.convert.JfrToPprof;
 import one.jfr.JfrReader;
 
 /**
- * A finished profile in the forms that people and tools read. Immutable; a form is made when it is
- * asked for.
+ * A finished profile, which can be rendered in several formats. Immutable; each format is generated
+ * on demand.
  */
 public final class ProfileReport {
   private final ProfileEvent event;
@@ -31,19 +31,19 @@ public final class ProfileReport {
     return new ProfileReport(event, Files.readAllBytes(recording));
   }
 
-  /** What was counted. */
+  /** The sampled event. */
   public ProfileEvent event() {
     return event;
   }
 
-  /** An interactive page that says what it counts. */
+  /** An interactive flame graph, titled with the event. */
   public byte[] flameGraph() {
     return flameGraph(event.title());
   }
 
   /**
-   * A self-contained interactive page (UTF-8 HTML): threads at the top, below each frame those that
-   * it called.
+   * An interactive flame graph as a self-contained UTF-8 HTML page. Threads are at the top, and
+   * callees below their callers.
    */
   public byte[] flameGraph(String title) {
     byte[] page = flame("--title", SvgFlameGraph.escaped(title), "--inverted");
@@ -51,8 +51,8 @@ public final class ProfileReport {
   }
 
   /**
-   * On a phone the converter's title lies across its buttons; and where a name does not fit it
-   * shows the package, which most frames have in common, and leaves out the method.
+   * Fixes two flaws in the converter's page: on a phone the title overlaps the buttons, and a name
+   * that does not fit is cut to its package, which most frames share, instead of its method.
    */
   private static String adapted(String page) {
     return page.replaceFirst(
@@ -73,23 +73,23 @@ public final class ProfileReport {
             """);
   }
 
-  /** A picture that says what it counts. */
+  /** An SVG flame graph, titled with the event. */
   public byte[] svg() {
     return svg(event.title());
   }
 
-  /** The same order as a picture (SVG) for reports; a frame tells its share when pointed at. */
+  /** A static SVG flame graph with the same layout. Hovering over a frame shows its share. */
   public byte[] svg(String title) {
     return SvgFlameGraph.of(title, new String(collapsed(), StandardCharsets.UTF_8))
         .getBytes(StandardCharsets.UTF_8);
   }
 
-  /** A line for each stack (UTF-8): its frames from the thread on, by semicolons, and its count. */
+  /** Collapsed stacks in UTF-8: a line per stack, with semicolon-separated frames and a count. */
   public byte[] collapsed() {
     return flame("--output", "collapsed");
   }
 
-  /** A profile message of the pprof format, not compressed. */
+  /** The profile as an uncompressed pprof message. */
   public byte[] pprof() {
     ByteArrayOutputStream out = new ByteArrayOutputStream();
     try (JfrReader reader = new JfrReader(ByteBuffer.wrap(recording))) {

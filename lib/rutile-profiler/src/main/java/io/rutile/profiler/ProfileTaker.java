@@ -5,24 +5,24 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Profiles of a given length, as a server takes them when somebody asks. The caller waits until its
- * profile is done. Any thread may ask; one profile runs at a time.
+ * Takes fixed-length profiles on demand, as a server does for a request. The caller blocks until
+ * its profile is done. Thread-safe; one profile runs at a time.
  */
 public final class ProfileTaker implements AutoCloseable {
   private final CountDownLatch closed = new CountDownLatch(1);
 
-  /** A profile of processor time; see {@link #take(ProfileEvent, long, int)}. */
+  /** Takes a CPU profile; see {@link #take(ProfileEvent, long, int)}. */
   public @Nullable ProfileReport take(long seconds, int samplesPerSecond)
       throws InterruptedException {
     return take(ProfileEvent.CPU, seconds, samplesPerSecond);
   }
 
   /**
-   * Lets the program work for that long and says where it spent its time.
+   * Profiles the process for the given time.
    *
    * @param samplesPerSecond see {@link ProfilerGuard#start}
-   * @return null when the taker was closed before
-   * @throws ProfilerException when no profile can be taken now, or with that frequency
+   * @return null if the taker was closed first
+   * @throws ProfilerException if no profile can be taken now, or the frequency is invalid
    */
   public @Nullable ProfileReport take(ProfileEvent event, long seconds, int samplesPerSecond)
       throws InterruptedException {
@@ -31,7 +31,7 @@ public final class ProfileTaker implements AutoCloseable {
     }
   }
 
-  /** Ends a running profile early, so that it does not hold up the server's stop. */
+  /** Ends a running profile early, so that it does not delay shutdown. */
   @Override
   public void close() {
     closed.countDown();

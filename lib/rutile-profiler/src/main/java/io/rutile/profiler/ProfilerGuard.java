@@ -14,8 +14,8 @@ import one.profiler.AsyncProfiler;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A profile of this process while the guard is open: {@link #start}, let the program work, {@link
- * #stop}, and read the report.
+ * Profiles this process while the guard is open. Call {@link #start}, run the workload, and get the
+ * report from {@link #stop}.
  *
  * <pre>{@code
  * try (ProfilerGuard guard = ProfilerGuard.start(99)) {
@@ -29,9 +29,9 @@ import org.jspecify.annotations.Nullable;
  * counters; where they are forbidden the per-thread CPU timer is used instead, which loses only
  * kernel frames.
  *
- * <p>The profiler finds the structures of the JVM through the thread that calls it, which a virtual
- * thread has not got: every call to it is made by a short-lived platform thread, so callers may be
- * of either kind.
+ * <p>The profiler locates the JVM's structures through the calling thread, which does not work on a
+ * virtual thread. Every call to it is therefore made on a short-lived platform thread, so callers
+ * may be of either kind.
  *
  * <p>Invariant: at most one guard is open in a process, because the profiler is one per process.
  * Methods may be called by any thread, by one thread at a time.
@@ -40,12 +40,12 @@ public final class ProfilerGuard implements AutoCloseable {
   /** TiKV's default: not a divisor of any usual timer, so periodic work is not over-represented. */
   public static final int DEFAULT_FREQUENCY = 99;
 
-  /** Above this the profiler would be most of the profile. */
+  /** Above this, the profiler's own overhead would dominate the profile. */
   public static final int MAX_FREQUENCY = 10_000;
 
   private static final AtomicBoolean RUNNING = new AtomicBoolean();
 
-  /** By preference; the first that this machine allows is used. */
+  /** In order of preference; the first that the system permits is used. */
   private static final List<String> EVENTS = List.of("cpu", "ctimer", "itimer");
 
   private final AsyncProfiler profiler;
@@ -60,7 +60,7 @@ public final class ProfilerGuard implements AutoCloseable {
     this.recording = recording;
   }
 
-  /** Starts a profile of processor time; see {@link #start(ProfileEvent, int)}. */
+  /** Starts a CPU profile; see {@link #start(ProfileEvent, int)}. */
   public static ProfilerGuard start(int samplesPerSecond) {
     return start(ProfileEvent.CPU, samplesPerSecond);
   }
@@ -68,10 +68,10 @@ public final class ProfilerGuard implements AutoCloseable {
   /**
    * Starts sampling.
    *
-   * @param samplesPerSecond for processor time: samples of each running thread per second of CPU
+   * @param samplesPerSecond for a CPU profile, the samples of each running thread per second of CPU
    *     time, 1..{@value #MAX_FREQUENCY}
-   * @throws ProfilerException when a profile is running already, the frequency is out of bounds, or
-   *     there is no profiler for this platform
+   * @throws ProfilerException if a profile is already running, the frequency is out of bounds, or
+   *     the platform has no profiler
    */
   public static ProfilerGuard start(ProfileEvent event, int samplesPerSecond) {
     if (samplesPerSecond < 1 || samplesPerSecond > MAX_FREQUENCY) {
@@ -111,7 +111,7 @@ public final class ProfilerGuard implements AutoCloseable {
     }
   }
 
-  /** Ends sampling if it still goes on and forgets the recording. */
+  /** Stops sampling if necessary, and deletes the recording. */
   @Override
   public void close() {
     if (closed) {
@@ -185,7 +185,7 @@ public final class ProfilerGuard implements AutoCloseable {
         "no CPU sampling method is permitted on this system", Objects.requireNonNull(refusal));
   }
 
-  /** Ways to record the event, by preference. */
+  /** The profiler options that can record the event, in order of preference. */
   private static List<String> commands(ProfileEvent event, int frequency) {
     if (event == ProfileEvent.ALLOCATION) {
       return List.of("event=alloc");

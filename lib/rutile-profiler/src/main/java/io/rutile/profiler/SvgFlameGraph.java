@@ -5,8 +5,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Draws stacks as an SVG file: callers above those whom they called, so that a viewer opens at the
- * base of the stacks, each as wide as its share. Stateless.
+ * Renders collapsed stacks as an SVG flame graph. Callers are above their callees, so that a viewer
+ * opens at the root, and each frame's width is proportional to its share. Stateless.
  */
 final class SvgFlameGraph {
   private static final int WIDTH = 1200;
@@ -15,7 +15,7 @@ final class SvgFlameGraph {
   private static final int ROW = 18;
   private static final double LETTER = 6.6;
 
-  /** Narrower frames could not be seen. */
+  /** Narrower frames would be invisible. */
   private static final double LEAST = 0.4;
 
   private final StringBuilder frames = new StringBuilder();
@@ -34,7 +34,7 @@ final class SvgFlameGraph {
   }
 
   /**
-   * @param collapsed a line for each stack: frames by semicolons, and a count
+   * @param collapsed a line per stack, with semicolon-separated frames and a count
    */
   static String of(String title, String collapsed) {
     Frame all = new Frame();

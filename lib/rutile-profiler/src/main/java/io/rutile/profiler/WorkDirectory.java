@@ -15,7 +15,7 @@ final class WorkDirectory {
     return Path.of(System.getProperty(PROPERTY, System.getProperty("java.io.tmpdir")));
   }
 
-  /** What to tell a user whose directory may be the cause of a failure. */
+  /** The hint for a failure that the directory may have caused. */
   static String advice() {
     return path()
         + " must be writable and not mounted noexec; -D"

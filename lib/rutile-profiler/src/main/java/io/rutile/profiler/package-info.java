@@ -1,8 +1,8 @@
 /**
- * Profiles of the running JVM, usable by any Java program on its own.
+ * A profiler for the running JVM, usable on its own by any Java program.
  *
- * <p>Owns the one profiler that a process can have. Any thread may start a profile; while one runs,
- * a second start is refused.
+ * <p>A process has only one profiler. Any thread may start a profile, but only one can run at a
+ * time.
  */
 @NullMarked
 package io.rutile.profiler;

@@ -28,7 +28,7 @@ public final class ByteReader {
     this.limit = to;
   }
 
-  /** The array below the cursor; positions are indexes into it. */
+  /** The underlying array, which positions index into. */
   public byte[] array() {
     return bytes;
   }
@@ -59,7 +59,7 @@ public final class ByteReader {
     return readByte() & 0xFF;
   }
 
-  /** Eight bytes, most significant first. */
+  /** Reads a big-endian long. */
   public long readLong() {
     need(Long.BYTES);
     long value = Numbers.getLong(bytes, position);
@@ -150,7 +150,7 @@ public final class ByteReader {
     return out;
   }
 
-  /** Moves behind one memory-comparable byte string. */
+  /** Skips one memory-comparable byte string. */
   public void skipMemComparable() {
     position = MemComparable.encodedEnd(bytes, position, limit);
   }

@@ -30,7 +30,7 @@ public final class ByteWriter {
     return size;
   }
 
-  /** Forgets what was written and keeps the buffer. */
+  /** Discards the contents and keeps the buffer. */
   public void clear() {
     size = 0;
   }
@@ -41,7 +41,7 @@ public final class ByteWriter {
     return this;
   }
 
-  /** Eight bytes, most significant first: unsigned numbers keep their order. */
+  /** Writes a big-endian long, which preserves the order of unsigned numbers. */
   public ByteWriter writeLong(long value) {
     ensure(Long.BYTES);
     Numbers.putLong(bytes, size, value);
@@ -90,9 +90,9 @@ public final class ByteWriter {
   }
 
   /**
-   * Leaves room for the caller to write {@code length} bytes into {@link #array()} itself.
+   * Reserves {@code length} bytes for the caller to fill through {@link #array()}.
    *
-   * @return where they begin
+   * @return their offset
    */
   public int leave(int length) {
     ensure(length);

@@ -11,14 +11,14 @@ import io.rutile.base.memory.OffHeap;
 import java.util.Arrays;
 
 /**
- * Keys as they are stored. A user key {@code K} becomes {@code MCE(K)} in the lock column family
- * and {@code MCE(K)} followed by eight inverted timestamp bytes in the others, so that of one key
- * the newest version comes first. On disk every data key carries the prefix byte {@code 'z'}.
+ * Encodes and decodes storage keys. A user key {@code K} is stored in memory-comparable encoding,
+ * {@code MCE(K)}, in the lock CF. The other CFs append an inverted 8-byte timestamp, so that a
+ * key's newest version sorts first. On disk every data key has the prefix {@code 'z'}.
  *
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
 public final class KeyCodec {
-  /** Prefix of every data key on disk; keys of the store itself begin with 0x01. */
+  /** The prefix of every data key on disk. Store-local keys begin with 0x01. */
   public static final byte DATA_PREFIX = 'z';
 
   /** The byte after {@link #DATA_PREFIX}: the end of all data keys. */
@@ -53,21 +53,21 @@ public final class KeyCodec {
   }
 
   /**
-   * The first user key at or behind a bound of a region. Regions may be cut anywhere, so that a
-   * bound need not be an encoded key. An empty bound stays.
+   * The first user key at or after a region boundary. A region may be split anywhere, so the
+   * boundary need not be a valid encoded key. An empty boundary stays empty.
    */
   public static byte[] decodeBound(byte[] bound) {
     return MemComparable.ceiling(bound);
   }
 
-  /** The user key of {@code MCE(K)} that lies outside the heap. */
+  /** Decodes an off-heap {@code MCE(K)}. */
   public static byte[] decode(long address, int length) {
     byte[] userKey = new byte[decodedLength(address, length)];
     decode(address, length, userKey, 0);
     return userKey;
   }
 
-  /** The length of the user key of {@code MCE(K)} that lies outside the heap. */
+  /** The length of {@code K}, given an off-heap {@code MCE(K)}. */
   public static int decodedLength(long address, int length) {
     if (length < STEP || length % STEP != 0) {
       throw bad("length is not a multiple of the group size", length);
@@ -96,9 +96,9 @@ public final class KeyCodec {
   }
 
   /**
-   * Decodes {@code MCE(K)} that lies outside the heap.
+   * Decodes an off-heap {@code MCE(K)} into an array.
    *
-   * @param out has room for {@link #decodedLength} bytes from {@code at} on
+   * @param out must have room for {@link #decodedLength} bytes starting at {@code at}
    * @return the index after the key
    */
   public static int decode(long address, int length, byte[] out, int at) {
@@ -153,7 +153,7 @@ public final class KeyCodec {
     return out;
   }
 
-  /** An upper bound on disk: that of all data for the empty key, else as {@link #dataKey}. */
+  /** Like {@link #dataKey} for an upper bound: the empty key maps to the end of all data. */
   public static byte[] dataEndKey(byte[] key) {
     return key.length == 0 ? new byte[] {DATA_END} : dataKey(key);
   }

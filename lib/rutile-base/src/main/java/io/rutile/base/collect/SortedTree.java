@@ -10,15 +10,15 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An immutable map sorted by byte arrays: an AVL tree whose changes share all but the path to the
- * change, so a snapshot is a reference. Keys are ordered by unsigned bytes. Any thread may read it.
+ * An immutable sorted map with byte array keys, ordered unsigned. It is a persistent AVL tree: an
+ * update copies only the path to the change, so a snapshot is just a reference. Thread-safe.
  *
  * @param <V> the type of the values
  */
 public final class SortedTree<V> {
   private static final SortedTree<?> EMPTY = new SortedTree<>(null);
 
-  /** A key, its value, and the entries around them. */
+  /** An entry and its subtrees. */
   public static final class Node<V> {
     public final byte[] key;
     public final V value;
@@ -43,7 +43,7 @@ public final class SortedTree<V> {
     this.root = root;
   }
 
-  @SuppressWarnings("unchecked") // It holds nothing of any type.
+  @SuppressWarnings("unchecked") // The empty tree holds no values.
   public static <V> SortedTree<V> empty() {
     return (SortedTree<V>) EMPTY;
   }
@@ -111,7 +111,7 @@ public final class SortedTree<V> {
     return changed == root ? this : new SortedTree<>(changed);
   }
 
-  /** Without the keys of [start, end); an empty end means no bound. */
+  /** Removes the keys in [start, end). An empty end means unbounded. */
   public SortedTree<V> removeRange(byte[] start, byte[] end) {
     SortedTree<V> tree = this;
     for (Node<V> at = atOrAfter(start);
@@ -192,7 +192,7 @@ public final class SortedTree<V> {
     return rank;
   }
 
-  /** The entry that has {@code rank} smaller keys. */
+  /** The entry with the given zero-based rank. */
   public Node<V> at(int rank) {
     int remaining = rank;
     Node<V> node = root;
@@ -326,7 +326,7 @@ public final class SortedTree<V> {
     return balanced(successor, node.left, remove(node.right, successor.key));
   }
 
-  /** The entry of {@code at} over these two trees, whose heights differ by two at most. */
+  /** Joins two subtrees under the entry of {@code at}. Their heights must differ by at most two. */
   private static <V> Node<V> balanced(Node<V> at, @Nullable Node<V> left, @Nullable Node<V> right) {
     if (left != null && left.height > height(right) + 1) {
       Node<V> inner = left.right;

@@ -6,8 +6,8 @@ import io.rutile.base.error.RutileException;
 import java.util.List;
 
 /**
- * A configuration that is refused, with everything that is wrong in it. Each problem is one line
- * for the operator: file and line where known, the item, its value and what is allowed.
+ * An invalid configuration. The message has one line per problem, with the file and line if known,
+ * the setting, its value and the allowed values.
  */
 public final class ConfigException extends RutileException {
   public ConfigException(List<String> problems) {

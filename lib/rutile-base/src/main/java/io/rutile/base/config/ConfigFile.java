@@ -15,19 +15,19 @@ import org.tomlj.TomlParseError;
 import org.tomlj.TomlParseResult;
 
 /**
- * Writes changed items into a configuration file and leaves everything else in it as it is,
- * comments too. The new file replaces the old one at once: a crash leaves one of them whole.
+ * Writes changed settings into a configuration file, preserving everything else, including
+ * comments. The file is replaced atomically.
  */
 public final class ConfigFile {
 
   private ConfigFile() {}
 
   /**
-   * Sets items in the file; makes the file when there is none.
+   * Updates the file, creating it if necessary.
    *
-   * @param values key to value in TOML
-   * @param check loads the new text as the next start would, and throws to keep the old file
-   * @throws ConfigException when the file cannot be read or written
+   * @param values the new values in TOML syntax, by key
+   * @param check loads the new text as the next startup would, and throws to keep the old file
+   * @throws ConfigException if the file cannot be read or written
    */
   public static void set(Path file, Map<String, String> values, Consumer<String> check) {
     try {

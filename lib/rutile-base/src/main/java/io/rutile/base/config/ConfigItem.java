@@ -3,13 +3,13 @@ package io.rutile.base.config;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One setting, as the sample file and the docs show it.
+ * The description of a setting in the sample file and the docs.
  *
- * @param key dotted, for example {@code raftstore.raft-max-inflight-msgs}
- * @param about one sentence
- * @param allowed which values may be set
- * @param defaultValue in TOML, null when it is derived from the machine or other items
- * @param online whether it may change while running
+ * @param key the dotted key, for example {@code raftstore.raft-max-inflight-msgs}
+ * @param about a one-sentence description
+ * @param allowed a description of the allowed values
+ * @param defaultValue in TOML syntax; null if derived from the machine or other settings
+ * @param online whether it can be changed at runtime
  */
 public record ConfigItem(
     String key, String about, String allowed, @Nullable String defaultValue, boolean online) {

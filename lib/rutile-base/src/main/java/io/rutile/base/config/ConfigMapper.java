@@ -18,15 +18,15 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Maps a configuration between a TOML file, a tree of records, JSON and changes while running.
+ * Maps a configuration between a tree of records and TOML files, JSON and online changes.
  *
- * <p>The records declare the settings, each by {@link Setting}; what concerns several at once is
- * checked by the record's constructor with an {@link IllegalArgumentException}. Modules declare the
- * records of what they use, so that the settings of one section may stand in several of them.
+ * <p>The records declare their settings with {@link Setting}. A record's constructor checks
+ * constraints that span several settings, and throws {@link IllegalArgumentException}. Each module
+ * declares records for the settings that it uses, so one section may be spread over several
+ * records.
  *
- * <p>Nothing is guessed: a value of another type and one out of bounds are refused, and so are
- * unknown keys unless the caller wants warnings of them; all in one {@link ConfigException}.
- * Immutable.
+ * <p>Values of the wrong type or out of range are rejected, as are unknown keys unless the caller
+ * asks for warnings. All problems are reported in one {@link ConfigException}. Immutable.
  *
  * @param <T> the root record
  */
@@ -37,8 +37,8 @@ public final class ConfigMapper<T extends Record> {
   private final Map<String, Item> items = new LinkedHashMap<>();
 
   /**
-   * @param others keys that are accepted although no record has them
-   * @throws IllegalArgumentException when a record has one of them all the same, or two have one
+   * @param others the known keys that no record declares
+   * @throws IllegalArgumentException if a key is declared twice, or is also in {@code others}
    */
   public ConfigMapper(Class<T> type, OtherKeys others) {
     this.type = type;
@@ -57,17 +57,17 @@ public final class ConfigMapper<T extends Record> {
     }
   }
 
-  /** Keys that are accepted although no record has them, or refused. */
+  /** The known keys that no record declares. */
   public OtherKeys others() {
     return others;
   }
 
-  /** Everything as it is when nobody sets anything and nothing is derived. */
+  /** The default configuration, with nothing derived. */
   public T defaults() {
     return ConfigRecords.defaults(type);
   }
 
-  /** The same, to be completed. */
+  /** The defaults, with the derived settings still to be filled in. */
   public Draft<T> draft() {
     return draft(defaults(), Set.of());
   }
@@ -81,9 +81,9 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /**
-   * Reads a file over the defaults.
+   * Reads a file on top of the defaults.
    *
-   * @throws ConfigException when it cannot be read or something in it is wrong
+   * @throws ConfigException if the file is unreadable or invalid
    */
   public Draft<T> read(Path file) {
     List<String> unknown = new ArrayList<>();
@@ -92,9 +92,9 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /**
-   * The same for a server that starts: as in TiKV, a key that nobody knows is no reason not to.
+   * Reads a file at server startup. As in TiKV, an unknown key is not an error.
    *
-   * @param warnings gets a line for each of them, and for what is set without effect
+   * @param warnings receives the warnings about unknown keys and settings that have no effect
    */
   public Draft<T> read(Path file, Consumer<String> warnings) {
     return parse(file.toString(), text(file), warnings);
@@ -115,9 +115,9 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /**
-   * Reads a text over the defaults.
+   * Parses TOML on top of the defaults.
    *
-   * @param source how messages name it
+   * @param source its name in error messages
    */
   public T parse(String source, String toml) {
     List<String> unknown = new ArrayList<>();
@@ -131,7 +131,7 @@ public final class ConfigMapper<T extends Record> {
     return config;
   }
 
-  /** Reads a text over the defaults and passes over keys that nobody knows, with a warning. */
+  /** Parses TOML on top of the defaults, ignoring unknown keys with a warning. */
   public Draft<T> parse(String source, String toml, Consumer<String> warnings) {
     List<String> unknown = new ArrayList<>();
     Draft<T> config = parse(source, toml, unknown, warnings);
@@ -149,9 +149,9 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /**
-   * Sets items as a command line does, whether or not they may change while running.
+   * Applies command-line overrides, which are not limited to online settings.
    *
-   * @param values key to text: {@code "8MB"}, {@code "true"}, {@code "a,b"}
+   * @param values the values as text, by key: {@code "8MB"}, {@code "true"}, {@code "a,b"}
    */
   public T with(T config, Map<String, String> values) {
     Map<String, @Nullable Object> parsed = values(config, true);
@@ -171,9 +171,9 @@ public final class ConfigMapper<T extends Record> {
   }
 
   /**
-   * Changes items while running: all or none.
+   * Applies an online change, either completely or not at all.
    *
-   * @throws ConfigException naming the items that are unknown, wrong or fixed at start
+   * @throws ConfigException naming the settings that are unknown, invalid or need a restart
    */
   public T change(T config, Map<String, String> values) {
     List<String> problems = new ArrayList<>();
@@ -212,15 +212,15 @@ public final class ConfigMapper<T extends Record> {
     }
   }
 
-  /** The configuration as maps, lists and scalars, for JSON; units are written out. */
+  /** The configuration as maps, lists and scalars, for JSON. Sizes and durations become strings. */
   public Map<String, @Nullable Object> tree(T config) {
     return tree(config, ConfigMapper::shown);
   }
 
   /**
-   * The configuration as maps of the sections.
+   * The configuration as nested maps, one per section.
    *
-   * @param shown gives what stands for a value
+   * @param shown converts each value for display
    */
   public Map<String, @Nullable Object> tree(T config, UnaryOperator<@Nullable Object> shown) {
     Map<String, @Nullable Object> tree = new LinkedHashMap<>();
@@ -236,7 +236,7 @@ public final class ConfigMapper<T extends Record> {
     return tree;
   }
 
-  @SuppressWarnings("unchecked") // sections are put here and nowhere else
+  @SuppressWarnings("unchecked") // Only this method inserts sections.
   private static Map<String, @Nullable Object> section(
       Map<String, @Nullable Object> within, String name) {
     return (Map<String, @Nullable Object>)
@@ -244,17 +244,14 @@ public final class ConfigMapper<T extends Record> {
             within.computeIfAbsent(name, none -> new LinkedHashMap<String, @Nullable Object>()));
   }
 
-  /** An item's value for JSON: units are written out, what JSON has stays as it is. */
+  /** Converts a value for JSON: sizes and durations become strings with their units. */
   public static @Nullable Object shown(@Nullable Object value) {
     return value instanceof ReadableSize || value instanceof ReadableDuration
         ? value.toString()
         : value;
   }
 
-  /**
-   * The values of all items by key, null where they are derived and not yet known. Secrets that are
-   * set are masked.
-   */
+  /** All values by key, with secrets masked. A value that is yet to be derived is null. */
   public Map<String, @Nullable Object> values(T config) {
     Map<String, @Nullable Object> values = values(config, false);
     for (Item item : items.values()) {
@@ -282,7 +279,7 @@ public final class ConfigMapper<T extends Record> {
     return differing.keySet();
   }
 
-  /** All items, in the order of the sample file: those at the top, then section by section. */
+  /** All settings in the order of the sample file: top-level ones first, then by section. */
   public List<ConfigItem> items() {
     Map<String, List<ConfigItem>> sections = new LinkedHashMap<>();
     sections.put("", new ArrayList<>());
@@ -293,7 +290,7 @@ public final class ConfigMapper<T extends Record> {
     return sections.values().stream().flatMap(List::stream).toList();
   }
 
-  /** A file with every item commented out at its default value. */
+  /** A sample file that lists every setting, commented out, with its default. */
   public String sample() {
     StringBuilder text = new StringBuilder();
     String section = "";
@@ -323,7 +320,7 @@ public final class ConfigMapper<T extends Record> {
     text.append("# ").append(item.name()).append(" = ").append(value).append('\n');
   }
 
-  /** An item's value as it stands in a file, for {@link ConfigFile}. */
+  /** A setting's value in TOML syntax, for {@link ConfigFile}. */
   public String toml(T config, String key) {
     Object value = values(config, false).get(key);
     if (value == null) {

@@ -4,20 +4,20 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Makes records of settings for code that reads no file: their defaults, and changes of them. */
+/** Creates settings records without a configuration file, from defaults and overrides. */
 public final class ConfigRecords {
   private ConfigRecords() {}
 
-  /** All settings of that record at their defaults. */
+  /** An instance with every setting at its default. */
   public static <T extends Record> T defaults(Class<T> type) {
     return create(type, Map.of());
   }
 
   /**
-   * The same record but for some settings. Bounds hold for operators, not here.
+   * A copy with some settings overridden. Bounds are not checked: they apply only to operators.
    *
-   * @param changes by whole key; a text is read as in a file, another value is that of the
-   *     component
+   * @param changes by full key; a string is parsed, and any other value must be of the component's
+   *     type
    */
   public static <T extends Record> T with(T config, Map<String, ?> changes) {
     @SuppressWarnings("unchecked") // getClass of a T is a Class<T>

@@ -7,19 +7,19 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A declared setting. Its value is of one type for each {@link ValueType} wherever it is compared
- * or shown, and of the component's own type in the record.
+ * A declared setting. Its value has two forms: a canonical one per {@link ValueType}, used for
+ * comparison and display, and the record component's own type.
  *
- * @param key the whole key
+ * @param key the full key
  * @param holder the component's type
- * @param initial the default, null when there is none before it is derived
+ * @param initial the default; null if there is none until it is derived
  */
 record Item(
     String key, ValueType type, Class<?> holder, Setting declared, @Nullable Object initial) {
 
   /**
    * @param byDefault the default as text
-   * @throws IllegalArgumentException when the declaration contradicts itself
+   * @throws IllegalArgumentException if the declaration is inconsistent
    */
   static Item of(String key, RecordComponent component, Setting declared, String byDefault) {
     Class<?> holder = component.getType();
@@ -57,18 +57,18 @@ record Item(
     return Arrays.asList(declared.oneOf());
   }
 
-  /** The value if it is allowed here, else null. */
+  /** Converts a TOML value. Returns null if it is not allowed. */
   @Nullable Object read(Object toml) {
     if (declared.alsoMillis() && toml instanceof Long millis) {
       return inBounds(type.parse(millis + "ms"));
     }
-    // A switch that got a third position, such as redact-info-log, is a string of two booleans too.
+    // A flag that gained a third value, such as redact-info-log, still accepts booleans.
     return toml instanceof Boolean && type == ValueType.STRING && !oneOf().isEmpty()
         ? inBounds(toml.toString())
         : inBounds(type.read(toml));
   }
 
-  /** Likewise from a text. */
+  /** Parses a value from text. Returns null if it is not allowed. */
   @Nullable Object parse(String text) {
     return inBounds(type.parse(text));
   }
@@ -83,7 +83,7 @@ record Item(
     return above && below ? value : null;
   }
 
-  /** One of several words as the list spells it: "INFO" is "info". */
+  /** Normalizes the case of an enumerated value: "INFO" becomes "info". */
   private String asListed(String text) {
     return oneOf().stream().filter(text::equalsIgnoreCase).findFirst().orElse(text);
   }
@@ -107,7 +107,7 @@ record Item(
     };
   }
 
-  /** The value as the record has it. */
+  /** Converts a canonical value to the component's type. */
   @Nullable Object held(@Nullable Object value) {
     return switch (value) {
       case ReadableDuration duration when holder == Duration.class -> duration.duration();
@@ -117,7 +117,7 @@ record Item(
     };
   }
 
-  /** The value of what a record has. */
+  /** Converts a component's value to the canonical type. */
   @Nullable Object value(@Nullable Object held) {
     return switch (held) {
       case Duration duration -> new ReadableDuration(duration);

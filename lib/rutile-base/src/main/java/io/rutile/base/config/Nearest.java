@@ -4,11 +4,11 @@ import java.util.Arrays;
 import java.util.Collection;
 import org.jspecify.annotations.Nullable;
 
-/** Finds what somebody probably meant to write. */
+/** Suggests a correction for a misspelled word. */
 public final class Nearest {
   private Nearest() {}
 
-  /** The candidate with the fewest typing errors, or null when all are something else. */
+  /** The candidate with the smallest edit distance, or null if none is close. */
   public static @Nullable String to(String word, Collection<String> candidates) {
     String nearest = null;
     int fewest = Math.max(2, word.length() / 4) + 1;
@@ -22,7 +22,7 @@ public final class Nearest {
     return nearest;
   }
 
-  /** Insertions, deletions and replacements that make {@code b} out of {@code a}. */
+  /** The Levenshtein distance. */
   static int edits(String a, String b) {
     int[] row = new int[b.length() + 1];
     Arrays.setAll(row, i -> i);

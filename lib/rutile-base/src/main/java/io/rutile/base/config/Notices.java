@@ -5,7 +5,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** What a file sets that changes nothing: a line a reason, which names the keys. */
+/** Collects the settings in a file that have no effect, to report them in one line per reason. */
 final class Notices {
   private final Map<String, List<String>> keysByReason = new LinkedHashMap<>();
 

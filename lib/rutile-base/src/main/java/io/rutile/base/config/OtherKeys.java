@@ -14,14 +14,14 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keys that no record has, and yet are no mistakes: those that have no effect here and are
- * accepted, so that a file written for TiKV works; older names of items; and those that cannot be
- * passed over, since somebody relies on their effect. A key that ends in {@code .*} stands for
+ * The known keys that no record declares. There are three kinds: keys that are accepted without
+ * effect, so that a file written for TiKV works; former names of settings; and keys that are
+ * rejected, because their user relies on their effect. A key that ends in {@code .*} matches
  * everything below it.
  *
- * <p>Written as lines {@code key | type | note}; the type is one of bool, integer, float, string,
- * size, duration, strings, any, renamed (the note is the item's name of today) or refused. Lines
- * that start with {@code #} are comments.
+ * <p>The list has lines of the form {@code key | type | note}. The type is one of bool, integer,
+ * float, string, size, duration, strings, any, renamed (the note is then the current name) or
+ * refused. Lines that start with {@code #} are comments.
  */
 public final class OtherKeys {
   private static final String REFUSED = "refused";
@@ -38,28 +38,28 @@ public final class OtherKeys {
 
   private static final Set<String> OTHER_TYPES = Set.of("any", REFUSED, RENAMED);
 
-  /** Of a program that accepts nothing but its own items. */
+  /** For a program that accepts only its own settings. */
   public static final OtherKeys NONE = new OtherKeys(Map.of());
 
   private final Map<String, Entry> entries;
 
   /**
-   * One line.
+   * A line of the list.
    *
    * @param type as written in the list
-   * @param note why it has no effect or is refused, or the item's name
+   * @param note why the key is ignored or rejected, or its current name
    */
   public record Entry(String key, String type, String note) {
     boolean refused() {
       return type.equals(REFUSED);
     }
 
-    /** Whether the note is the name that the item has today. */
+    /** Whether this is a former name, in which case the note is the current one. */
     public boolean renamed() {
       return type.equals(RENAMED);
     }
 
-    /** What is allowed when the value is of the wrong type, else null. */
+    /** Describes the expected type if the value is of another one; otherwise null. */
     @Nullable String complaint(Object toml) {
       ValueType expected = TYPES.get(type);
       return expected == null || expected.read(toml) != null ? null : expected.description();
@@ -99,7 +99,7 @@ public final class OtherKeys {
     return new ArrayList<>(entries.values());
   }
 
-  /** The entry of that key, or of a table that it is in. */
+  /** The entry for the key or for an enclosing table. */
   public @Nullable Entry find(String key) {
     Entry exact = entries.get(key);
     for (int dot = key.lastIndexOf('.'); exact == null && dot > 0; ) {
@@ -109,7 +109,7 @@ public final class OtherKeys {
     return exact != null ? exact : entries.get(key + ".*");
   }
 
-  /** Whether any entry lies below that table. */
+  /** Whether the table contains any entry. */
   boolean hasBelow(String table) {
     return entries.keySet().stream().anyMatch(key -> key.startsWith(table + "."));
   }

@@ -7,10 +7,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A length of time as TiKV writes it: {@code "1h30m"}, {@code "10s"}, {@code "250us"}. Units are d,
- * h, m, s, ms, us and ns, from the largest to the smallest, each once.
+ * A duration in TiKV's syntax: {@code "1h30m"}, {@code "10s"}, {@code "250us"}. The units are d, h,
+ * m, s, ms, us and ns. They must appear in that order, at most once each.
  *
- * @param duration not negative
+ * @param duration must not be negative
  */
 public record ReadableDuration(Duration duration) implements Comparable<ReadableDuration> {
   private static final Pattern PART = Pattern.compile("(\\d+(?:\\.\\d+)?)(d|h|ms|m|s|us|µs|ns)");
@@ -27,15 +27,15 @@ public record ReadableDuration(Duration duration) implements Comparable<Readable
   }
 
   /**
-   * Reads numbers with units.
+   * Parses a duration.
    *
-   * @throws IllegalArgumentException when the text is anything else or longer than 292 years
+   * @throws IllegalArgumentException if it is malformed or longer than 292 years
    */
   public static ReadableDuration parse(String text) {
     Matcher matcher = PART.matcher(text.strip());
     int end = 0;
     int lastUnit = -1;
-    // Exact: in a double, lengths above 104 days would not be read as they are printed.
+    // With a double, durations above 104 days would not round-trip.
     BigDecimal nanos = BigDecimal.ZERO;
     while (matcher.find() && matcher.start() == end) {
       int unit = unit(matcher.group(2));

@@ -4,10 +4,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * A number of bytes as TiKV writes it: {@code "8MB"}, {@code "1.5GiB"}, {@code "512"}. The base of
- * all units is 1024, with or without the {@code i}.
+ * A size in TiKV's syntax: {@code "8MB"}, {@code "1.5GiB"}, {@code "512"}. All units are powers of
+ * 1024, with or without the {@code i}.
  *
- * @param bytes not negative
+ * @param bytes must not be negative
  */
 public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
   private static final Pattern SYNTAX =
@@ -25,9 +25,9 @@ public record ReadableSize(long bytes) implements Comparable<ReadableSize> {
   }
 
   /**
-   * Reads a number with an optional unit.
+   * Parses a number with an optional unit.
    *
-   * @throws IllegalArgumentException when the text is anything else or does not fit 63 bits
+   * @throws IllegalArgumentException if it is malformed or does not fit in 63 bits
    */
   public static ReadableSize parse(String text) {
     Matcher matcher = SYNTAX.matcher(text);

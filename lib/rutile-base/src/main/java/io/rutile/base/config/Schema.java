@@ -11,10 +11,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A record class whose components are settings or further such records. Errors here are mistakes of
- * the program, not of whoever wrote a file.
+ * The structure of a settings record, whose components are settings or nested records. Errors here
+ * are programming errors, not errors in a configuration file.
  *
- * @param path the section of its settings, empty at the top
+ * @param path the section of its settings; empty at the top level
  */
 record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   private static final ClassValue<Schema> SCHEMAS =
@@ -36,7 +36,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     }
   }
 
-  /** Is told of a record that refuses a combination of values. */
+  /** Notified when a record's constructor rejects a combination of values. */
   interface Refusals {
     void add(Schema of, IllegalArgumentException reason);
   }
@@ -90,8 +90,8 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   }
 
   /**
-   * {@code raftMaxSizePerMsg} is {@code raft-max-size-per-msg}; {@code import_} is {@code import},
-   * which Java keeps for itself.
+   * Converts {@code raftMaxSizePerMsg} to {@code raft-max-size-per-msg}. Drops underscores, so that
+   * {@code import_} can stand for the Java keyword.
    */
   static String kebab(String name) {
     StringBuilder kebab = new StringBuilder();
@@ -110,7 +110,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     return path.isEmpty() ? key : path + "." + key;
   }
 
-  /** All settings, in the order of their declaration. */
+  /** All settings, in declaration order. */
   List<Item> items() {
     List<Item> items = new ArrayList<>();
     for (Part part : parts) {
@@ -123,7 +123,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     return items;
   }
 
-  /** Puts the values of all settings by key. */
+  /** Copies the values of all settings into the map, by key. */
   void read(Object config, Map<String, @Nullable Object> into) {
     for (Part part : parts) {
       Object held = part.get(config);
@@ -136,9 +136,9 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   }
 
   /**
-   * Makes the record. One that refuses its values is made of the defaults instead.
+   * Instantiates the record. If it rejects its values, reports that and falls back to the defaults.
    *
-   * @param values by key; those that are missing have their defaults
+   * @param values by key; missing ones take their defaults
    */
   Object create(Map<String, ? extends @Nullable Object> values, Refusals refusals) {
     @Nullable Object[] held = new Object[parts.size()];

@@ -6,15 +6,15 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Names the section that the settings of a record stand in. A record without one has that of the
- * record around it, with the component's name behind.
+ * Names the section that a record's settings belong to. By default it is the enclosing record's
+ * section followed by the component's name.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target({ElementType.TYPE, ElementType.RECORD_COMPONENT})
 public @interface Section {
-  /** Of a record, the whole name; of a component, that behind the section around it. */
+  /** The full name when annotating a record; relative to the enclosing section on a component. */
   String value();
 
-  /** Defaults that are other ones here than in the record: {@code "write-buffer-size=32MB"}. */
+  /** Overrides of the record's defaults, such as {@code "write-buffer-size=32MB"}. */
   String[] defaults() default {};
 }

@@ -6,39 +6,38 @@ import java.lang.annotation.RetentionPolicy;
 import java.lang.annotation.Target;
 
 /**
- * Declares a setting: a component of the record by which the code that uses it gets its value. All
- * else follows from the declaration: how files and command lines are read, which values are
- * refused, what may change while running, the sample file and {@code /config}.
+ * Declares a record component as a setting. Everything else follows from the declaration: the
+ * parsing of files and command lines, validation, online changes, the sample file and {@code
+ * /config}.
  *
- * <p>A component is a boolean, a number, a string, a {@link java.time.Duration}, a list of strings
- * or a table of strings; {@link ReadableSize} and {@link ReadableDuration} keep the unit in which a
- * value was written.
+ * <p>The component is a boolean, a number, a string, a {@link java.time.Duration}, a {@link
+ * ReadableSize}, a {@link ReadableDuration}, a list of strings or a map of strings.
  */
 @Retention(RetentionPolicy.RUNTIME)
 @Target(ElementType.RECORD_COMPONENT)
 public @interface Setting {
   /**
-   * Its key in the section of the record, or with a dot in it, the whole key; the component's name
-   * when empty: {@code maxOpenFiles} is {@code max-open-files}.
+   * The key within the record's section, or the full key if it contains a dot. Defaults to the
+   * component's name in kebab case: {@code maxOpenFiles} becomes {@code max-open-files}.
    */
   String key() default "";
 
-  /** One sentence on what it does, for the sample file and the docs. */
+  /** A one-sentence description, for the sample file and the docs. */
   String about();
 
-  /** The default as a command line has it: {@code "8MB"}, {@code "a,b"}. */
+  /** The default, in command-line syntax: {@code "8MB"}, {@code "a,b"}. */
   String byDefault() default "";
 
   /**
-   * Whether the default holds only until something better is known, such as the machine's memory.
-   * Without a default the component is null until then.
+   * Whether the value, if not set, is derived from something else, such as the machine's memory.
+   * Until then the component has its default, or is null if there is none.
    */
   boolean derived() default false;
 
-  /** The least value, written as in a file. */
+  /** The minimum, written as in a file. */
   String min() default "";
 
-  /** The greatest value. */
+  /** The maximum, written as in a file. */
   String max() default "";
 
   /**
@@ -47,21 +46,21 @@ public @interface Setting {
    */
   boolean formerlyIgnored() default false;
 
-  /** The values that it, or each element of a list, may have. */
+  /** The allowed values; for a list, those of its elements. */
   String[] oneOf() default {};
 
-  /** Whether a number is one of bytes, which files write with their unit. */
+  /** Whether the number is a size in bytes, which is written with a unit. */
   boolean bytes() default false;
 
-  /** Whether a bare number is a duration in milliseconds, as older files have it. */
+  /** Whether a bare number is accepted as milliseconds, as in older files. */
   boolean alsoMillis() default false;
 
-  /** Whether it may change while the process runs: then somebody has to follow the change. */
+  /** Whether it can be changed at runtime. The code that uses it must then apply such changes. */
   boolean online() default false;
 
   /** Whether it is a credential, which is masked wherever the configuration is shown. */
   boolean secret() default false;
 
-  /** Whether only code can set it, as tests do. */
+  /** Whether it is for tests, and can only be set from code. */
   boolean internal() default false;
 }

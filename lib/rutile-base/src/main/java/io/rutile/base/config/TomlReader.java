@@ -15,11 +15,11 @@ import org.tomlj.TomlParseResult;
 import org.tomlj.TomlPosition;
 import org.tomlj.TomlTable;
 
-/** Reads one file; collects all that is wrong instead of stopping at the first. */
+/** Reads one configuration file, collecting all errors instead of stopping at the first. */
 final class TomlReader {
   static final String MASK = "xxxxxx";
 
-  /** Keys whose values no complaint quotes, such as the KMS credentials in a file for TiKV. */
+  /** Keys whose values are masked in errors, such as the KMS credentials in a file for TiKV. */
   private static final Pattern SECRET_KEY =
       Pattern.compile("secret|password|credential|session.token|access.key|master.key(?!\\.type$)");
 
@@ -35,7 +35,7 @@ final class TomlReader {
   private record Line(int number, String text) {}
 
   /**
-   * @param items what may be set, by key
+   * @param items the declared settings, by key
    */
   TomlReader(String source, Map<String, Item> items, OtherKeys others) {
     this.source = source;
@@ -43,7 +43,7 @@ final class TomlReader {
     this.others = others;
   }
 
-  /** The record that the text makes, with defaults for what it does not set. */
+  /** Parses the text into the root record, with defaults for the settings that it omits. */
   Object read(String toml, Schema root) {
     TomlParseResult result =
         TomlText.parse(toml).orElseThrow(() -> new ConfigException(TomlText.unreadable(source)));
@@ -111,7 +111,7 @@ final class TomlReader {
     } else if (entry.refused()) {
       problem(at, key + " is not supported and cannot be ignored: " + entry.note());
     } else if (entry.renamed()) {
-      // An item under a name that it had once; the name of today has precedence.
+      // A former name. If the file also uses the current name, that one wins.
       value(Objects.requireNonNull(items.get(entry.note())), key, toml, at, renamed);
     } else {
       String expected = entry.complaint(toml);
@@ -134,17 +134,17 @@ final class TomlReader {
     return values.keySet();
   }
 
-  /** Keys that nobody knows, a line each. */
+  /** One line per unknown key. */
   List<String> unknown() {
     return lines(unknown);
   }
 
-  /** What the file sets in vain, a line for each reason. */
+  /** The settings that have no effect, one line per reason. */
   List<String> withoutEffect() {
     return notices.lines(source);
   }
 
-  /** The nearest known name, of those in the same section first. */
+  /** Records an unknown key and suggests the closest known one, preferring the same section. */
   private void unknown(String key, Object toml, @Nullable TomlPosition at) {
     boolean table = toml instanceof TomlTable;
     Set<String> names = new LinkedHashSet<>(items.keySet());

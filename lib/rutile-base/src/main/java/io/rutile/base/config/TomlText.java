@@ -4,14 +4,14 @@ import java.util.Optional;
 import org.tomlj.Toml;
 import org.tomlj.TomlParseResult;
 
-/** The TOML parser, kept from failing by itself on broken texts. */
+/** Wraps the TOML parser, which crashes on some malformed input. */
 final class TomlText {
   private TomlText() {}
 
   /**
-   * What stands in the text, with its errors. Empty for texts on which the parser gives up without
-   * saying where: a control character behind a comma in an inline table, or nesting without end.
-   * (Some of these only fail where Java's assertions are on, as in tests.)
+   * The parse result, including its errors. Empty if the parser crashed without giving a position,
+   * as it does on a control character after a comma in an inline table, or on very deep nesting.
+   * Some crashes occur only with Java assertions enabled, as in tests.
    */
   static Optional<TomlParseResult> parse(String text) {
     try {
@@ -21,12 +21,12 @@ final class TomlText {
     }
   }
 
-  /** The text without the mark that some editors put before UTF-8. */
+  /** Strips a byte order mark. */
   static String withoutMark(String text) {
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 
-  /** The complaint about a text that {@link #parse} gave up on. */
+  /** The error message for a text that {@link #parse} failed on. */
   static String unreadable(String source) {
     return source + ": invalid TOML: check for a control character or an unclosed inline table";
   }

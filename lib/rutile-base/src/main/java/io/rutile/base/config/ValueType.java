@@ -12,8 +12,8 @@ import org.tomlj.TomlArray;
 import org.tomlj.TomlTable;
 
 /**
- * The types of items: how they are read from TOML and from a text, and what a person is told when
- * they are not. A conversion returns null when the value is not of the type.
+ * The types of settings, with their conversions from TOML and from text, and their descriptions for
+ * error messages. A conversion returns null if the value is not of the type.
  */
 enum ValueType {
   BOOL("true or false", "true") {
@@ -174,18 +174,18 @@ enum ValueType {
     this.example = example;
   }
 
-  /** The value of the record component, or null when the TOML value is of another type. */
+  /** Converts a TOML value. Returns null if it is of another type. */
   abstract @Nullable Object read(Object toml);
 
-  /** Likewise from a text as it stands in a command line or in a change while running. */
+  /** Parses a value from a command line or an online change. Returns null if it is malformed. */
   abstract @Nullable Object parse(String text);
 
-  /** What is allowed, for a message. */
+  /** Describes the type in an error message. */
   String description() {
     return description;
   }
 
-  /** A value in TOML that stands for one that is not set. */
+  /** A placeholder in TOML syntax, for a setting without a default. */
   String example() {
     return example;
   }
@@ -195,7 +195,7 @@ enum ValueType {
     return value == null ? null : read(value);
   }
 
-  /** The value in TOML. */
+  /** Formats a value in TOML syntax. */
   static String toml(Object value) {
     return switch (value) {
       case Boolean bool -> bool.toString();

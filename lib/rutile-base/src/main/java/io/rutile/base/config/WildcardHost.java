@@ -3,14 +3,14 @@ package io.rutile.base.config;
 import java.net.InetAddress;
 
 /**
- * Hosts such as {@code 0.0.0.0} and {@code [::]}, which stand for every address of this machine: a
- * server can listen on them, but others cannot be told to connect to them.
+ * Detects wildcard hosts such as {@code 0.0.0.0} and {@code [::]}, which a server can listen on but
+ * must not advertise.
  */
 public final class WildcardHost {
   private WildcardHost() {}
 
   /**
-   * @param host a name or an address, that of IPv6 with or without brackets
+   * @param host a name or an IP address; brackets around an IPv6 address are optional
    */
   public static boolean is(String host) {
     String literal =
@@ -18,7 +18,7 @@ public final class WildcardHost {
     try {
       return InetAddress.ofLiteral(literal).isAnyLocalAddress();
     } catch (IllegalArgumentException e) {
-      return false; // a name
+      return false; // a host name
     }
   }
 }

@@ -55,7 +55,7 @@ public final class AtomicFile {
     Directories.force(Objects.requireNonNull(target.getParent()));
   }
 
-  /** Deletes what a crash during {@link #replace} has left. */
+  /** Deletes the temporary file left by a crash during {@link #replace}. */
   public static void discardDraft(Path file) throws IOException {
     Files.deleteIfExists(draftOf(resolve(file)));
   }

@@ -10,7 +10,7 @@ import java.util.Comparator;
 import java.util.function.Predicate;
 import java.util.stream.Stream;
 
-/** Whole directories. */
+/** Directory operations. */
 public final class Directories {
   private Directories() {}
 
@@ -22,7 +22,7 @@ public final class Directories {
     return !Files.notExists(file);
   }
 
-  /** Makes the names of the directory's files durable. */
+  /** Fsyncs the directory, which makes its entries durable. */
   public static void force(Path directory) throws IOException {
     try (FileChannel channel = FileChannel.open(directory, StandardOpenOption.READ)) {
       channel.force(true);
@@ -42,9 +42,9 @@ public final class Directories {
   }
 
   /**
-   * Deletes a directory with all that is in it. What goes by itself meanwhile is no error.
+   * Deletes a directory recursively.
    *
-   * @throws UncheckedIOException when something cannot be deleted
+   * @throws UncheckedIOException if something cannot be deleted
    */
   public static void delete(Path directory) {
     try (Stream<Path> files = Files.walk(directory)) {

@@ -20,7 +20,7 @@ public final class GradualDelete {
   public static void delete(Path file) throws IOException {
     try (FileChannel channel = FileChannel.open(file, StandardOpenOption.WRITE)) {
       boolean lastLink = Files.getAttribute(file, "unix:nlink").equals(1);
-      Files.delete(file); // First, so that no crash leaves a part of it.
+      Files.delete(file); // Unlink first, so that a crash cannot leave a truncated file.
       for (long size = channel.size() - CHUNK_BYTES; lastLink && size > 0; size -= CHUNK_BYTES) {
         channel.truncate(size);
       }

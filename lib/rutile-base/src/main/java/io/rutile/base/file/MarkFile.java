@@ -105,7 +105,7 @@ public final class MarkFile implements AutoCloseable {
     }
   }
 
-  /** Durably, for a mark that could be mistaken for that of a file yet to be created. */
+  /** Deletes the mark durably, so that it is not mistaken for the mark of a file created later. */
   public void delete() throws IOException {
     close();
     if (Files.deleteIfExists(path)) {

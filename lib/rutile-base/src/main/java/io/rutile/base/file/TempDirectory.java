@@ -21,7 +21,10 @@ import org.jspecify.annotations.Nullable;
  * <p>Thread-safe.
  */
 public final class TempDirectory {
-  /** How zstd-jni, Netty and async-profiler are told where to unpack. RocksDB takes an argument. */
+  /**
+   * The properties that tell zstd-jni, Netty and async-profiler where to unpack. RocksDB takes an
+   * argument instead.
+   */
   private static final List<String> LIBRARY_PROPERTIES =
       List.of("ZstdTempFolder", "io.netty.native.workdir", "one.profiler.extractPath");
 

@@ -1,4 +1,4 @@
-/** What the standard library lacks for files. Stateless. */
+/** File utilities that the standard library lacks. */
 @NullMarked
 package io.rutile.base.file;
 

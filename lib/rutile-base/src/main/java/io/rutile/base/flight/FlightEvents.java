@@ -11,15 +11,15 @@ import jdk.jfr.Throttle;
 import jdk.jfr.Timespan;
 
 /**
- * The events of a store, all in one place. What begins and ends in one thread has a duration:
- * {@code begin()}, the work, {@code commit()}. What several threads share is told at its end with
- * the time that it took. Kinds that come by the thousand are sampled.
+ * A store's Flight Recorder events. Work that begins and ends on one thread is timed with {@code
+ * begin()} and {@code commit()}. Work that spans threads is reported when it ends, with its
+ * duration in a field. Frequent events are sampled.
  */
 @SuppressWarnings("UnusedVariable") // Flight Recorder reads the fields of events.
 public final class FlightEvents {
   private FlightEvents() {}
 
-  /** A client's request, from its arrival to its answer. */
+  /** A client request, timed from arrival to response. */
   @Name("rutile.Request")
   @Label("Request")
   @Description("A client request was served")
@@ -38,7 +38,7 @@ public final class FlightEvents {
     boolean failed;
   }
 
-  /** Tells that a request was answered. */
+  /** Records a completed request. */
   public static void request(String type, long nanos, boolean failed) {
     Request event = new Request();
     if (event.shouldCommit()) {
@@ -49,7 +49,7 @@ public final class FlightEvents {
     }
   }
 
-  /** A write, from its proposal to its commitment by a majority. */
+  /** A write, timed from proposal to commit. */
   @Name("rutile.RaftCommit")
   @Label("Raft Commit")
   @Description("A write was replicated to a quorum")
@@ -65,7 +65,7 @@ public final class FlightEvents {
     long took;
   }
 
-  /** Tells that a proposal was committed. */
+  /** Records a committed proposal. */
   public static void raftCommit(long region, long nanos) {
     RaftCommit event = new RaftCommit();
     if (event.shouldCommit()) {
@@ -75,7 +75,7 @@ public final class FlightEvents {
     }
   }
 
-  /** The Raft log's write and fsync, for all regions together. */
+  /** A write and fsync of the Raft log, which all regions share. */
   @Name("rutile.LogSync")
   @Label("Log Sync")
   @Description("A batch of entries was written to the Raft log and synced")
@@ -88,7 +88,7 @@ public final class FlightEvents {
     public long bytes;
   }
 
-  /** Committed entries become engine writes. */
+  /** The write of committed entries to the engine. */
   @Name("rutile.Apply")
   @Label("Apply")
   @Description("Committed entries were written to the engine")
@@ -97,7 +97,7 @@ public final class FlightEvents {
   @Throttle("1000/s")
   public static final class Apply extends Event {}
 
-  /** The engine merged files. */
+  /** An engine compaction. */
   @Name("rutile.Compaction")
   @Label("Compaction")
   @Description("The engine compacted SST files from one level into another")
@@ -126,7 +126,7 @@ public final class FlightEvents {
     long written;
   }
 
-  /** Tells that a compaction ended. */
+  /** Records a finished compaction. */
   public static void compaction(
       String family, int fromLevel, int toLevel, long nanos, long read, long written) {
     Compaction event = new Compaction();
@@ -141,7 +141,7 @@ public final class FlightEvents {
     }
   }
 
-  /** A region's data as files, for a replica that lacks it. */
+  /** The generation or application of a region snapshot. */
   @Name("rutile.Snapshot")
   @Label("Snapshot")
   @Description("A region snapshot was generated or applied")
@@ -156,7 +156,7 @@ public final class FlightEvents {
     public boolean installed;
   }
 
-  /** A region became several. */
+  /** A region split. */
   @Name("rutile.Split")
   @Label("Split")
   @Description("A region was split")
@@ -170,7 +170,7 @@ public final class FlightEvents {
     int parts;
   }
 
-  /** Tells that a replica here has applied a split. */
+  /** Records that a local peer has applied a split. */
   public static void split(long region, int parts) {
     Split event = new Split();
     event.region = region;
@@ -178,7 +178,7 @@ public final class FlightEvents {
     event.commit();
   }
 
-  /** Two regions became one. */
+  /** A region merge. */
   @Name("rutile.Merge")
   @Label("Merge")
   @Description("A region was merged into an adjacent region")
@@ -193,7 +193,7 @@ public final class FlightEvents {
     long source;
   }
 
-  /** Tells that a replica here has applied a merge. */
+  /** Records that a local peer has applied a merge. */
   public static void merge(long region, long source) {
     Merge event = new Merge();
     event.region = region;

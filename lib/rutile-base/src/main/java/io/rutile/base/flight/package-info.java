@@ -1,7 +1,4 @@
-/**
- * What the servers tell Java Flight Recorder. Nothing is recorded, and next to nothing is spent,
- * unless somebody has started a recording.
- */
+/** Java Flight Recorder events. They cost almost nothing unless a recording is running. */
 @NullMarked
 package io.rutile.base.flight;
 

@@ -5,11 +5,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store would refuse, and the settings that PD has to plan with. The store decides and
- * reports these, so that PD does not have to predict them.
+ * The work that a store would refuse, and the settings that PD needs for scheduling. The store
+ * reports these so that PD does not have to predict them.
  *
- * <p>TiKV's heartbeat has no fields for them. They travel as named values in {@code op_latencies},
- * which any PD accepts.
+ * <p>TiKV's heartbeat has no fields for them. They are sent as named values in {@code
+ * op_latencies}, which any PD accepts.
  *
  * @param refusesWrites whether it lacks the disk space for ordinary writes
  * @param snapshotBytesPerSecond {@link Long#MAX_VALUE} if unlimited

@@ -1,4 +1,4 @@
-/** What stores tell PD beyond TiKV's protocol. */
+/** Extensions of TiKV's store heartbeat. */
 @NullMarked
 package io.rutile.base.heartbeat;
 

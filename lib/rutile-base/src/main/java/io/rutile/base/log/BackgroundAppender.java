@@ -21,7 +21,7 @@ import org.slf4j.event.KeyValuePair;
 final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent> {
   private static final long QUEUE_BYTES_MAX = 16L << 20;
 
-  /** Heap that an event takes beside its texts, mostly for the caller's stack frames. */
+  /** An event's heap overhead beyond its strings, mostly the caller's stack frames. */
   private static final int EVENT_BYTES = 1024;
 
   private static final long FLUSH_SECONDS_MAX = 2;
@@ -55,12 +55,12 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
       return;
     }
     event.prepareForDeferredProcessing();
-    event.getCallerData(); // only the calling thread can find it
+    event.getCallerData(); // only available on the calling thread
     long bytes = sizeOf(event);
     queuedBytes.addAndGet(bytes);
     writer.execute(() -> write(event, bytes));
     if (fatal) {
-      flush(); // the process ends next
+      flush(); // the process is about to exit
     }
   }
 
@@ -85,7 +85,7 @@ final class BackgroundAppender extends UnsynchronizedAppenderBase<ILoggingEvent>
     }
   }
 
-  /** Waits until the events so far are written, but not for a disk that hangs. */
+  /** Waits, with a timeout, until the queued events are written. */
   void flush() {
     CountDownLatch written = new CountDownLatch(1);
     writer.execute(written::countDown);

@@ -7,11 +7,11 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Events of level error and above since the process started, by the module that logged them. An
- * error is logged only where somebody should look, so this is what an alert watches. Of the whole
- * process, as the log is. Safe for use by any thread.
+ * Counts the events logged at level error or above since startup, by module. Errors are logged only
+ * when an operator should investigate, so alerts watch these counts. Process-wide, like the log.
+ * Thread-safe.
  *
- * @param metric the name under which they are shown
+ * @param metric the metric name
  */
 public record ErrorCounts(String metric) implements Readings {
   private static final String PRODUCT = "io.rutile.";
@@ -20,7 +20,7 @@ public record ErrorCounts(String metric) implements Readings {
   /** Modules that are counted under another's label, which existing alerts select. */
   private static final Map<String, String> LABELS = Map.of("cdc", "backup", "importer", "backup");
 
-  /** There from the start: an alert sees only what grows from a value that it knows. */
+  /** Prepopulated with zeros: an alert only detects an increase in a series that already exists. */
   private static final Map<String, LongAdder> COUNTS = new ConcurrentSkipListMap<>();
 
   static {

@@ -85,7 +85,7 @@ final class LineEncoder extends EncoderBase<ILoggingEvent> {
   }
 
   private interface Sink {
-    /** A part that is never quoted in the text format. */
+    /** Writes a header field, which the text format never quotes. */
     void head(String name, String value);
 
     void text(String name, String value);

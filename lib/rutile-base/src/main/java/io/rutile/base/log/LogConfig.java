@@ -57,8 +57,8 @@ public record LogConfig(
   }
 
   /**
-   * The defaults for tools: warnings only, on standard error. Written out, since a tool should not
-   * have to read the declarations first.
+   * The defaults for tools: warnings only, on standard error. Spelled out, to spare tools the cost
+   * of reflecting on the declarations.
    */
   public static LogConfig quiet() {
     return new LogConfig("warn", "text", true, new LogFile("", 300, 0, 0));

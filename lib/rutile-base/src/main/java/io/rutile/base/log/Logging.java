@@ -28,11 +28,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.Marker;
 
 /**
- * Starts the log of this process and changes its level. It is global because slf4j is. Safe for use
- * by any thread.
+ * Initializes the process's logging and changes its level. Global, because slf4j is. Thread-safe.
  */
 public final class Logging {
-  /** Libraries that write far more at debug level than anybody can read beside Rutile's events. */
+  /** Libraries whose debug output would drown out Rutile's. */
   private static final List<String> LIBRARIES = List.of("io.grpc", "io.netty");
 
   /** Cloud libraries, whose events may quote credentials. Their callers report the failures. */
@@ -42,9 +41,9 @@ public final class Logging {
   private Logging() {}
 
   /**
-   * Sends all events where the configuration says. They are written in the background.
+   * Starts logging as configured. Events are written in the background.
    *
-   * @throws ConfigException when the file cannot be written
+   * @throws ConfigException if the file cannot be written
    */
   public static void start(LogConfig config) {
     LoggerContext context = context();
@@ -52,7 +51,7 @@ public final class Logging {
     configure(context, config, inBackground(appender(config, context), context));
   }
 
-  /** For tools, which write their few events at once. */
+  /** For tools, which write their few events synchronously. */
   static void configure(LoggerContext context, LogConfig config) {
     configure(context, config, appender(config, context));
   }
@@ -68,10 +67,10 @@ public final class Logging {
   }
 
   /**
-   * Sends what one logger logs to a file of its own, which rotates as the log does, and nowhere
-   * else. After {@link #start}.
+   * Redirects one logger to its own file, which rotates like the main log. Call after {@link
+   * #start}.
    *
-   * @throws ConfigException when the file cannot be written
+   * @throws ConfigException if the file cannot be written
    */
   public static void separate(String logger, String filename, LogConfig config) {
     LoggerContext context = context();
@@ -122,9 +121,9 @@ public final class Logging {
   }
 
   /**
-   * Changes the level from now on.
+   * Changes the log level.
    *
-   * @throws IllegalArgumentException when there is no such level
+   * @throws IllegalArgumentException if there is no such level
    */
   public static void setLevel(String name) {
     setLevel(context(), name);
@@ -139,7 +138,7 @@ public final class Logging {
     SILENCED.forEach(library -> context.getLogger(library).setLevel(Level.OFF));
   }
 
-  /** Where events go at present; empty when that is no file. */
+  /** The current log file, if any. */
   public static Optional<Path> file() {
     Iterator<Appender<ILoggingEvent>> appenders =
         context().getLogger(Logger.ROOT_LOGGER_NAME).iteratorForAppenders();
@@ -211,7 +210,7 @@ public final class Logging {
     return appender;
   }
 
-  /** With level fatal, lets through marked events alone: the backend itself ends at error. */
+  /** Implements the level fatal, which Logback lacks, by passing only events with that marker. */
   private static final class BelowFatal extends Filter<ILoggingEvent> {
     private static volatile boolean fatalOnly;
 

@@ -6,10 +6,10 @@ import ch.qos.logback.classic.spi.ConfiguratorRank;
 import ch.qos.logback.core.spi.ContextAwareBase;
 
 /**
- * The log of a process that has not called {@link Logging#start}: warnings only, on standard error.
- * A program that wants it names this class as a service of Logback, which makes it when something
- * is logged for the first time: most tools never log, and end before a log is set up. A
- * configuration file of Logback has precedence.
+ * The default logging of a process that has not called {@link Logging#start}: warnings only, on
+ * standard error. A program opts in by registering this class as a Logback service. Logback
+ * instantiates it on first use, so the many tools that never log pay nothing. A Logback
+ * configuration file takes precedence.
  */
 @ConfiguratorRank(ConfiguratorRank.NOMINAL - 1)
 public final class QuietLog extends ContextAwareBase implements Configurator {

@@ -3,20 +3,20 @@ package io.rutile.base.log;
 import java.util.HexFormat;
 
 /**
- * How user data appears in the log, {@code security.redact-info-log}: whoever may read the log may
- * not be allowed to read the data. Set once at start or changed while running; read by any thread.
+ * Redacts user data in the log ({@code security.redact-info-log}), since those who may read the log
+ * may not be allowed to read the data. The mode can be changed at runtime. Thread-safe.
  */
 public final class Redaction {
-  /** What a key or value becomes. */
+  /** How keys and values are logged. */
   public enum Mode {
     /** Hexadecimal. */
     OFF,
     /** A question mark. */
     ON,
-    /** Hexadecimal between marks that a later tool can replace. */
+    /** Hexadecimal between markers, so that a tool can redact it later. */
     MARKER;
 
-    /** As in the configuration: false, true or marker. */
+    /** Parses the setting's value: false, true or marker. */
     public static Mode of(String text) {
       return switch (text) {
         case "false" -> OFF;
@@ -37,7 +37,7 @@ public final class Redaction {
     mode = changed;
   }
 
-  /** A user's key or value as it may be logged. */
+  /** Formats a user key or value for the log. */
   public static String key(byte[] key) {
     return switch (mode) {
       case OFF -> HexFormat.of().withUpperCase().formatHex(key);

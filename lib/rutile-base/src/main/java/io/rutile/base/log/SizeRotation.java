@@ -24,9 +24,9 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
 /**
- * Begins a new file when the current one is full. The full one gets the time into its name, {@code
- * tikv-2019-11-30T12-00-00.000.log}, where TiKV's log search looks for it too; those that are too
- * old or too many are deleted. Called under the appender's lock.
+ * Rotates the log file by size. The full file is renamed with a timestamp, as in {@code
+ * tikv-2019-11-30T12-00-00.000.log}, which is the name that TiKV's log search expects. Rotated
+ * files beyond the age and count limits are deleted. Called under the appender's lock.
  */
 final class SizeRotation extends ContextAwareBase
     implements RollingPolicy, TriggeringPolicy<ILoggingEvent> {
@@ -121,7 +121,7 @@ final class SizeRotation extends ContextAwareBase
 
   @Override
   public void setParent(FileAppender<?> appender) {
-    // The name of the file is this policy's own.
+    // This policy already has the file name.
   }
 
   @Override

@@ -3,9 +3,9 @@ package io.rutile.base.memory;
 import java.util.Arrays;
 
 /**
- * Where a buffer or collection whose size a client controls reserves its memory, before it
- * allocates it. Whoever opened the account releases everything in the end, so a buffer releases
- * only what it drops earlier.
+ * Accounts for the memory of buffers and collections whose size a client controls. They reserve
+ * memory before allocating it. The account's owner releases everything at the end, so a buffer only
+ * releases what it drops earlier.
  */
 public interface MemoryAccount {
   /** Accepts every reservation. */

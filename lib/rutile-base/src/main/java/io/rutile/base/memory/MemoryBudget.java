@@ -34,7 +34,7 @@ public record MemoryBudget(
   public enum Share {
     /** Requests and responses in flight. One may {@linkplain MemoryQuota#tryGrow overdraw}. */
     REQUESTS(16, 1.5, 32, NO_MAX),
-    /** What the scheduler makes of write requests, until they are applied. */
+    /** Write requests in the scheduler, until they are applied. */
     WRITES(4, 1, 8, 256),
     PESSIMISTIC_LOCKS(1, 1, 0, 100),
     RESOLVED_TS(2, 1, 0, 256),
@@ -47,7 +47,7 @@ public record MemoryBudget(
     /** Entries that wait for the Raft log. The store loops' mailboxes may hold half as much. */
     RAFT_APPENDS(4, 1.5, 8, NO_MAX),
     RAFT_SEND_QUEUES(4, 1, 8, 256),
-    /** Where the Raft log keeps each entry, which adds up while a follower is down. */
+    /** The positions of the entries in the Raft log, which accumulate while a follower is down. */
     RAFT_LOG_INDEX(2, 1, 8, NO_MAX),
 
     /**
@@ -55,7 +55,7 @@ public record MemoryBudget(
      * copy while it installs a snapshot; the leader uses that room to parse HTTP bodies.
      */
     PD_METADATA(16, 2.125, 0, NO_MAX),
-    /** PD's log between two snapshots. The stretch before it is kept for lagging members. */
+    /** PD's log since the last snapshot. The previous interval is kept for lagging members. */
     PD_LOG(2, 2, 0, NO_MAX),
     PD_WATCHES(2, 1, 0, NO_MAX),
     PD_WATCH_EVENTS(2, 1, 0, NO_MAX);
@@ -95,7 +95,7 @@ public record MemoryBudget(
     return new MemoryBudget(memoryBytes, heapBytes, direct, 0, 0, overhead).withMemtables(rest / 6);
   }
 
-  /** The block cache gives or takes the difference. */
+  /** Resizes the memtables, and adjusts the block cache to compensate. */
   public MemoryBudget withMemtables(long bytes) {
     long rest = memoryBytes - heapBytes;
     long left = rest - rest / 12 - directBytes - overheadBytes - bytes;

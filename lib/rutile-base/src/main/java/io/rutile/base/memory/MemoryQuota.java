@@ -3,14 +3,13 @@ package io.rutile.base.memory;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Bytes of messages that are under way, against a limit that may be changed at run time: a request
- * from its arrival until it is answered, an answer from the first row that is read for it until the
- * transport has passed it on. Whoever holds such bytes accounts for them: {@link #tryAcquire} where
- * the work can still be refused, {@link #charge} where the bytes are there already; then {@link
- * #release}.
+ * Limits the bytes of messages in flight. A request counts from its arrival until it is answered,
+ * and a response from the first row read for it until the transport has sent it. Holders call
+ * {@link #tryAcquire} if the work can still be refused, or {@link #charge} if the bytes are already
+ * allocated, and later {@link #release}.
  *
- * <p>The quota keeps the heap from running out, so it is a limit with a margin and not an exact
- * account: what is copied counts once, and a charge may pass it. Safe for use by any thread.
+ * <p>The quota exists to protect the heap, so it is a limit with a margin, not exact accounting:
+ * copies count once, and a charge may exceed it. Thread-safe.
  */
 public final class MemoryQuota {
   /** Enough for a write of the largest Raft entry, however small the quota is. */
@@ -31,7 +30,7 @@ public final class MemoryQuota {
     return limit;
   }
 
-  /** Changes the limit; what is over it then goes on, new work is refused. */
+  /** Changes the limit. If usage is above it, admitted work continues and new work is refused. */
   public void setLimitBytes(long bytes) {
     limit = bytes;
   }
@@ -40,12 +39,12 @@ public final class MemoryQuota {
     return used.get();
   }
 
-  /** Whether there is no room for anything new. */
+  /** Whether the limit has been reached. */
   public boolean isUsedUp() {
     return used.get() >= limit;
   }
 
-  /** Accounts for {@code bytes} unless that would pass the limit. */
+  /** Acquires {@code bytes}, unless that would exceed the limit. */
   public boolean tryAcquire(long bytes) {
     if (used.addAndGet(bytes) <= limit) {
       return true;
@@ -65,9 +64,9 @@ public final class MemoryQuota {
   }
 
   /**
-   * Accounts for {@code bytes} more of a request that has acquired {@code held} so far. Large
-   * requests that grow side by side could refuse each other forever, so one of them wins: a request
-   * may pass the limit while all others together hold at most half of it.
+   * Acquires {@code bytes} more for a request that already holds {@code held}. Large requests that
+   * grow concurrently could starve each other forever, so one of them wins: a request may exceed
+   * the limit while all others together hold at most half of it.
    */
   public boolean tryGrow(long held, long bytes) {
     long before = used.getAndAdd(bytes);
@@ -92,7 +91,7 @@ public final class MemoryQuota {
     return Math.min(limit, Math.max(encodedBytes, Math.min(decodedBytes, limit / 2)));
   }
 
-  /** Accounts for bytes that are there already, past the limit if need be. */
+  /** Accounts for bytes that are already allocated, even if that exceeds the limit. */
   public void charge(long bytes) {
     used.addAndGet(bytes);
   }

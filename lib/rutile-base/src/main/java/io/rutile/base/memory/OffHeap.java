@@ -13,16 +13,16 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Bytes outside the heap, by address, as a storage engine lends them. One segment over all memory
- * serves every access, so that nothing is made for a key or a value; in return nothing is checked:
- * an address that its owner has freed ends the process. Who hands an address on says how long it
- * holds.
+ * Accesses off-heap memory by address, such as the keys and values that a storage engine lends out.
+ * A single segment spans all memory, so an access allocates nothing. It also checks nothing: using
+ * a freed address can crash the process. Code that passes on an address must document how long it
+ * is valid.
  *
- * <p>No method touches a byte outside of the ranges that it is given: behind a range may be a page
- * that does not exist. Numbers are in the byte order of row format 2, least significant byte first,
- * unless a name says otherwise. Stateless.
+ * <p>No method touches a byte outside the given ranges, since the next page may be unmapped.
+ * Numbers are little-endian, as in row format v2, unless the method's name says otherwise.
+ * Stateless.
  */
-@SuppressWarnings("restricted") // A segment over all memory is what this class is for.
+@SuppressWarnings("restricted") // The unbounded segment is the purpose of this class.
 public final class OffHeap {
   private static final MemorySegment ALL = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
@@ -38,7 +38,7 @@ public final class OffHeap {
   private static final VarHandle HEAP_LONG =
       MethodHandles.byteArrayViewVarHandle(long[].class, ByteOrder.LITTLE_ENDIAN);
 
-  /** Up to here a loop is faster than a call for a copy. */
+  /** Up to this length, a loop is faster than a bulk copy. */
   private static final int SHORT_COPY = 128;
 
   private OffHeap() {}
@@ -59,7 +59,7 @@ public final class OffHeap {
     return ALL.get(LONG, address);
   }
 
-  /** A number as keys hold it, most significant byte first. */
+  /** Reads a long in the byte order that keys use. */
   public static long getBigEndianLong(long address) {
     return ALL.get(BIG_ENDIAN_LONG, address);
   }
@@ -121,7 +121,7 @@ public final class OffHeap {
     }
   }
 
-  /** Whether two ranges of one length hold the same bytes. */
+  /** Whether two ranges of the same length are equal. */
   public static boolean equal(long a, long b, int length) {
     if (length < Long.BYTES) {
       for (int i = 0; i < length; i++) {
@@ -131,7 +131,7 @@ public final class OffHeap {
       }
       return true;
     }
-    // From the end: keys that are neighbours differ there.
+    // Compare from the end, where adjacent keys differ.
     for (int i = length - Long.BYTES; i > 0; i -= Long.BYTES) {
       if (getLong(a + i) != getLong(b + i)) {
         return false;
@@ -140,7 +140,7 @@ public final class OffHeap {
     return getLong(a) == getLong(b);
   }
 
-  /** How many leading bytes two ranges have in common. */
+  /** The length of the common prefix of two ranges. */
   public static int mismatch(long a, int lengthA, long b, int lengthB) {
     int common = Math.min(lengthA, lengthB);
     int i = 0;

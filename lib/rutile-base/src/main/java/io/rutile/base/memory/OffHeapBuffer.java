@@ -6,9 +6,9 @@ import java.util.concurrent.atomic.AtomicReferenceArray;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A few bytes outside the heap that grow as needed: where a reader keeps a key that the engine will
- * not lend it any longer. Small ones that are closed wait for the next user, since short reads are
- * many; one that nobody closes is collected like any object. Owned by one thread.
+ * A small, growable off-heap buffer, in which a reader keeps a key after the engine's copy becomes
+ * invalid. Short reads are frequent, so closing a small buffer returns its memory to a pool. An
+ * unclosed buffer is garbage collected. Owned by one thread.
  */
 public final class OffHeapBuffer implements AutoCloseable {
   private static final int FIRST_BYTES = 512;
@@ -16,7 +16,7 @@ public final class OffHeapBuffer implements AutoCloseable {
   private static final AtomicReferenceArray<@Nullable MemorySegment> IDLE =
       new AtomicReferenceArray<>(64);
 
-  /** Taken on first use: most of a scan's buffers are for rare cases. */
+  /** Allocated lazily: most of a scan's buffers are only for rare cases. */
   private @Nullable MemorySegment memory;
 
   private long address;
@@ -36,7 +36,7 @@ public final class OffHeapBuffer implements AutoCloseable {
     return reserve(0);
   }
 
-  /** The address of at least {@code bytes} bytes; what was held is lost when it grows. */
+  /** Returns the address of at least {@code bytes} bytes. Growing discards the contents. */
   public long reserve(int bytes) {
     if (bytes > capacity) {
       grow(bytes);
@@ -54,13 +54,13 @@ public final class OffHeapBuffer implements AutoCloseable {
     capacity = grown.byteSize();
   }
 
-  /** Holds a copy of {@code bytes}; returns its address. */
+  /** Copies {@code bytes} into the buffer and returns its address. */
   public long set(byte[] bytes) {
     OffHeap.copyFrom(bytes, reserve(bytes.length));
     return address;
   }
 
-  /** The buffer may not be used any more. */
+  /** The buffer must not be used afterwards. */
   @Override
   public void close() {
     MemorySegment held = memory;

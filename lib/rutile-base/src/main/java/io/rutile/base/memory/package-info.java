@@ -1,6 +1,4 @@
-/**
- * What the process holds in memory for others, counted against a limit, and bytes outside the heap.
- */
+/** Memory budgets and quotas, and off-heap memory access. */
 @NullMarked
 package io.rutile.base.memory;
 

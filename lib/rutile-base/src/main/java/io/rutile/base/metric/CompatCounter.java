@@ -6,10 +6,10 @@ import io.prometheus.metrics.model.snapshots.UnknownSnapshot.UnknownDataPointSna
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * A counter that keeps its name. Most of TiKV's counters do not end in {@code _total}, and its
- * dashboards query them by name, while the Prometheus client renders every counter with that
- * suffix; so the samples are exposed as untyped, for which {@code rate()} works just the same. Safe
- * for use by any thread.
+ * A counter that is exported under its exact name. Most of TiKV's counters do not end in {@code
+ * _total}, and its dashboards query them by name, but the Prometheus client adds that suffix to
+ * every counter. The samples are therefore exported as untyped, for which {@code rate()} works just
+ * as well. Thread-safe.
  */
 public final class CompatCounter extends MetricFamily<CompatCounter.Child> {
   CompatCounter(String name, String help, String... labelNames) {
@@ -40,7 +40,7 @@ public final class CompatCounter extends MetricFamily<CompatCounter.Child> {
             .toList());
   }
 
-  /** One time series; keep it where it is used. */
+  /** One time series. Callers should cache it. */
   public static final class Child {
     private final LongAdder value = new LongAdder();
 

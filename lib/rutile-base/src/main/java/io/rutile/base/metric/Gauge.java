@@ -6,7 +6,7 @@ import io.prometheus.metrics.model.snapshots.MetricSnapshot;
 import java.util.concurrent.atomic.DoubleAdder;
 import java.util.function.DoubleSupplier;
 
-/** A value that goes up and down, or one that is asked for at each scrape. Safe for any thread. */
+/** A gauge, whose value is either set or computed at each scrape. Thread-safe. */
 public final class Gauge extends MetricFamily<Gauge.Child> {
   Gauge(String name, String help, String... labelNames) {
     super(name, help, labelNames);
@@ -32,7 +32,7 @@ public final class Gauge extends MetricFamily<Gauge.Child> {
             .toList());
   }
 
-  /** One time series; keep it where it is used. */
+  /** One time series. Callers should cache it. */
   public static final class Child {
     private volatile DoubleSupplier base = () -> 0;
     private final DoubleAdder delta = new DoubleAdder();
@@ -44,12 +44,12 @@ public final class Gauge extends MetricFamily<Gauge.Child> {
       base = () -> value;
     }
 
-    /** Adds to the value; many threads may do so at once. */
+    /** Adds to the value. Safe for concurrent use. */
     public void add(double amount) {
       delta.add(amount);
     }
 
-    /** Asks {@code source} at each scrape from now on. It must be quick and must not throw. */
+    /** Reads the value from {@code source} at each scrape. It must be fast and must not throw. */
     public synchronized void callback(DoubleSupplier source) {
       delta.reset();
       base = source;

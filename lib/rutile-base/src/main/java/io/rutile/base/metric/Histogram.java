@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.atomic.AtomicLongArray;
 
-/** Counts of observations by upper bounds. Safe for use by any thread. */
+/** A histogram with fixed buckets. Thread-safe. */
 public final class Histogram extends MetricFamily<Histogram.Child> {
   private static final double NANOS_PER_SECOND = 1e9;
   private static final int STRIPES =
@@ -30,7 +30,7 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     }
   }
 
-  /** {@code count} upper bounds, each {@code factor} times the one before, as TiKV makes them. */
+  /** {@code count} upper bounds, each {@code factor} times the previous one, as in TiKV. */
   public static double[] exponentialBuckets(double start, double factor, int count) {
     double[] bounds = new double[count];
     double next = start;
@@ -41,12 +41,12 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
     return bounds;
   }
 
-  /** The upper bounds of the buckets but for the last, which has none. */
+  /** The upper bounds of the buckets, excluding the final, unbounded one. */
   public double[] bounds() {
     return bounds.clone();
   }
 
-  /** How many observations each bucket has so far, by label values. */
+  /** The count of each bucket, by label values. */
   public Map<List<String>, long[]> counts() {
     Map<List<String>, long[]> counts = new HashMap<>();
     children().forEach((labels, child) -> counts.put(labels, child.counts()));
@@ -72,14 +72,14 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
   }
 
   /**
-   * One set of buckets; keep it where it is used. A request observes a dozen values, each time with
-   * a cold CPU cache, so everything that an observation changes lies in one array. Threads are
-   * spread over stripes of it.
+   * One set of buckets. Callers should cache it. A request makes a dozen observations, each with a
+   * cold CPU cache, so everything that an observation updates is in one array. The array is striped
+   * by thread.
    */
   public static final class Child {
     private final double[] bounds;
 
-    /** For each stripe the bits of the sum, then the count of each bucket. */
+    /** For each stripe: the bits of the sum, then the count of each bucket. */
     private final AtomicLongArray cells;
 
     private Child(double[] bounds) {
@@ -107,12 +107,12 @@ public final class Histogram extends MetricFamily<Histogram.Child> {
           stripe, sum, Double.doubleToRawLongBits(Double.longBitsToDouble(sum) + value * times)));
     }
 
-    /** Observes a time span in the base unit of Prometheus, seconds. */
+    /** Observes a duration, converted to seconds. */
     public void observeNanos(long nanos) {
       observe(nanos / NANOS_PER_SECOND, 1);
     }
 
-    /** Observes the same time span {@code times} times. */
+    /** Observes the same duration {@code times} times. */
     public void observeNanos(long nanos, int times) {
       observe(nanos / NANOS_PER_SECOND, times);
     }

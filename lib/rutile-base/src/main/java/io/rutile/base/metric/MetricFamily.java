@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The children of one metric name by label values. Looking up a child hashes its labels: hot paths
- * look up once and keep the child. Safe for use by any thread.
+ * A metric's children, by label values. A lookup hashes the labels, so hot paths should cache the
+ * child. Thread-safe.
  */
 abstract class MetricFamily<C> implements Collector {
   final MetricMetadata metadata;
@@ -28,9 +28,9 @@ abstract class MetricFamily<C> implements Collector {
   abstract MetricSnapshot snapshot();
 
   /**
-   * The child with these label values, made when it is new.
+   * The child with these label values, created on first use.
    *
-   * @throws IllegalArgumentException when the number of values is not that of the label names
+   * @throws IllegalArgumentException if the number of values does not match the label names
    */
   public final C labels(String... values) {
     if (values.length != labelNames.size()) {
@@ -41,8 +41,8 @@ abstract class MetricFamily<C> implements Collector {
   }
 
   /**
-   * Shows a child of another family here too, since dashboards ask for one thing under several
-   * names. That costs whoever observes nothing.
+   * Exports another family's child under this name too, since dashboards query some values by
+   * several names. This adds no cost to an observation.
    */
   public final void share(C child, String... values) {
     children.put(List.of(values), child);

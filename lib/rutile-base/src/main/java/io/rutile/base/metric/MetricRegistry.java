@@ -16,9 +16,9 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All metrics of one server. Asking twice for a name gives the same metric, so that several stores
- * of one process may share a registry; asking with another kind or other labels is a mistake of the
- * program and fails. Safe for use by any thread.
+ * The metrics of one server. Registering a name twice returns the same metric, so several stores in
+ * one process can share a registry. Doing so with another type or other labels is a programming
+ * error, and throws. Thread-safe.
  */
 public final class MetricRegistry {
   private final PrometheusRegistry registry = new PrometheusRegistry();
@@ -40,24 +40,24 @@ public final class MetricRegistry {
   }
 
   /**
-   * @param bounds upper bounds of the buckets, rising, without infinity
+   * @param bounds the buckets' upper bounds, ascending and excluding infinity
    */
   public Histogram histogram(String name, String help, double[] bounds, String... labelNames) {
     return register(
         name, Histogram.class, () -> new Histogram(name, help, bounds, labelNames), labelNames);
   }
 
-  /** The histogram of that name, null while nobody has asked for it. */
+  /** The histogram with that name, or null if it is not registered yet. */
   public @Nullable Histogram findHistogram(String name) {
     return families.get(name) instanceof Histogram found ? found : null;
   }
 
-  /** Asks {@code source} at each scrape from now on. */
+  /** Registers a source that is read at each scrape. */
   public void readings(Readings source) {
     readings.add(source);
   }
 
-  /** Whether counters and histograms are left out as long as they have counted nothing. */
+  /** Whether scrapes omit counters and histograms that are still zero. */
   public void setBrief(boolean changed) {
     brief = changed;
   }

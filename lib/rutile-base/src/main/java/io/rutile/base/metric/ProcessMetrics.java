@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Processor time, memory, files and start of this process, under the names that all Prometheus
- * clients use. On a system without {@code /proc} the figures that stand there are left out.
+ * The process's CPU time, memory, open files and start time, under the standard Prometheus names.
+ * Values that come from {@code /proc} are omitted on systems without it.
  */
 public final class ProcessMetrics implements Readings {
   private static final Path STATUS = Path.of("/proc/self/status");

@@ -3,19 +3,20 @@ package io.rutile.base.metric;
 import java.util.Map;
 
 /**
- * Values that are asked for when metrics are, many names at once: those of the engine, the process
- * and its threads, which others keep count of. Asked by one thread at a time; must be quick.
+ * A source of several metrics that is read at scrape time, for values that are tracked elsewhere,
+ * such as those of the engine, the process and its threads. Called by one thread at a time; must be
+ * fast.
  */
 @FunctionalInterface
 public interface Readings {
   void read(Sink sink);
 
-  /** Takes the values. */
+  /** Receives the values. */
   @FunctionalInterface
   interface Sink {
     /**
-     * @param name as it is to be shown; none that a metric of the same registry has
-     * @param labels by name, empty for none
+     * @param name the exported name, which no other metric in the registry may have
+     * @param labels by name; may be empty
      */
     void put(String name, Map<String, String> labels, double value);
   }

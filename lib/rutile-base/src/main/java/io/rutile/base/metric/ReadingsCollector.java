@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Asks all {@link Readings} of a registry and puts what they say together by name. A source that
- * fails, since what it reads is being closed, is left out.
+ * Reads all {@link Readings} of a registry and groups their values by name. A source that throws,
+ * for example because it is being closed, is skipped.
  */
 final class ReadingsCollector implements MultiCollector {
   private static final Logger LOG = LoggerFactory.getLogger(ReadingsCollector.class);

@@ -16,7 +16,7 @@ public final class Build {
   /** What stores and PD members report as their {@code git_hash}. */
   public static final String GIT_HASH = StoreProgram.MARK + "-" + VERSION;
 
-  /** Both versions, as they are shown to people. */
+  /** Both versions, for display. */
   public static final String DESCRIPTION =
       "Rutile " + VERSION + " (compatible with TiKV " + ReleaseVersion.CURRENT + ")";
 

@@ -1,9 +1,9 @@
 package io.rutile.base.release;
 
 /**
- * What a store tells PD of the program it runs.
+ * A store's program and version, as reported to PD.
  *
- * @param name how messages call the store
+ * @param name the store's name in messages
  */
 public record ClusterStore(String name, StoreProgram program, String version) {
   @Override

@@ -3,18 +3,18 @@ package io.rutile.base.release;
 import java.util.Optional;
 
 /**
- * Which stores of Rutile and of TiKV may serve in one cluster. Whoever may not is asked to stay out
- * before any region has a peer on it.
+ * Decides which Rutile and TiKV stores may serve in the same cluster. An incompatible store is
+ * rejected before any region has a peer on it.
  */
 public final class MixedCluster {
   private static final ReleaseVersion OLDEST = new ReleaseVersion(6, 5, 0);
 
-  /** The first release of TiKV that nobody has looked at. */
+  /** The first TiKV release whose compatibility has not been checked. */
   private static final ReleaseVersion UNKNOWN = new ReleaseVersion(10, 0, 0);
 
   private MixedCluster() {}
 
-  /** Why a store may not join one that is there, empty when it may. */
+  /** Why a store may not join the cluster of an existing store; empty if it may. */
   public static Optional<String> refusal(ClusterStore joining, ClusterStore there) {
     if (joining.program() == StoreProgram.TIKV && there.program().isRutile()) {
       return refusal(there, joining);

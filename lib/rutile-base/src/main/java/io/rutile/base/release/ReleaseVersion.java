@@ -5,8 +5,8 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A release as stores report it, like {@code 8.5.0} or {@code v8.5.0-alpha}; pre-release parts do
- * not take part in the order.
+ * A version as stores report it, such as {@code 8.5.0} or {@code v8.5.0-alpha}. Comparisons ignore
+ * the pre-release suffix.
  */
 public record ReleaseVersion(int major, int minor, int patch)
     implements Comparable<ReleaseVersion> {
@@ -16,7 +16,7 @@ public record ReleaseVersion(int major, int minor, int patch)
   private static final Pattern FORM =
       Pattern.compile("v?(\\d{1,6})\\.(\\d{1,6})\\.(\\d{1,6})([-+].*)?");
 
-  /** Null when the text is no version. */
+  /** Returns null if the text is not a version. */
   public static @Nullable ReleaseVersion parse(String text) {
     Matcher matcher = FORM.matcher(text.trim());
     return matcher.matches()

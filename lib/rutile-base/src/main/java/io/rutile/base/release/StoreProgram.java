@@ -1,22 +1,23 @@
 package io.rutile.base.release;
 
 /**
- * Which program a store runs, by what it tells PD of itself: TiKV and TiFlash name the commit they
- * were built from, Rutile names itself in its place, and Rutile's first release left that out.
+ * The program that a store runs, inferred from the git hash that it reports to PD. TiKV and TiFlash
+ * report a commit, Rutile reports its name instead, and Rutile's first release left the field
+ * empty.
  */
 public enum StoreProgram {
   RUTILE,
-  /** Rutile's first release, which writes and reads snapshots in a form of its own. */
+  /** Rutile's first release, which has its own snapshot format. */
   FIRST_RUTILE,
   TIKV,
   TIFLASH;
 
-  /** How {@link Build#GIT_HASH} begins, in every release but the first. */
+  /** The prefix of {@link Build#GIT_HASH} in every release except the first. */
   static final String MARK = "rutile";
 
   /**
    * @param gitHash as the store reported it
-   * @param engine the store's label {@code engine}, empty for none
+   * @param engine the store's {@code engine} label, or empty
    */
   public static StoreProgram of(String gitHash, String engine) {
     if (engine.startsWith("tiflash")) {

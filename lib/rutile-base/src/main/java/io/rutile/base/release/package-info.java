@@ -1,4 +1,4 @@
-/** Which programs and releases share a cluster. */
+/** Versions, and which programs and releases can share a cluster. */
 @NullMarked
 package io.rutile.base.release;
 

@@ -3,9 +3,8 @@ package io.rutile.base.text;
 import java.util.Locale;
 
 /**
- * Formats text the same in every country. {@link String#formatted} takes the digits and separators
- * of the process's language, with which keys of one start are not found by the next; the build
- * refuses it.
+ * Locale-independent text formatting. The build forbids {@link String#formatted}, which uses the
+ * default locale's digits and separators: keys formatted by one run might not be found by the next.
  */
 public final class Texts {
   private static final String[] SIZES = {"B", "KiB", "MiB", "GiB", "TiB", "PiB", "EiB"};

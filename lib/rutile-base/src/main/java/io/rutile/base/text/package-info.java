@@ -1,4 +1,4 @@
-/** Text that programs read: keys, addresses, pages, messages that clients search. */
+/** Formatting of text and error messages. */
 @NullMarked
 package io.rutile.base.text;
 

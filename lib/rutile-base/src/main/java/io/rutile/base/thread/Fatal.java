@@ -5,25 +5,25 @@ import org.slf4j.Marker;
 import org.slf4j.MarkerFactory;
 
 /**
- * What happens when this process must not go on: an owner thread died, or a write to the log failed
- * and nobody knows what the disk holds. Going on would acknowledge what may be lost.
+ * Handles an unrecoverable failure, such as the death of an owner thread, or a failed log write
+ * that leaves the disk's contents unknown. Continuing could acknowledge writes that are lost.
  */
 @FunctionalInterface
 public interface Fatal {
   /** Exit status of {@link #haltProcess()}. */
   int EXIT_STATUS = 70;
 
-  /** Marks an event that ends the process; the log writes it with level FATAL. */
+  /** Marks an event that terminates the process. It is logged at level FATAL. */
   Marker FATAL = MarkerFactory.getMarker("FATAL");
 
   /**
-   * Stops whatever must not go on.
+   * Stops the process or component that cannot continue.
    *
    * @param reason one sentence for the operator
    */
   void stop(String reason, Throwable cause);
 
-  /** Logs and ends the process at once, without shutdown hooks, as a crash would. */
+  /** Logs the failure and exits immediately, without shutdown hooks, like a crash. */
   static Fatal haltProcess() {
     return (reason, cause) -> {
       try {

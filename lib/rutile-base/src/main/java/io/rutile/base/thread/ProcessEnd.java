@@ -6,9 +6,9 @@ import java.lang.foreign.ValueLayout;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Ends the process without anything of its own running any more. {@code Runtime.halt} leaves out
- * Java's shutdown hooks but not the exit handlers of native libraries, and RocksDB's waits for its
- * background threads, which may be waiting for the JVM to let them in. Stateless.
+ * Exits the process without running any cleanup. {@code Runtime.halt} skips Java's shutdown hooks
+ * but not native exit handlers. RocksDB's handler waits for its background threads, which may be
+ * blocked on entering the JVM. Stateless.
  */
 @SuppressWarnings("restricted") // One call into the C library.
 public final class ProcessEnd {

@@ -3,18 +3,17 @@ package io.rutile.base.thread;
 import java.lang.reflect.Proxy;
 
 /**
- * What a signal does to this process. Java has this only in a class that the compiler warns of at
- * each use, so it is reached by name; where it is missing, signals do what they do by default.
+ * Installs signal handlers. Java's only API for this causes a compiler warning at each use, so it
+ * is called reflectively. If it is missing, signals keep their default action.
  */
 public final class Signals {
   private Signals() {}
 
   /**
-   * Runs {@code action} on a thread of its own whenever the signal comes, in place of its default
-   * effect.
+   * Replaces a signal's default action with {@code action}, which runs on its own thread.
    *
-   * @param name without SIG, for example TERM
-   * @return false when the signal cannot be handled here
+   * @param name the signal's name without SIG, for example TERM
+   * @return false if the signal cannot be handled on this platform
    */
   public static boolean handle(String name, Runnable action) {
     try {

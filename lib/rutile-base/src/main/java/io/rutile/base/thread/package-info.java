@@ -1,4 +1,4 @@
-/** Named threads whose failure nobody can overlook. */
+/** Fatal errors, process exit and signals. */
 @NullMarked
 package io.rutile.base.thread;
 

@@ -1,8 +1,8 @@
 package io.rutile.base.clock;
 
 /**
- * A clock that stands still until it is moved, for simulations and tests. Both times move together
- * unless the wall clock is made to jump. Safe for use by any thread.
+ * A clock for simulations and tests that only advances when told to. Wall and monotonic time
+ * advance together, except in {@link #jumpWallMillis}. Thread-safe.
  */
 public final class ManualClock implements Clock {
   private static final long NANOS_PER_MILLI = 1_000_000L;
@@ -11,7 +11,7 @@ public final class ManualClock implements Clock {
   private long monotonicNanos;
 
   /**
-   * @param wallMillis the first wall-clock time
+   * @param wallMillis the initial wall-clock time
    */
   public ManualClock(long wallMillis) {
     this.wallNanos = Math.multiplyExact(wallMillis, NANOS_PER_MILLI);
@@ -27,7 +27,6 @@ public final class ManualClock implements Clock {
     return monotonicNanos;
   }
 
-  /** Lets time pass. */
   public synchronized void advanceNanos(long nanos) {
     if (nanos < 0) {
       throw new IllegalArgumentException("time does not go back: " + nanos);
@@ -36,12 +35,13 @@ public final class ManualClock implements Clock {
     monotonicNanos += nanos;
   }
 
-  /** Lets time pass. */
   public void advanceMillis(long millis) {
     advanceNanos(Math.multiplyExact(millis, NANOS_PER_MILLI));
   }
 
-  /** Sets the wall clock forward or back without time having passed, as an operator might. */
+  /**
+   * Steps the wall clock forward or back, as an operator might, leaving monotonic time unchanged.
+   */
   public synchronized void jumpWallMillis(long millis) {
     wallNanos += Math.multiplyExact(millis, NANOS_PER_MILLI);
   }

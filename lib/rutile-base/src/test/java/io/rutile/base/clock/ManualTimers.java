@@ -6,8 +6,8 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A clock and timers that stand still until they are moved. Tasks run on the thread that moves the
- * clock, in order of their times, those of one time in the order in which they were set.
+ * A manually advanced clock with timers. Tasks run on the thread that advances the clock, in order
+ * of deadline, and in order of submission for equal deadlines.
  */
 public final class ManualTimers implements Timers, Clock {
   private static final class Entry implements Timeout {
@@ -37,7 +37,7 @@ public final class ManualTimers implements Timers, Clock {
   private long nextNumber;
 
   /**
-   * @param startWallMillis the wall clock before it is moved
+   * @param startWallMillis the initial wall-clock time
    */
   public ManualTimers(long startWallMillis) {
     this.clock = new ManualClock(startWallMillis);
@@ -60,7 +60,7 @@ public final class ManualTimers implements Timers, Clock {
     return entry;
   }
 
-  /** Moves the clock on, running what falls due, each task at its own time. */
+  /** Advances the clock, running each due task with the clock set to its deadline. */
   public void advanceNanos(long nanos) {
     long until = monotonicNanos() + nanos;
     for (Entry due = nextDue(until); due != null; due = nextDue(until)) {

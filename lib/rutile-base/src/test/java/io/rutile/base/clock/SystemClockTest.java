@@ -20,7 +20,7 @@ class SystemClockTest {
     }
   }
 
-  /** The kernel's uptime counts suspension, as a lease has to. */
+  /** The kernel's uptime includes suspended time, as a lease must. */
   @Test
   @EnabledOnOs(OS.LINUX)
   void monotonicTimeIsTheTimeSinceBoot() throws IOException {

@@ -82,7 +82,7 @@ class CodecTest {
     }
   }
 
-  /** Some bytes more or less, or one that is another. */
+  /** A variation with a slightly different length, and perhaps one byte changed near the end. */
   private static byte[] near(byte[] bytes, SplittableRandom random) {
     byte[] near = Arrays.copyOf(bytes, Math.max(0, bytes.length + random.nextInt(-3, 4)));
     if (near.length > 0 && random.nextBoolean()) {

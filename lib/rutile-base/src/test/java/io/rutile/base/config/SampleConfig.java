@@ -55,7 +55,7 @@ record SampleConfig(
     }
   }
 
-  /** As code has values that compares many of them. */
+  /** Uses plain types instead of the readable units. */
   record Part(
       @Setting(key = "size", about = "Of the part.", byDefault = "1KB", bytes = true) long bytes,
       @Setting(about = "How long it stays.", byDefault = "1s", alsoMillis = true) Duration age) {}

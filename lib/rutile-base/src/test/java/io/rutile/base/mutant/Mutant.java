@@ -3,12 +3,12 @@ package io.rutile.base.mutant;
 import java.lang.classfile.CodeTransform;
 
 /**
- * One planted fault.
+ * A fault injected into one method, for mutation testing.
  *
- * @param name as it is reported
- * @param className binary name of the class that is changed
- * @param methodName the method, all overloads of it
- * @param transform what becomes of the method's code
+ * @param name its name in reports
+ * @param className the binary name of the class to change
+ * @param methodName the method to change, including all overloads
+ * @param transform the change to the method's code
  */
 public record Mutant(String name, String className, String methodName, CodeTransform transform) {
   @Override

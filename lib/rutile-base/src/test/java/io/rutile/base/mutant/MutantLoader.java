@@ -9,13 +9,13 @@ import java.lang.classfile.CodeTransform;
 import java.util.Arrays;
 import java.util.List;
 
-/** Loads the packages under test anew, with one class changed; everything else is shared. */
+/** Reloads the packages under test with one class mutated. All other classes are shared. */
 public final class MutantLoader extends ClassLoader {
   private final Mutant mutant;
   private final List<String> prefixes;
 
   /**
-   * @param prefixes of the names of classes to load anew
+   * @param prefixes the name prefixes of the classes to reload
    */
   public MutantLoader(Mutant mutant, List<String> prefixes) {
     super(MutantLoader.class.getClassLoader());
@@ -39,7 +39,7 @@ public final class MutantLoader extends ClassLoader {
     return defineClass(name, code, 0, code.length);
   }
 
-  /** The changed class, for those who load it by other means. */
+  /** The mutated class file, for callers that load it themselves. */
   public static byte[] classFile(Mutant mutant) throws ClassNotFoundException {
     return mutate(mutant, read(mutant.className()));
   }

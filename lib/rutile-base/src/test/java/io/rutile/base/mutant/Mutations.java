@@ -8,16 +8,16 @@ import java.lang.classfile.instruction.FieldInstruction;
 import java.lang.classfile.instruction.InvokeInstruction;
 import java.util.function.Consumer;
 
-/** Ways to break a method. */
+/** Bytecode transforms for building mutants. */
 public final class Mutations {
   private Mutations() {}
 
-  /** The whole body becomes {@code body}. */
+  /** Replaces the whole method body. */
   public static CodeTransform replaceBody(Consumer<CodeBuilder> body) {
     return new CodeTransform() {
       @Override
       public void accept(CodeBuilder builder, CodeElement element) {
-        // The old code goes.
+        // Drop the original code.
       }
 
       @Override
@@ -53,7 +53,7 @@ public final class Mutations {
     };
   }
 
-  /** Assignments to the field do not happen. */
+  /** Removes assignments to the field. */
   public static CodeTransform dropAssignment(String field) {
     return (builder, element) -> {
       if (element instanceof FieldInstruction access
@@ -67,7 +67,7 @@ public final class Mutations {
     };
   }
 
-  /** The field of type long reads as 0. */
+  /** Makes reads of a long field return 0. */
   public static CodeTransform readAsZero(String field) {
     return (builder, element) -> {
       if (element instanceof FieldInstruction access
@@ -81,10 +81,10 @@ public final class Mutations {
   }
 
   /**
-   * Calls of a method become {@code instead}, which finds the arguments on the stack and leaves the
-   * result.
+   * Replaces calls of a method with {@code instead}, which must consume the arguments on the stack
+   * and push the result.
    *
-   * @param owner simple name of the class that the call names, nested ones with a dollar sign
+   * @param owner the simple name of the call's target class, with a dollar sign if nested
    */
   public static CodeTransform insteadOfCall(
       String owner, String method, Consumer<CodeBuilder> instead) {
@@ -97,7 +97,7 @@ public final class Mutations {
     };
   }
 
-  /** {@code before} runs ahead of calls of a method, with the arguments on the stack. */
+  /** Inserts {@code before} ahead of each call of a method, with the arguments on the stack. */
   public static CodeTransform beforeCall(
       String owner, String method, Consumer<CodeBuilder> before) {
     return (builder, element) -> {
@@ -108,7 +108,7 @@ public final class Mutations {
     };
   }
 
-  /** Code in front of a method's own. */
+  /** Inserts code at the start of the method. */
   public static CodeTransform atStart(Consumer<CodeBuilder> first) {
     return new CodeTransform() {
       @Override

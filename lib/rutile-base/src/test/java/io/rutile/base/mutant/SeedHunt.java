@@ -10,18 +10,18 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plants faults one by one and runs a simulation's seeds until one breaks a promise.
+ * Runs a simulation against each mutant, trying seeds until one violates an invariant.
  *
- * @param sim has a static {@code run(long seed, int trouble)}
- * @param violation what it throws, with the broken promise as cause
- * @param underTest prefixes of the classes that are loaded anew for each fault
- * @param trouble how long a seed's trouble lasts, in the simulation's own unit
+ * @param sim a class with a static {@code run(long seed, int trouble)}
+ * @param violation the exception that it throws, with the violated invariant as its cause
+ * @param underTest the prefixes of the classes to reload for each mutant
+ * @param trouble how long each seed injects faults, in the simulation's own unit
  */
 public record SeedHunt(
     Class<?> sim, Class<?> violation, List<String> underTest, int seedsMax, int trouble) {
   private static final int SHOWN_CHARACTERS = 120;
 
-  /** Prints one line for each fault and one {@code RESULT}; fails when a fault goes unnoticed. */
+  /** Prints a line per mutant and a {@code RESULT} line. Fails if a mutant survives. */
   public void catchAll(String name, List<Mutant> mutants) throws ReflectiveOperationException {
     List<String> survivors = new ArrayList<>();
     List<Double> seconds = new ArrayList<>();
@@ -47,7 +47,7 @@ public record SeedHunt(
     assertThat(survivors).as("planted faults that nothing noticed").isEmpty();
   }
 
-  /** Which seed, from {@code firstSeed} on, broke which promise; null when none did. */
+  /** Describes the first failing seed from {@code firstSeed} on; null if none fails. */
   public @Nullable String hunt(Mutant mutant, long firstSeed) throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(mutant, underTest);
     Method run = loader.loadClass(sim.getName()).getMethod("run", long.class, int.class);

@@ -6,10 +6,10 @@ import java.net.ServerSocket;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Ports for servers that must know theirs before they start, or come back at the same one. They lie
- * below the range from which operating systems take the near ends of connections: a port of that
- * range may be gone by the time at which a server asks for it. No port is handed out twice by one
- * program before all others were, and programs begin at different ones. Safe for use by any thread.
+ * Allocates ports for servers that must know theirs before they start, or restart on the same one.
+ * The ports are below the ephemeral range, where an outgoing connection could take one before the
+ * server binds it. A process cycles through all ports before it reuses one, and processes start at
+ * different offsets. Thread-safe.
  */
 public final class FreePorts {
   private static final int FIRST = 10_000;
@@ -21,12 +21,12 @@ public final class FreePorts {
 
   private FreePorts() {}
 
-  /** A port that nobody listens at. */
+  /** A free port. */
   public static int next() {
     return consecutive(1);
   }
 
-  /** The first of {@code count} consecutive ports that nobody listens at. */
+  /** The first of {@code count} consecutive free ports. */
   public static int consecutive(int count) {
     for (int tried = 0; tried < COUNT; tried += count) {
       int first = FIRST + Math.floorMod(NEXT.getAndAdd(count), COUNT);

@@ -8,15 +8,15 @@ import org.junit.jupiter.api.TestTemplate;
 import org.junit.jupiter.api.extension.ExtendWith;
 
 /**
- * A test that runs once for each of {@code value} seeds and takes the seed as its {@code long}
- * parameter. Each seed is in the name of its run and in the failure. {@code -Drutile.seed=S} runs
- * that seed alone; {@code -Drutile.seed.base=B} runs other seeds than the usual ones.
+ * Runs a test once for each of {@code value} seeds, passed as its {@code long} parameter. The seed
+ * appears in the run's name and in any failure. {@code -Drutile.seed=S} runs only that seed; {@code
+ * -Drutile.seed.base=B} selects a different set of seeds.
  */
 @Target(ElementType.METHOD)
 @Retention(RetentionPolicy.RUNTIME)
 @TestTemplate
 @ExtendWith(SeedsExtension.class)
 public @interface Seeds {
-  /** How many seeds. */
+  /** The number of seeds. */
   int value();
 }

@@ -12,7 +12,7 @@ import org.junit.jupiter.api.extension.TestExecutionExceptionHandler;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContext;
 import org.junit.jupiter.api.extension.TestTemplateInvocationContextProvider;
 
-/** Turns {@link Seeds} into runs. */
+/** Implements {@link Seeds}. */
 final class SeedsExtension implements TestTemplateInvocationContextProvider {
   private static final String ONE = "rutile.seed";
   private static final String BASE = "rutile.seed.base";
@@ -65,7 +65,7 @@ final class SeedsExtension implements TestTemplateInvocationContextProvider {
     }
   }
 
-  /** Carries the seed into the report of a failure. */
+  /** Adds the seed to a failure's stack trace. */
   private static final class SeedNote extends RuntimeException {
     SeedNote(long seed) {
       super("run it alone with -D" + ONE + "=" + seed, null, false, false);

@@ -1,4 +1,4 @@
-/** Help for the tests of all modules, published as the test jar of this one. */
+/** Test utilities for all modules, published in this module's test jar. */
 @NullMarked
 package io.rutile.base.testing;
 

@@ -5,14 +5,14 @@ import io.rutile.rpc.tls.TlsIdentity;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How channels are made.
+ * Options for gRPC channels.
  *
- * @param keepAliveMillis interval of HTTP/2 pings on a connection with calls under way
- * @param keepAliveTimeoutMillis how long an unanswered ping is waited for
- * @param windowBytes HTTP/2 flow-control window of a connection and of each stream
- * @param maxMessageBytes largest message that is accepted
- * @param ssl TLS settings, null for plain text
- * @param gzip compression of requests, null for none
+ * @param keepAliveMillis the interval between HTTP/2 pings on a connection with calls in flight
+ * @param keepAliveTimeoutMillis how long to wait for a ping's acknowledgement
+ * @param windowBytes the HTTP/2 flow-control window of a connection and of each stream
+ * @param maxMessageBytes the maximum size of an inbound message
+ * @param ssl the TLS settings, or null for plaintext
+ * @param gzip request compression, or null for none
  */
 public record ChannelOptions(
     long keepAliveMillis,
@@ -21,28 +21,25 @@ public record ChannelOptions(
     int maxMessageBytes,
     @Nullable SslContext ssl,
     @Nullable Gzip gzip) {
-  /** Plain text with the settings of TiKV's own clients: ping each 10 s, wait 3 s. */
+  /** Plaintext, with the keepalive of TiKV's own clients: a ping every 10 s, with a 3 s timeout. */
   public static final ChannelOptions DEFAULT =
       new ChannelOptions(10_000, 3_000, 8 << 20, Integer.MAX_VALUE, null, null);
 
-  /** {@link #DEFAULT}, with TLS if there is something to show. */
+  /** {@link #DEFAULT}, with TLS if an identity is given. */
   public static ChannelOptions of(@Nullable TlsIdentity tls) {
     return tls == null ? DEFAULT : DEFAULT.withTls(tls.clientContext());
   }
 
-  /** The same with TLS. */
   public ChannelOptions withTls(SslContext context) {
     return new ChannelOptions(
         keepAliveMillis, keepAliveTimeoutMillis, windowBytes, maxMessageBytes, context, gzip);
   }
 
-  /** The same with another flow-control window. */
   public ChannelOptions withWindow(int bytes) {
     return new ChannelOptions(
         keepAliveMillis, keepAliveTimeoutMillis, bytes, maxMessageBytes, ssl, gzip);
   }
 
-  /** The same with compressed requests. */
   public ChannelOptions withGzip(Gzip requests) {
     return new ChannelOptions(
         keepAliveMillis, keepAliveTimeoutMillis, windowBytes, maxMessageBytes, ssl, requests);

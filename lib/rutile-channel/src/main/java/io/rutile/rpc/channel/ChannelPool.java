@@ -30,9 +30,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Channels by address ({@code host:port}), made on first use and kept until {@link #close()}. gRPC
- * connects and reconnects underneath. Callbacks of calls run on the channel's event loop, so they
- * must not block. Safe for use by any thread.
+ * A pool of gRPC channels by address ({@code host:port}), created on first use and kept until
+ * {@link #close()}. gRPC connects and reconnects as needed. Call callbacks run on the channel's
+ * event loop, so they must not block. Thread-safe.
  */
 public final class ChannelPool implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ChannelPool.class);
@@ -82,8 +82,7 @@ public final class ChannelPool implements AutoCloseable {
   }
 
   /**
-   * @param loops threads to share with a server, which stay the caller's to close; null for gRPC's
-   *     own
+   * @param loops event loops shared with a server, which the caller closes; null to use gRPC's own
    */
   public ChannelPool(ChannelOptions options, @Nullable EventLoops loops) {
     this(options, loops, InetAddress::getAllByName);
@@ -113,12 +112,12 @@ public final class ChannelPool implements AutoCloseable {
     return channel(address, 0);
   }
 
-  /** One of several connections to the same address, told apart by {@code number}. */
+  /** One of several connections to the same address, identified by {@code number}. */
   public ManagedChannel channel(String address, int number) {
     return channel(address, Integer.toString(number));
   }
 
-  /** The connection to the address that is kept for one use. */
+  /** A connection to the address that is dedicated to one purpose. */
   public ManagedChannel channel(String address, String use) {
     String target = withoutScheme(address);
     ManagedChannel channel = channels.computeIfAbsent(target + '#' + use, key -> open(target));
@@ -176,7 +175,7 @@ public final class ChannelPool implements AutoCloseable {
     });
   }
 
-  /** Ends the channels of a server that has left, and the calls on them. */
+  /** Closes the channels to a removed server, cancelling their calls. */
   public void forget(ServerTarget target) {
     String prefix = keyPrefix(target);
     lastReconnectNanos.remove(prefix);
@@ -225,7 +224,7 @@ public final class ChannelPool implements AutoCloseable {
     return null;
   }
 
-  @SuppressWarnings("FutureReturnValueIgnored") // It is the future that is listened to.
+  @SuppressWarnings("FutureReturnValueIgnored") // The listener handles the future.
   private Channel track(Channel socket) {
     socket.pipeline().addFirst(new CancelledStreams());
     if (forwarding) {
@@ -252,7 +251,8 @@ public final class ChannelPool implements AutoCloseable {
             .directExecutor()
             .keepAliveTime(options.keepAliveMillis(), TimeUnit.MILLISECONDS)
             .keepAliveTimeout(options.keepAliveTimeoutMillis(), TimeUnit.MILLISECONDS)
-            .keepAliveWithoutCalls(false) // etcd's port, which is PD's, cuts off who pings idly
+            .keepAliveWithoutCalls(
+                false) // etcd, whose port PD shares, drops clients that ping while idle
             .perRpcBufferLimit(RETRY_BUFFER_BYTES)
             .flowControlWindow(options.windowBytes())
             .maxInboundMessageSize(options.maxMessageBytes());
@@ -279,7 +279,7 @@ public final class ChannelPool implements AutoCloseable {
     return builder.build();
   }
 
-  /** Ends all channels and the calls on them. */
+  /** Closes all channels, cancelling their calls. */
   @Override
   public void close() {
     channels.values().forEach(ManagedChannel::shutdownNow);

@@ -12,7 +12,8 @@ import io.netty.handler.codec.http2.Http2RemoteFlowController;
 import io.netty.handler.codec.http2.Http2Stream;
 
 /**
- * Builds HTTP/2 frames that go to the socket past Netty's encoder. For a connection's event loop.
+ * Writes HTTP/2 frames straight to the socket, bypassing Netty's encoder. Must be called on the
+ * connection's event loop.
  */
 public final class DirectFrames {
   public static final int HEADER_BYTES = 9;
@@ -38,9 +39,7 @@ public final class DirectFrames {
         && AUDITED_GRPC.equals(NettyChannelBuilder.class.getPackage().getImplementationVersion());
   }
 
-  /**
-   * Takes room for a message from the flow-control windows, if it can be sent at once in one frame.
-   */
+  /** Reserves flow-control window for a message, if it can be sent immediately in one frame. */
   public static boolean reserve(
       Channel socket, Http2Connection connection, Http2Stream stream, int messageBytes) {
     Http2RemoteFlowController windows = connection.remote().flowController();

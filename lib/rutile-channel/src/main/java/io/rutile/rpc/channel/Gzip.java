@@ -14,11 +14,11 @@ import io.grpc.ServerCallHandler;
 import io.grpc.ServerInterceptor;
 
 /**
- * Compresses what one side sends: the requests of a channel, or the answers of a server to those
- * who take them ({@code server.grpc-compression-type} and {@code
- * server.grpc-min-message-size-to-compress}). What comes in is understood either way.
+ * Compresses outgoing messages: a channel's requests, or a server's responses to clients that
+ * accept gzip ({@code server.grpc-compression-type} and {@code
+ * server.grpc-min-message-size-to-compress}). Incoming messages are decompressed regardless.
  *
- * @param fromBytes smaller messages go as they are
+ * @param fromBytes the minimum size of a message to compress
  */
 public record Gzip(int fromBytes) implements ClientInterceptor, ServerInterceptor {
   private static final String NAME = "gzip";
@@ -50,7 +50,7 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
         headers);
   }
 
-  /** Frames of many answers, which are no protobuf objects here, count as large. */
+  /** A batch of responses is not a protobuf object here, and counts as large. */
   private boolean pays(Object message) {
     return !(message instanceof MessageLite known) || known.getSerializedSize() >= fromBytes;
   }

@@ -1,6 +1,6 @@
 /**
- * Client side of gRPC: one channel for each address, with the keepalive and window settings that
- * TiKV's clients use. Channels are safe for use by any thread.
+ * The client side of gRPC: pooled channels with the keepalive and window settings of TiKV's
+ * clients. Channels are thread-safe.
  */
 @NullMarked
 package io.rutile.rpc.channel;

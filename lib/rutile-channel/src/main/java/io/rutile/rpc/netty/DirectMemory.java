@@ -3,9 +3,9 @@ package io.rutile.rpc.netty;
 import io.netty.buffer.ByteBufAllocator;
 import io.netty.util.internal.PlatformDependent;
 
-/** The memory that connections take outside of the Java heap. */
+/** Limits and measures the direct memory that connections use. */
 public final class DirectMemory {
-  /** Netty reads it once, when the first of its classes is used. */
+  /** Netty reads it once, when its first class is initialized. */
   public static final String PROPERTY = "io.netty.maxDirectMemory";
 
   /** The largest buffer that a server pools. Netty's thread caches hold nothing larger. */
@@ -16,8 +16,8 @@ public final class DirectMemory {
   private DirectMemory() {}
 
   /**
-   * Limits it for this server process, unless the operator has. To be called before any server or
-   * client exists.
+   * Sets the limit for this server process, unless the operator has set one. Call it before
+   * creating any server or client.
    */
   public static void limit(long bytes) {
     markServerProcess();
@@ -40,7 +40,7 @@ public final class DirectMemory {
     return ServerAllocator.INSTANCE;
   }
 
-  /** What is taken of it now: the buffers in use and those that are kept for later. */
+  /** The current usage, including idle pooled buffers. */
   public static long usedBytes() {
     return Math.max(0, PlatformDependent.usedDirectMemory());
   }

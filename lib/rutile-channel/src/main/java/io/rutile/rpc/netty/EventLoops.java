@@ -19,8 +19,8 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The threads that move bytes: they parse and write, and never block. One group may serve many
- * servers and channels; whoever made it closes it after them.
+ * A group of Netty event loops, which do network I/O and must never block. One group may serve many
+ * servers and channels; its creator closes it after them.
  */
 public final class EventLoops implements AutoCloseable {
   private static final long QUIET_MILLIS = 0;
@@ -35,7 +35,7 @@ public final class EventLoops implements AutoCloseable {
   }
 
   /**
-   * @param name of the threads, {@code name-1-0} and so on
+   * @param name the prefix of the thread names, as in {@code name-1-0}
    * @param threads at least 1
    */
   public static EventLoops create(String name, int threads) {
@@ -58,7 +58,7 @@ public final class EventLoops implements AutoCloseable {
     return group;
   }
 
-  /** The loop that runs the caller; for other threads, any of them. */
+  /** The calling thread's loop, or an arbitrary one if it is not an event loop. */
   public Executor current() {
     for (EventExecutor loop : group) {
       if (loop.inEventLoop()) {
@@ -81,7 +81,7 @@ public final class EventLoops implements AutoCloseable {
     return epoll ? EpollSocketChannel.class : NioSocketChannel.class;
   }
 
-  /** Waits up to two seconds for the threads to end. */
+  /** Waits up to two seconds for the threads to exit. */
   @Override
   public void close() {
     group

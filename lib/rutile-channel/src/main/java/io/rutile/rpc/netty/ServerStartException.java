@@ -5,13 +5,13 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 import java.io.IOException;
 
-/** A server could not start to listen. The message is one line that names the address. */
+/** A server failed to start listening. The message is one line that names the address. */
 public final class ServerStartException extends RutileException {
   private ServerStartException(String code, String message, Throwable cause) {
     super(code, ErrorCategory.CALLER, message, cause);
   }
 
-  /** What an I/O failure of binding means. */
+  /** Translates a failure to bind. */
   public static ServerStartException cannotListen(String host, int port, IOException failure) {
     String address = host + ":" + port;
     String text = rootText(failure);

@@ -1,4 +1,4 @@
-/** Event loops, with the fastest transport of the machine, and why a server cannot listen. */
+/** Netty plumbing: event loops on the fastest available transport, and buffer allocators. */
 @NullMarked
 package io.rutile.rpc.netty;
 

@@ -23,7 +23,7 @@ public final class PeerNames {
   private static final int DNS_NAME = 2;
   private static final int URI_NAME = 6;
 
-  /** Kept in a session, because every call is checked. */
+  /** Cached in the session, because every call is checked. */
   private record Names(String name, List<String> all) {}
 
   private PeerNames() {}
@@ -42,7 +42,7 @@ public final class PeerNames {
     }
   }
 
-  /** The name by which access rules know the session's peer. */
+  /** The peer's name for access rules. */
   public static String name(@Nullable SSLSession session) {
     return session == null ? ANONYMOUS : namesOf(session).name();
   }
@@ -65,12 +65,12 @@ public final class PeerNames {
     }
   }
 
-  /** Whether the certificate of the session's peer has names that are allowed. */
+  /** Whether the peer's certificate matches the allowed names. */
   public static boolean admitted(SSLSession session, AllowedNames allowed) {
     return allowed.isAny() || admitted(allNames(session), allowed);
   }
 
-  /** The same for a result of {@link #allNames}. */
+  /** Whether a result of {@link #allNames} matches the allowed names. */
   public static boolean admitted(List<String> names, AllowedNames allowed) {
     return !names.isEmpty() && allowed.admit(names.get(0), names.subList(1, names.size()));
   }

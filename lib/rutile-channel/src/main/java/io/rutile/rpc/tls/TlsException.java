@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** Certificate files that cannot be used. The message names them. */
+/** A certificate or key file is unusable. The message names it. */
 public final class TlsException extends RutileException {
   public TlsException(String message) {
     super(ErrorCodes.SERVER_TLS, ErrorCategory.CALLER, message);

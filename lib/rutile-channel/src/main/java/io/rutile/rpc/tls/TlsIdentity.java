@@ -24,18 +24,17 @@ import javax.net.ssl.SSLContext;
 import javax.net.ssl.TrustManager;
 
 /**
- * One process's certificate, key and trusted authorities. The files are looked at every second or
- * so on an own daemon thread; when they have changed, connections made from then on use the new
- * ones and existing connections go on. Files that cannot be read then are ignored until they can.
+ * A process's certificate, private key and trusted CAs. A daemon thread polls the files about once
+ * a second. After a change, new connections use the new files and existing ones are unaffected.
+ * Unusable files are ignored until they are fixed.
  *
- * <p>The engine is the JDK's. Netty's BoringSSL saves about 2 microseconds per small record, but
- * refuses peers with Ed25519 or P-521 keys, and has no setting to accept them.
+ * <p>It uses the JDK's TLS engine. Netty's BoringSSL saves about 2 microseconds per small record,
+ * but refuses peers with Ed25519 or P-521 keys, and has no setting to accept them.
  *
- * <p>Safe for use by any thread. Whoever made it closes it after the servers and channels that use
- * it.
+ * <p>Thread-safe. Its creator closes it after the servers and channels that use it.
  */
 public final class TlsIdentity implements AutoCloseable {
-  /** How often files are looked at when nothing else is said. */
+  /** The default interval between checks of the files. */
   public static final long RELOAD_MILLIS = 1_000;
 
   /**
@@ -80,7 +79,7 @@ public final class TlsIdentity implements AutoCloseable {
   /** New server contexts have new ticket keys, so that no client resumes a session from before. */
   private void onLoaded() throws IOException {
     names.add(name());
-    // gRPC's own clients offer HTTP/2 alone. One that offers HTTP/1.1 as well asks for a page.
+    // gRPC clients offer only HTTP/2. A client that also offers HTTP/1.1 wants the HTTP API.
     server =
         GrpcSslContexts.configure(SslContextBuilder.forServer(key), SslProvider.JDK)
             .sessionTimeout(SESSION_SECONDS)
@@ -100,15 +99,15 @@ public final class TlsIdentity implements AutoCloseable {
   }
 
   /**
-   * @throws TlsException when a file is missing or malformed, or the key is not the certificate's
+   * @throws TlsException if a file is missing or malformed, or the key does not match
    */
   public static TlsIdentity load(TlsFiles files) {
     return load(files, RELOAD_MILLIS);
   }
 
   /**
-   * @param reloadMillis how often to look at the files
-   * @throws TlsException when a file is missing or malformed, or the key is not the certificate's
+   * @param reloadMillis the interval between checks of the files
+   * @throws TlsException if a file is missing or malformed, or the key does not match
    */
   public static TlsIdentity load(TlsFiles files, long reloadMillis) {
     ScheduledExecutorService reloader =
@@ -144,32 +143,34 @@ public final class TlsIdentity implements AutoCloseable {
     return files;
   }
 
-  /** The name by which access rules know this process. */
+  /** This process's name for access rules. */
   public String name() {
     return PeerNames.name(key.getCertificateChain(key.chooseServerAlias("", null, null))[0]);
   }
 
-  /** Every name since the start. A connection keeps the one that it was opened with. */
+  /** Every name used since startup. A connection keeps the name that it was opened with. */
   public List<String> usedNames() {
     return List.copyOf(names);
   }
 
   /**
-   * For the next connection to a port that serves gRPC and pages. Every client shows a certificate.
+   * The context for a new connection to a port that serves both gRPC and HTTP. Requires a client
+   * certificate.
    */
   public SslContext serverContext() {
     return server;
   }
 
   /**
-   * Likewise for a port that serves pages alone. As on TiKV's status port, a certificate is
-   * required only when names are allowed. It is always requested, for access control.
+   * The context for a new connection to an HTTP-only port. As on TiKV's status port, a client
+   * certificate is required only if allowed names are configured. It is always requested, for
+   * access control.
    */
   public SslContext pagesContext() {
     return pages;
   }
 
-  /** Takes the first of these protocols that the client offers. */
+  /** Selects the first of these protocols that the client offers. */
   private static ApplicationProtocolConfig offering(String... protocols) {
     return new ApplicationProtocolConfig(
         ApplicationProtocolConfig.Protocol.ALPN,

@@ -15,9 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Reads an identity's files into its managers, again whenever one of them has changed. The managers
- * could watch the files by themselves, but not more often than once a minute. Owned by the thread
- * that reloads.
+ * Loads an identity's files into its key and trust managers, and reloads them when they change. The
+ * managers can watch files themselves, but at most once a minute. Owned by the reloading thread.
  */
 final class TlsReload {
   private static final Logger LOG = LoggerFactory.getLogger(TlsReload.class);
@@ -71,7 +70,7 @@ final class TlsReload {
     }
   }
 
-  /** What changes when somebody writes or replaces a file. */
+  /** A fingerprint that changes when any of the files is written or replaced. */
   private List<Object> versions() {
     return List.of(version(files.cert()), version(files.key()), version(files.ca()));
   }

@@ -1,4 +1,4 @@
-/** TLS contexts made of PEM files that are read again when they change. */
+/** TLS contexts built from PEM files, which are reloaded when they change. */
 @NullMarked
 package io.rutile.rpc.tls;
 

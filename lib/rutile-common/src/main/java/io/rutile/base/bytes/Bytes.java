@@ -5,11 +5,11 @@ import java.util.Comparator;
 import java.util.HexFormat;
 
 /**
- * Helpers for byte-array keys. Keys are ordered by unsigned bytes everywhere in the system. Arrays
- * that cross a method boundary are never changed afterwards by either side.
+ * Helpers for byte array keys, which are always compared as unsigned bytes. An array must not be
+ * modified once it has been passed to or returned from a method.
  */
 public final class Bytes {
-  /** The empty key: as a lower bound "from the first key", as an upper bound "to the last key". */
+  /** The empty key, which means unbounded as either end of a range. */
   public static final byte[] EMPTY = new byte[0];
 
   /** Unsigned lexicographic order, the order of keys. */
@@ -40,8 +40,8 @@ public final class Bytes {
   }
 
   /**
-   * The smallest key greater than every key that starts with {@code prefix}; {@link #EMPTY} (no
-   * bound) when there is none, that is for a prefix of 0xFF bytes only.
+   * The smallest key greater than every key that starts with {@code prefix}. Returns {@link #EMPTY}
+   * (unbounded) if the prefix consists only of 0xFF bytes.
    */
   public static byte[] prefixEnd(byte[] prefix) {
     for (int i = prefix.length - 1; i >= 0; i--) {
@@ -59,7 +59,7 @@ public final class Bytes {
     return HEX.formatHex(key);
   }
 
-  /** Whether {@code key} lies in [start, end), an empty end meaning no upper bound. */
+  /** Whether {@code key} is in [start, end). An empty end means unbounded. */
   public static boolean inRange(byte[] key, byte[] start, byte[] end) {
     return compare(key, start) >= 0 && (end.length == 0 || compare(key, end) < 0);
   }
@@ -70,7 +70,7 @@ public final class Bytes {
         && (end.length == 0 || compare(otherStart, end) < 0);
   }
 
-  /** The smaller of two upper bounds, an empty one being the greatest. */
+  /** The smaller of two upper bounds, where an empty one means unbounded. */
   public static byte[] smallerEnd(byte[] a, byte[] b) {
     if (a.length == 0) {
       return b;

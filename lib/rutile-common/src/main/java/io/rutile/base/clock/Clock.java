@@ -5,7 +5,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
-/** Time as a component sees it. Implementations are safe for use by any thread. */
+/** A source of time. Implementations are thread-safe. */
 public interface Clock {
   /** Wall clock: milliseconds since 1970-01-01 UTC. May jump in both directions. */
   long wallMillis();
@@ -22,10 +22,10 @@ public interface Clock {
   }
 
   /**
-   * Blocks the calling thread until the monotonic clock shows {@code nanos}. Where time is moved by
-   * hand it looks again at least as often as a real clock would have come to that moment.
+   * Blocks until the monotonic clock reaches {@code nanos}. With a manual clock, it checks again
+   * whenever the remaining time has passed in real time.
    *
-   * @return false when the thread was interrupted before, and still is
+   * @return false if the thread was interrupted first; the interrupt flag stays set
    */
   default boolean awaitMonotonic(long nanos) {
     for (long left = nanos - monotonicNanos(); left > 0; left = nanos - monotonicNanos()) {
@@ -45,7 +45,7 @@ public interface Clock {
     return stage.toCompletableFuture().join();
   }
 
-  /** The clocks of this machine. */
+  /** The real clock. */
   static Clock system() {
     return SystemClock.INSTANCE;
   }

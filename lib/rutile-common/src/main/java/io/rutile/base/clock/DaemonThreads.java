@@ -2,7 +2,7 @@ package io.rutile.base.clock;
 
 import java.util.concurrent.ThreadFactory;
 
-/** Creates daemon threads of one name for timers, on any Java since 17. */
+/** A factory of named daemon threads that works on Java 17. */
 public record DaemonThreads(String name) implements ThreadFactory {
   @Override
   public Thread newThread(Runnable task) {

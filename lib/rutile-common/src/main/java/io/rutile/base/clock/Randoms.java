@@ -5,16 +5,15 @@ import java.util.SplittableRandom;
 import java.util.random.RandomGenerator;
 
 /**
- * Where random numbers come from: each user gets an own generator by a name of its purpose, so that
- * in a simulation what one user draws does not change what another gets. The generators are not
- * thread-safe.
+ * A factory of random number generators. Each user gets its own, named for its purpose, so that in
+ * a simulation one user's draws do not affect another's. The generators are not thread-safe.
  */
 @FunctionalInterface
 public interface Randoms {
   /**
-   * A new generator.
+   * Creates a generator.
    *
-   * @param purpose stable name of the use, for example {@code region-7-election}
+   * @param purpose a stable name, for example {@code region-7-election}
    */
   RandomGenerator create(String purpose);
 
@@ -23,12 +22,12 @@ public interface Randoms {
     return purpose -> new SplittableRandom(new SecureRandom().nextLong());
   }
 
-  /** For secrets and identifiers that nobody may guess; safe for use by any thread. */
+  /** A thread-safe generator for secrets and unguessable identifiers. */
   static SecureRandom secure() {
     return new SecureRandom();
   }
 
-  /** Generators that repeat for one seed and purpose. */
+  /** Generators that are deterministic for a given seed and purpose. */
   static Randoms seeded(long seed) {
     return purpose -> new SplittableRandom(seed * 0x9E3779B97F4A7C15L + hash(purpose));
   }

@@ -6,15 +6,12 @@ import java.util.concurrent.TimeUnit;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** {@link Timers} on one daemon thread. Tasks that are due when it is closed do not run. */
+/** {@link Timers} on one daemon thread. Closing it discards pending tasks. */
 public final class ThreadTimers implements Timers, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ThreadTimers.class);
 
   private final ScheduledThreadPoolExecutor executor;
 
-  /**
-   * @param threadName name of the thread
-   */
   public ThreadTimers(String threadName) {
     executor = new ScheduledThreadPoolExecutor(1, new DaemonThreads(threadName));
     executor.setRemoveOnCancelPolicy(true);

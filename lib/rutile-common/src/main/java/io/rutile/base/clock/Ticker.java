@@ -3,8 +3,9 @@ package io.rutile.base.clock;
 import java.time.Duration;
 
 /**
- * The ticks of a Raft loop. They are never closer than a period, however late one is: a leader's
- * lease rests on voters that hold still for so many ticks after its last word.
+ * Schedules the ticks of a Raft loop. Ticks are always at least a period apart, even after a late
+ * one: a leader's lease relies on voters not electing another leader for a certain number of ticks
+ * after its last message.
  *
  * <p>Owned by: the loop's thread.
  */
@@ -13,24 +14,24 @@ public final class Ticker {
   private final long periodNanos;
   private long nextNanos;
 
-  /** The first tick comes a period from now. */
+  /** The first tick is due one period from now. */
   public Ticker(Clock clock, Duration period) {
     this.clock = clock;
     this.periodNanos = period.toNanos();
     restart();
   }
 
-  /** The next tick comes a period from now. */
+  /** Postpones the next tick to one period from now. */
   public void restart() {
     nextNanos = clock.monotonicNanos() + periodNanos;
   }
 
-  /** When the next tick is due, monotonic. */
+  /** The monotonic time of the next tick. */
   public long nextNanos() {
     return nextNanos;
   }
 
-  /** Whether a tick is due; if so it counts as done now. */
+  /** Consumes a tick if one is due. */
   public boolean take() {
     boolean due = clock.monotonicNanos() - nextNanos >= 0;
     if (due) {

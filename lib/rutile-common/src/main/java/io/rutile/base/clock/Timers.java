@@ -1,14 +1,14 @@
 package io.rutile.base.clock;
 
 /**
- * Runs tasks later. A seam: production has one thread, a simulation runs due tasks when it moves
- * its clock. Safe for use by any thread.
+ * Schedules delayed tasks. Production runs them on one thread; a simulation runs them as it
+ * advances its clock. Thread-safe.
  */
 public interface Timers {
-  /** One task that waits for its time. */
+  /** A scheduled task. */
   @FunctionalInterface
   interface Timeout {
-    /** Whether the task will not run; false when it has run, is running or was cancelled before. */
+    /** Cancels the task. Returns false if it has already run, is running or was cancelled. */
     boolean cancel();
   }
 

@@ -1,6 +1,6 @@
 /**
- * The only place that reads clocks, sleeps, schedules or draws random numbers, so that a simulation
- * can own time.
+ * Clocks, timers and random numbers. All code gets them from here, so that a simulation can control
+ * them.
  */
 @NullMarked
 package io.rutile.base.clock;

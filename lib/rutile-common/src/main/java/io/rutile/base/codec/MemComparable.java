@@ -5,12 +5,12 @@ import io.rutile.base.error.ErrorCodes;
 import java.util.Arrays;
 
 /**
- * Memory-comparable byte strings: an encoding whose order is the order of the strings and of which
- * no code is a prefix of another, so that more may be appended (a timestamp) and order is kept.
+ * The memory-comparable encoding of byte strings. It preserves order, and no encoding is a prefix
+ * of another, so order is also preserved when a suffix such as a timestamp is appended.
  *
- * <p>The string is cut into groups of eight bytes, the last one filled up with zeros. Each group is
- * followed by a marker: 0xFF less the number of filled-up bytes. A full group has the marker 0xFF
- * and is always followed by another one.
+ * <p>The input is split into groups of eight bytes, the last of which is padded with zeros. Each
+ * group is followed by a marker: 0xFF minus the number of padding bytes. A full group is always
+ * followed by another group.
  *
  * <p>Stateless. Bad input fails with {@link CorruptionException}.
  */
@@ -50,7 +50,7 @@ public final class MemComparable {
     return target + STEP;
   }
 
-  /** Decodes a whole array that holds nothing but one encoded string. */
+  /** Decodes an array that holds exactly one encoded string. */
   public static byte[] decode(byte[] encoded) {
     return decode(encoded, 0, encoded.length);
   }
@@ -73,9 +73,9 @@ public final class MemComparable {
   }
 
   /**
-   * Index after the encoded string that starts at {@code from}, its markers and padding checked.
+   * Validates the encoded string that starts at {@code from}, and returns the index after it.
    *
-   * @throws CorruptionException when no whole, well-formed string is there
+   * @throws CorruptionException if it is truncated or malformed
    */
   public static int encodedEnd(byte[] encoded, int from, int to) {
     int at = from;
@@ -99,8 +99,8 @@ public final class MemComparable {
   }
 
   /**
-   * The first string whose encoded form is not below {@code bound}, which may be any bytes. So the
-   * strings with codes in [a, b) are those from {@code ceiling(a)} to before {@code ceiling(b)}.
+   * The smallest string whose encoding is at least {@code bound}, which may be arbitrary bytes. The
+   * strings with encodings in [a, b) are thus those in [{@code ceiling(a)}, {@code ceiling(b)}).
    */
   public static byte[] ceiling(byte[] bound) {
     byte[] out = new byte[bound.length];
@@ -114,7 +114,7 @@ public final class MemComparable {
     System.arraycopy(bound, at, out, length, rest);
     int used = rest;
     while (used > 0 && bound[at + used - 1] == 0) {
-      used--; // the shortest string with this group has the least marker
+      used--; // the shortest string with this group has the smallest marker
     }
     if (bound.length - at >= STEP) {
       int wanted = (bound[at + GROUP] & 0xFF) - (FULL - GROUP);

@@ -5,9 +5,9 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * Numbers in byte arrays. "Comparable" forms are eight bytes, most significant first, whose
- * unsigned byte order is the numeric order: a signed number has its sign bit flipped; a double has
- * its sign bit set when it is not negative, and all bits inverted when it is.
+ * Encodes numbers in byte arrays. A "comparable" encoding is eight big-endian bytes whose unsigned
+ * byte order is the numeric order. For a signed integer, the sign bit is flipped. For a double, the
+ * sign bit is set if it is not negative, and all bits are inverted if it is.
  */
 public final class Numbers {
   /** The longest LEB128 form of a 64-bit number. */
@@ -36,7 +36,7 @@ public final class Numbers {
     INT.set(bytes, at, value);
   }
 
-  /** Eight bytes, most significant first. */
+  /** The big-endian encoding. */
   public static byte[] longBytes(long value) {
     byte[] bytes = new byte[Long.BYTES];
     putLong(bytes, 0, value);
@@ -52,7 +52,7 @@ public final class Numbers {
     return Double.longBitsToDouble(bits < 0 ? bits & Long.MAX_VALUE : ~bits);
   }
 
-  /** Bytes of the unsigned LEB128 form. */
+  /** The length of the unsigned LEB128 encoding. */
   public static int varintLength(long value) {
     return (63 - Long.numberOfLeadingZeros(value | 1)) / 7 + 1;
   }

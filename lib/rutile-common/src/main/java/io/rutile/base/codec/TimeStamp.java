@@ -1,8 +1,8 @@
 package io.rutile.base.codec;
 
 /**
- * Timestamps of the oracle: milliseconds since 1970 in the upper 46 bits, a logical counter in the
- * lower 18. They are passed as {@code long} and compared unsigned; {@link #MAX} (all ones) means
+ * TSO timestamps: milliseconds since the epoch in the upper 46 bits, and a logical counter in the
+ * lower 18. They are passed as {@code long} and compared unsigned. {@link #MAX} (all ones) means
  * "the latest version".
  */
 public final class TimeStamp {
@@ -10,7 +10,7 @@ public final class TimeStamp {
   public static final long MAX = -1L;
   public static final long ZERO = 0L;
 
-  /** What TiDB 8 reads with while it adds an index, and means {@link #MAX}. */
+  /** TiDB 8 reads at this timestamp while it adds an index. Equivalent to {@link #MAX}. */
   private static final long MAX_SIGNED = Long.MAX_VALUE;
 
   private static final long LOGICAL_MASK = (1L << LOGICAL_BITS) - 1;
@@ -29,7 +29,7 @@ public final class TimeStamp {
     return timestamp & LOGICAL_MASK;
   }
 
-  /** Whether the latest version is meant: no oracle ever gives such a timestamp out. */
+  /** Whether the timestamp means "the latest version". The TSO never allocates such a value. */
   public static boolean isMax(long timestamp) {
     return timestamp == MAX || timestamp == MAX_SIGNED;
   }

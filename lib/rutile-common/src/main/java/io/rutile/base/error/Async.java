@@ -68,7 +68,7 @@ public final class Async {
     }
   }
 
-  /** The failure inside the wrapping that stages add. */
+  /** Strips the {@link CompletionException} that stages wrap a failure in. */
   public static Throwable unwrap(Throwable failure) {
     return failure instanceof CompletionException && failure.getCause() != null
         ? failure.getCause()

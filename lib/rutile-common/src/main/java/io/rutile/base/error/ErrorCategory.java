@@ -1,16 +1,16 @@
 package io.rutile.base.error;
 
-/** What whoever sees an error should do about it. */
+/** Classifies errors by what the caller should do about them. */
 public enum ErrorCategory {
   /** Another replica or region can serve the request: refresh routing and retry there. */
   RETRY_ELSEWHERE,
-  /** The same place will serve it later: back off and retry. */
+  /** A temporary condition: back off and retry at the same server. */
   RETRY_LATER,
   /** The request is wrong; retrying it unchanged cannot succeed. */
   CALLER,
-  /** Stored bytes are not what was written. The affected region or process stops. */
+  /** Stored data is corrupt. The affected region or process stops. */
   CORRUPTION,
-  /** An invariant of this program broke. */
+  /** An internal invariant was violated. */
   BUG;
 
   /** Whether a retry may succeed. */

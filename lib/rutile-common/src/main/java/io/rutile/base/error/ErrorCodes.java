@@ -1,6 +1,6 @@
 package io.rutile.base.error;
 
-/** The error codes that Rutile shares with TiKV, whose operators know them. */
+/** Error codes. They match TiKV's, which operators already know. */
 public final class ErrorCodes {
   public static final String CODEC_IO = "KV:Codec:Io";
   public static final String CODEC_BAD_PADDING = "KV:Codec:BadPadding";
@@ -13,13 +13,13 @@ public final class ErrorCodes {
 
   public static final String PD_IO = "KV:Pd:Io";
 
-  /** The spelling is the one in use. */
+  /** Misspelled as in TiKV. */
   public static final String PD_CLUSTER_BOOTSTRAPPED = "KV:Pd:ClusterBootstraped";
 
-  /** The spelling is the one in use. */
+  /** Misspelled as in TiKV. */
   public static final String PD_CLUSTER_NOT_BOOTSTRAPPED = "KV:Pd:ClusterNotBootstraped";
 
-  /** The spelling is the one in use. */
+  /** Misspelled as in TiKV. */
   public static final String PD_INCOMPATIBLE = "KV:Pd:Imcompatible";
 
   public static final String PD_GRPC = "KV:Pd:Grpc";
@@ -39,7 +39,7 @@ public final class ErrorCodes {
   public static final String RAFTSTORE_PROTOBUF = "KV:Raftstore:Protobuf";
   public static final String RAFTSTORE_UNKNOWN = "KV:Raftstore:Unknown";
 
-  /** A server's own start-up and configuration; these have no counterpart in the raft layers. */
+  /** Server startup and configuration errors, which have no counterpart in the Raft layers. */
   public static final String SERVER_CONFIG = "KV:Server:Config";
 
   public static final String SERVER_ADDRESS_IN_USE = "KV:Server:AddressInUse";

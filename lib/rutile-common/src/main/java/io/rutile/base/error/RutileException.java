@@ -1,8 +1,8 @@
 package io.rutile.base.error;
 
 /**
- * Root of every exception that Rutile throws on purpose. The code is the one that TiKV's operators
- * know, for example {@code KV:Raftstore:NotLeader}; the message is meant for a person.
+ * The base class of Rutile's typed exceptions. Each has a code, as in TiKV (for example {@code
+ * KV:Raftstore:NotLeader}), a category and a human-readable message.
  */
 public abstract class RutileException extends RuntimeException {
   private final String code;

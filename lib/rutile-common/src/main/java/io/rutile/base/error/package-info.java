@@ -1,4 +1,4 @@
-/** The error catalogue: one code, category and text for each way to fail. */
+/** Typed errors, with their codes and categories. */
 @NullMarked
 package io.rutile.base.error;
 

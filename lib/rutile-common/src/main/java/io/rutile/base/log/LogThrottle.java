@@ -3,9 +3,7 @@ package io.rutile.base.log;
 import io.rutile.base.clock.Clock;
 import java.time.Duration;
 
-/**
- * Lets one occurrence of a repeating event into the log per interval. Safe for use by any thread.
- */
+/** Limits a recurring event to one log line per interval. Thread-safe. */
 public final class LogThrottle {
   private final Clock clock;
   private final long intervalNanos;

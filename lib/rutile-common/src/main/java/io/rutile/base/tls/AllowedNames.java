@@ -5,19 +5,19 @@ import java.util.Set;
 import java.util.function.BiPredicate;
 
 /**
- * The names that a peer's certificate must have. Where both sets are given, both must match; an
- * empty set admits every name.
+ * The names that a peer's certificate must have. If both sets are given, both must match; an empty
+ * set allows any name.
  *
- * @param commonNames of which the certificate's common name must match one
- * @param alternativeNames of which one of the certificate's alternative names must match one
- * @param match says whether a name that is allowed (first) admits one of a certificate (second)
+ * @param commonNames the certificate's Common Name must match one of these
+ * @param alternativeNames one of its Subject Alternative Names must match one of these
+ * @param match how names are compared
  */
 public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames, Match match) {
-  /** How a name that is allowed is compared with one of a certificate. */
+  /** How an allowed name is compared with a name in a certificate. */
   public enum Match {
-    /** They are equal, as PD has it. */
+    /** Exact match, as in PD. */
     WHOLE(String::equals),
-    /** The certificate's name contains the allowed one, as TiKV has it. */
+    /** The certificate's name contains the allowed one, as in TiKV. */
     PART((allowed, shown) -> shown.contains(allowed));
 
     private final BiPredicate<String, String> admits;

@@ -3,12 +3,12 @@ package io.rutile.base.tls;
 import java.nio.file.Path;
 
 /**
- * PEM files of one identity. TLS is mutual: the same three files serve for listening and for
- * connecting. The files are read again when they change, for connections made from then on.
+ * The PEM files of one identity. TLS is mutual, and the same three files serve both for listening
+ * and for connecting. Changes to the files apply to new connections.
  *
- * @param ca certificates that are trusted
+ * @param ca the trusted certificates
  * @param cert this process's certificate chain
  * @param key its unencrypted private key: PKCS#8, PKCS#1 or SEC1
- * @param allowedNames which names a peer's certificate must have
+ * @param allowedNames the names that a peer's certificate must have
  */
 public record TlsFiles(Path ca, Path cert, Path key, AllowedNames allowedNames) {}

@@ -1,4 +1,4 @@
-/** Where the certificates of a server are; the TLS engine itself belongs to the RPC module. */
+/** TLS settings. The TLS implementation is in {@code rutile-channel}. */
 @NullMarked
 package io.rutile.base.tls;
 

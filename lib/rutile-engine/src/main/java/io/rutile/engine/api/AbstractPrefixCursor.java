@@ -6,20 +6,20 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Confines an engine's cursor to a prefix. The engine's cursor may stand on the entry after the
- * prefix, from where {@link #trySteps} continues; callers never see that entry.
+ * Confines an engine's cursor to a prefix. The underlying cursor may be on the first entry after
+ * the prefix, from which {@link #trySteps} continues; callers never see that entry.
  */
 public abstract class AbstractPrefixCursor implements PrefixCursor {
   private byte[] target = Bytes.EMPTY;
   private int prefix;
 
-  /** The key that the engine's cursor is on; null if it has ended, at or after the prefix's end. */
+  /** The underlying cursor's key; null if it is exhausted, at or after the end of the prefix. */
   private byte @Nullable [] position;
 
-  /** No entry lies between this key and the position. Null if the cursor needs a seek. */
+  /** There is no entry between this key and the position. Null if the cursor needs a seek. */
   private byte @Nullable [] passed;
 
-  /** Whether {@link #passed} is an entry that the cursor has left, and not a target. */
+  /** Whether {@link #passed} is an entry that the cursor has stepped past, not a seek target. */
   private boolean passedEntry;
 
   private boolean valid;
@@ -82,7 +82,7 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
     return valid;
   }
 
-  /** Before each move, since it may throw, and when the cursor is closed. */
+  /** Invalidates the cursor. Called on close, and before each move since that may throw. */
   protected final void lose() {
     passed = null;
     valid = false;

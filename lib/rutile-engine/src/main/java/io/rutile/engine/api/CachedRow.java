@@ -1,9 +1,8 @@
 package io.rutile.engine.api;
 
 /**
- * The newest state of a row that is kept for other readers.
+ * The latest version of a row, as held in the row cache.
  *
- * @param version what distinguishes it from older ones: the commit_ts of a transactional row that
- *     bears no lock, 0 of a raw one
+ * @param version the commit_ts of a transactional row, which must be unlocked; 0 for a RawKV row
  */
 public record CachedRow(long version, byte[] value) {}

@@ -4,9 +4,9 @@ import org.jspecify.annotations.Nullable;
 
 /** The read side of an engine's row cache, which {@link EngineSnapshot#keep} fills. Thread-safe. */
 public interface CachedRows {
-  /** The row as it is now, or null if it is not cached. The key has no data prefix. */
+  /** The row's current version, or null if it is not cached. The key has no data prefix. */
   @Nullable CachedRow find(Cf cf, byte[] key);
 
-  /** Memory that the cached rows take. */
+  /** The memory used by the cached rows. */
   long sizeBytes();
 }

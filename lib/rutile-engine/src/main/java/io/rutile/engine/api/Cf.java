@@ -2,7 +2,7 @@ package io.rutile.engine.api;
 
 import java.util.Optional;
 
-/** Column families of the data engine, named as on the wire. */
+/** The column families of the KV engine. */
 public enum Cf {
   DEFAULT("default"),
   LOCK("lock"),
@@ -22,12 +22,12 @@ public enum Cf {
     return wireName;
   }
 
-  /** The families that hold user data, in the order in which snapshots carry them. */
+  /** The CFs that hold user data, in the order in which snapshots contain them. */
   public static Cf[] data() {
     return DATA.clone();
   }
 
-  /** The family of that wire name; the empty name is {@link #DEFAULT}; unknown names have none. */
+  /** Looks up a CF by its name in the protocol. The empty name means {@link #DEFAULT}. */
   public static Optional<Cf> ofWireName(String name) {
     return switch (name) {
       case "", "default" -> Optional.of(DEFAULT);

@@ -1,9 +1,9 @@
 package io.rutile.engine.api;
 
 /**
- * What a compaction of a range would read, in bytes on disk.
+ * The input size of a range compaction, in bytes on disk.
  *
- * @param rangeBytes of the range itself
- * @param fileBytes of the whole files that overlap it, all of which are rewritten
+ * @param rangeBytes the size of the range itself
+ * @param fileBytes the size of the files that overlap it, which are rewritten in full
  */
 public record CompactionCost(long rangeBytes, long fileBytes) {}

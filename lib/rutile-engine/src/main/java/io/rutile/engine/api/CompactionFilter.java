@@ -3,32 +3,31 @@ package io.rutile.engine.api;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the records of a family as they are compacted and says which to drop. Called by the
- * engine's background threads, which must not be held up: a filter may read the engine, but must
- * not write to it or wait for a thread that does. A record that is dropped is gone for every
- * snapshot, too.
+ * Decides which records of a CF to drop during compaction. It runs on the engine's background
+ * threads, which must not stall: a filter may read the engine, but must not write to it or wait for
+ * a thread that does. A dropped record also disappears from existing snapshots.
  */
 @FunctionalInterface
 public interface CompactionFilter {
-  /** What looks at the records of one compaction; null when all of them stay. */
+  /** Starts filtering one compaction. Returns null to keep all of its records. */
   @Nullable Run begin();
 
   /**
-   * One compaction, or one of the ranges that it is split into: the newest state of each key of its
-   * input, in the order of keys. Other files may hold more versions of what a caller takes for one
-   * row, and a tombstone may have deleted a record that is shown here. Owned by the thread that
-   * compacts. What it throws lets the record stay.
+   * Filters one compaction or subcompaction. It sees the newest value of each input key, in key
+   * order. Other files may hold more MVCC versions of a row, and a record that it sees may already
+   * be deleted by a tombstone. Owned by the compaction thread. If a method throws, the record is
+   * kept.
    */
   interface Run {
-    /** Whether the value is needed to decide about this key; if not, the record stays. */
+    /** Whether the record's value must be examined. If not, the record is kept. */
     boolean looksAt(byte[] key);
 
-    /** Whether the record that {@link #looksAt} was just asked about, with this value, goes. */
+    /** Whether to drop the record that was just passed to {@link #looksAt}, given its value. */
     boolean drops(byte[] value);
 
     /**
-     * The last record was seen; called by another thread, after all that this one did. Whether the
-     * outcome of the compaction is in force yet is not known.
+     * Called after the last record, on another thread but ordered after all earlier calls. The
+     * compaction's output may or may not be installed yet.
      */
     void end();
   }

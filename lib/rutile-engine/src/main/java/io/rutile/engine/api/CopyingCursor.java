@@ -2,7 +2,7 @@ package io.rutile.engine.api;
 
 import io.rutile.base.memory.OffHeapBuffer;
 
-/** Shows the entries of a cursor that knows only arrays. */
+/** Adapts an {@link EngineIterator} to an {@link InPlaceCursor} by copying each entry off-heap. */
 public final class CopyingCursor extends InPlaceCursor {
   private final EngineIterator cursor;
   private final OffHeapBuffer key = new OffHeapBuffer();
@@ -14,13 +14,13 @@ public final class CopyingCursor extends InPlaceCursor {
 
   @Override
   protected void enter() {
-    // The cursor guards itself at each call, and what is shown is a copy.
+    // The iterator guards each call itself, and entries are copies, so only check that it is open.
     cursor.valid();
   }
 
   @Override
   protected void exit() {
-    // Nothing is held.
+    // Nothing to release.
   }
 
   @Override

@@ -8,11 +8,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * The files that a store keeps, which may be encrypted on disk. Who writes a file that the engine
- * will read, or reads one that it wrote, does so through here. Any thread may call.
+ * Reads and writes a store's files, which may be encrypted on disk. Any file that the engine will
+ * read, or has written, must be accessed through this. Thread-safe.
  */
 public interface DataFiles {
-  /** Files as they are. */
+  /** Unencrypted files. */
   DataFiles PLAIN =
       new DataFiles() {
         @Override
@@ -31,12 +31,12 @@ public interface DataFiles {
         }
       };
 
-  /** The contents from the beginning. */
+  /** Opens the file for reading. */
   InputStream read(Path file) throws IOException;
 
-  /** Makes the file, or empties the one that is there. */
+  /** Creates or truncates the file. */
   OutputStream write(Path file) throws IOException;
 
-  /** Length of the contents. */
+  /** The length of the plaintext. */
   long size(Path file) throws IOException;
 }

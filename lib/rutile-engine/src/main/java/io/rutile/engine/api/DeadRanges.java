@@ -8,7 +8,7 @@ import org.jspecify.annotations.Nullable;
  * them. Scans find such ranges and report them for later snapshots. Keys have no data prefix.
  */
 public interface DeadRanges {
-  /** Knows no range, and learns none. */
+  /** Has no ranges, and ignores reports. */
   DeadRanges NONE =
       new DeadRanges() {
         @Override
@@ -36,13 +36,13 @@ public interface DeadRanges {
   /** The known range that contains the key. */
   @Nullable Range at(byte[] key);
 
-  /** Offers a range that a scan of this snapshot has passed over. */
+  /** Reports a dead range that a scan of this snapshot has found. */
   void report(Range range);
 
   /** The fewest deleted rows that are worth reporting. */
   int minRows();
 
-  /** These ranges for a reader that sees no key below {@code lower}. */
+  /** A view for a reader whose lower bound is {@code lower}. */
   default DeadRanges from(byte[] lower) {
     DeadRanges all = this;
     return new DeadRanges() {

@@ -1,10 +1,10 @@
 package io.rutile.engine.api;
 
 /**
- * What an engine takes of the disk.
+ * An engine's disk usage.
  *
- * @param usedBytes bytes on disk, write-ahead logs included
- * @param unflushedBytes of these, what is in memory and in write-ahead logs only: its files are yet
- *     to be written
+ * @param usedBytes bytes on disk, including write-ahead logs
+ * @param unflushedBytes how much of that is only in memtables and write-ahead logs, and has yet to
+ *     be flushed
  */
 public record DiskUse(long usedBytes, long unflushedBytes) {}

@@ -4,14 +4,14 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** The engine could not do what it was asked: I/O error, no space, corruption. */
+/** An engine operation failed, for example from an I/O error, a full disk or corruption. */
 public final class EngineException extends RutileException {
-  /** Why it failed, as far as callers act on it. */
+  /** The causes that callers distinguish. */
   public enum Kind {
     IO,
     NO_SPACE,
     CORRUPTION,
-    /** Another process holds the directory. */
+    /** Another process has locked the directory. */
     LOCKED,
     CLOSED,
     INVALID_ARGUMENT
@@ -33,7 +33,7 @@ public final class EngineException extends RutileException {
     return kind;
   }
 
-  /** Whether the engine has met data that it cannot read. */
+  /** Whether the failure reports corrupt data. */
   public static boolean isCorruption(Throwable failure) {
     return failure instanceof EngineException engine && engine.kind == Kind.CORRUPTION;
   }

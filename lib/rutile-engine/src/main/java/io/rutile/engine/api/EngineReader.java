@@ -7,20 +7,20 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads of one consistent or current state. Keys are engine keys: what the layer above calls them
- * is its own affair. I/O failures and corruption are thrown as {@link EngineException}.
+ * Read access to an engine or to a snapshot of it. Keys are opaque: their encoding is up to the
+ * layer above. I/O failures and corruption are thrown as {@link EngineException}.
  */
 public interface EngineReader {
-  /** Bytes of values after which a {@link #multiGet} reads no further key. */
+  /** A {@link #multiGet} stops once its values exceed this many bytes. */
   int MULTI_GET_BYTES = 1 << 20;
 
   /** The value, or null when the key is absent. The array belongs to the caller. */
   byte @Nullable [] get(Cf cf, byte[] key);
 
   /**
-   * The values of the first keys, each null when its key is absent, in the order of the keys.
-   * Cheaper than as many gets where the engine can look them up together. The result is shorter
-   * than the keys, but never empty, when the values pass {@link #MULTI_GET_BYTES}.
+   * Looks up several keys, which may be cheaper than separate gets. Values are in the order of the
+   * keys, and null for absent ones. If they exceed {@link #MULTI_GET_BYTES}, the result covers only
+   * the first keys, but at least one.
    */
   default byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
     return readMissing(new byte[keys.size()] @Nullable [], i -> get(cf, keys.get(i)));
@@ -47,33 +47,30 @@ public interface EngineReader {
    */
   EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options);
 
-  /**
-   * A cursor over [lower, upper) for a scan of many entries, which are read where they lie. The
-   * caller closes it.
-   */
+  /** A zero-copy cursor over [lower, upper), for long scans. The caller closes it. */
   default InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
     return new CopyingCursor(iterator(cf, lower, upper, options));
   }
 
   /**
-   * A cursor for lookups of a few entries at a time. Cheaper than {@link #iterator} where the
-   * engine pools such cursors. It does not check that the reader shows a key. The caller closes it,
-   * soon.
+   * A cursor for lookups of a few entries at a time. Cheaper than {@link #iterator} if the engine
+   * pools such cursors. It does not check keys against the reader's range. The caller must close it
+   * promptly.
    */
   default PrefixCursor nearby(Cf cf) {
     return PrefixCursor.over(iterator(cf, Bytes.EMPTY, Bytes.EMPTY, ReadOptions.DEFAULT));
   }
 
   /**
-   * A {@link #nearby} cursor over the write CF, whose targets must be versions and whose prefixes
-   * their rows. It skips the files whose Bloom filter lacks the row, and so may be unable to step
-   * to another row.
+   * A {@link #nearby} cursor over the write CF. Seek targets must be versioned keys, with their row
+   * as the prefix. It skips the files whose Bloom filter lacks the row, and so may be unable to
+   * step to another row.
    */
   default PrefixCursor versions() {
     return nearby(Cf.WRITE);
   }
 
-  /** What scans of the write CF may skip. */
+  /** The ranges that scans of the write CF may skip. */
   default DeadRanges deadRanges() {
     return DeadRanges.NONE;
   }

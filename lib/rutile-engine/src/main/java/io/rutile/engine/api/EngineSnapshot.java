@@ -1,20 +1,20 @@
 package io.rutile.engine.api;
 
 /**
- * A frozen, consistent view of all column families. Any thread may read it; whoever took it closes
- * it.
+ * A consistent, point-in-time view of all column families. Any thread may read it; its creator
+ * closes it.
  */
 public interface EngineSnapshot extends EngineReader, AutoCloseable {
-  /** Frees the cursors that wait for reuse, which pin memtables and files, and keeps no more. */
+  /** Frees the pooled cursors, which pin memtables and files, and disables further pooling. */
   default void stopPooling() {}
 
   /**
-   * Offers the row cache a row as this snapshot has it. It is cached only if it is still current.
+   * Offers a row read from this snapshot to the row cache. It is cached only if still current.
    *
    * @param key without the data prefix, and in the write CF without a timestamp
    */
   default void keep(Cf cf, byte[] key, CachedRow row) {
-    // An engine without a row cache.
+    // No row cache by default.
   }
 
   @Override

@@ -4,17 +4,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gauges of one engine at one moment.
+ * A point-in-time sample of an engine's statistics.
  *
- * @param properties engine property by name and family, for example {@code
+ * @param properties engine properties by name and CF, for example {@code
  *     rocksdb.num-files-at-level0/write}
- * @param metrics the same and more in TiKV's metric vocabulary
- * @param usedBytes bytes on disk, write-ahead logs included
- * @param unflushedBytes of these, what is in memory and in write-ahead logs only: its files are yet
- *     to be written
- * @param pendingCompactionBytes estimated debt of compaction over all column families
- * @param level0Files the largest number of level-0 files of any column family
- * @param writeStalled whether the engine delays or stops writes
+ * @param metrics these and more, under TiKV's metric names
+ * @param usedBytes bytes on disk, including write-ahead logs
+ * @param unflushedBytes how much of that is only in memtables and write-ahead logs, and has yet to
+ *     be flushed
+ * @param pendingCompactionBytes the estimated compaction debt of all CFs
+ * @param level0Files the largest number of L0 files in any CF
+ * @param writeStalled whether the engine is delaying or stopping writes
  */
 public record EngineStatistics(
     Map<String, Long> properties,

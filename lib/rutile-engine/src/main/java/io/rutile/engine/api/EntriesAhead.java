@@ -4,13 +4,13 @@ import io.rutile.base.memory.OffHeapBuffer;
 import io.rutile.base.threshold.Threshold;
 
 /**
- * Entries that follow the one on which a cursor stands, found many at once. They lie in arrays, so
- * that a loop over them makes no call an entry: reading them one by one costs several times more.
+ * A batch of the entries that follow a cursor's position. They are exposed as parallel arrays, so
+ * that a loop over them makes no call per entry, which would cost several times more.
  *
- * <p>Filled and owned by a cursor; good until its next move other than {@link InPlaceCursor#skip}.
+ * <p>Filled and owned by a cursor; valid until its next move other than {@link InPlaceCursor#skip}.
  */
 public final class EntriesAhead implements AutoCloseable {
-  /** The most that there are at once. */
+  /** The maximum number of entries in a batch. */
   public static final int MAX = Threshold.of(8, 512);
 
   private final OffHeapBuffer keyBytes = new OffHeapBuffer();
@@ -22,7 +22,7 @@ public final class EntriesAhead implements AutoCloseable {
   private int size;
   private int cut;
 
-  /** Room for copies of keys; what was in it is lost. */
+  /** Reserves space for copies of keys, discarding the previous ones. */
   public long reserveKeys(int bytes) {
     return keyBytes.reserve(bytes);
   }
@@ -31,7 +31,7 @@ public final class EntriesAhead implements AutoCloseable {
     return size;
   }
 
-  /** Shows so many entries, whose keys are whole. */
+  /** Sets the number of entries, and resets {@link #cutBytes}. */
   public void show(int entries) {
     size = entries;
     cut = 0;
@@ -47,8 +47,7 @@ public final class EntriesAhead implements AutoCloseable {
   }
 
   /**
-   * How many leading bytes each key has in common with the entry's before it; the first with the
-   * cursor's.
+   * The length of each key's common prefix with the previous key; for the first, with the cursor's.
    */
   public int[] shared() {
     return shared;
@@ -63,7 +62,7 @@ public final class EntriesAhead implements AutoCloseable {
     return valueLengths;
   }
 
-  /** Takes the first bytes off all keys, which have them in common. */
+  /** Strips a common prefix of that length from all keys. */
   public void cutKeys(int bytes) {
     for (int i = 0; i < size; i++) {
       keys[i] += bytes;
@@ -73,7 +72,7 @@ public final class EntriesAhead implements AutoCloseable {
     cut += bytes;
   }
 
-  /** Bytes that are off the keys. */
+  /** The total length stripped by {@link #cutKeys}. */
   public int cutBytes() {
     return cut;
   }

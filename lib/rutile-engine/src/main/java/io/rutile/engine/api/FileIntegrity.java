@@ -45,16 +45,16 @@ public interface FileIntegrity {
 
   record DataFile(String name, long bytes) {}
 
-  /** What became of a file that was given up. */
+  /** The outcome of dropping a file. */
   enum Drop {
     DONE,
-    /** It stays for a compaction or an older snapshot; ask again. */
+    /** A compaction or an older snapshot still needs it; retry later. */
     LATER,
-    /** It goes, and nothing else with it, when the engine is closed. */
+    /** It will be removed, without any other data, when the engine is closed. */
     AT_CLOSE
   }
 
-  /** Sets the listener that is told when {@link #inspect} may have news. It must not block. */
+  /** Sets the listener to call when {@link #inspect} may have new results. It must not block. */
   void onSuspicion(Runnable listener);
 
   /** The files that the engine needs, whether or not they are on disk. */

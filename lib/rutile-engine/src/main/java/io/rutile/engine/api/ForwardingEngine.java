@@ -6,7 +6,7 @@ import java.util.List;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Does as another engine does, which it owns; a subclass says what it does otherwise. */
+/** An engine that delegates to another one, which it owns. Subclasses override what they change. */
 public abstract class ForwardingEngine extends ForwardingReader implements KvEngine {
   private final KvEngine engine;
 

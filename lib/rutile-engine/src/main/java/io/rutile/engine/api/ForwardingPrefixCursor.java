@@ -1,6 +1,6 @@
 package io.rutile.engine.api;
 
-/** Does as another cursor does, which it owns; a subclass says what it does otherwise. */
+/** A cursor that delegates to another one, which it owns. Subclasses override what they change. */
 public abstract class ForwardingPrefixCursor implements PrefixCursor {
   private final PrefixCursor cursor;
 

@@ -4,8 +4,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads as another reader does; a subclass says what it does otherwise. Every method is forwarded,
- * the ones with a default too, so that what lies below keeps its cheaper way.
+ * A reader that delegates to another one. Default methods are forwarded too, so that the delegate's
+ * faster implementations are used.
  */
 public abstract class ForwardingReader implements EngineReader {
   private final EngineReader reader;

@@ -5,20 +5,19 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that shows its entries where the engine has them, by address, instead of copying each
- * into an array. For scans over many entries: a copy costs more than the step to the next entry.
+ * A zero-copy cursor, which exposes entries by their address in the engine's memory. It is meant
+ * for long scans, where copying an entry costs more than stepping to the next.
  *
- * <p>Lifetime: the engine waits with its closing for whoever is between {@link #hold} and {@link
- * #release}, and only there may the cursor be moved or its entry be read. So a user holds it for
- * some hundred entries, not for one and not for the whole scan. Addresses are good until the
- * cursor's next move, or its close; after a release and a new hold the cursor stands where it
- * stood.
+ * <p>The cursor may be moved and read only between {@link #hold} and {@link #release}, and the
+ * engine cannot close during that time. So a caller holds it for a few hundred entries at a time,
+ * not for one and not for the whole scan. The position survives a release. Addresses are valid
+ * until the cursor moves or is closed.
  *
- * <p>One thread at a time. The entry is in fields, so that only a move is a call that differs from
- * engine to engine. A value is fetched when it is first asked for.
+ * <p>Used by one thread at a time. The current entry is kept in fields, so that only moves are
+ * virtual calls. Values are fetched lazily.
  */
 public abstract class InPlaceCursor implements AutoCloseable {
-  /** Stands in {@link #valueAddress} until the entry's value is asked for. */
+  /** The value of {@link #valueAddress} until the entry's value is fetched. */
   protected static final long NOT_FETCHED = 0;
 
   protected long keyAddress;
@@ -29,20 +28,20 @@ public abstract class InPlaceCursor implements AutoCloseable {
   private @Nullable IntConsumer meter;
 
   /**
-   * Begins a stretch of use.
+   * Keeps the engine open until {@link #release}.
    *
-   * @throws EngineException of kind CLOSED when the engine or the cursor is closed
+   * @throws EngineException of kind CLOSED if the engine or the cursor is closed
    */
   public final void hold() {
     enter();
   }
 
-  /** Ends a stretch of use; must follow each {@link #hold}. */
+  /** Must follow each {@link #hold}. */
   public final void release() {
     exit();
   }
 
-  /** Sets what {@link #charge} reports to. */
+  /** Sets the meter that {@link #charge} reports to. */
   public final InPlaceCursor meteredBy(IntConsumer entries) {
     meter = entries;
     return this;
@@ -71,32 +70,32 @@ public abstract class InPlaceCursor implements AutoCloseable {
 
   public abstract boolean seekToLast();
 
-  /** Moves on from an entry; false when it was the last. */
+  /** Moves to the next entry; false if there is none. */
   public abstract boolean next();
 
-  /** Moves back from an entry; false when it was the first. */
+  /** Moves to the previous entry; false if there is none. */
   public abstract boolean prev();
 
   /**
-   * Shows entries that follow the current one, without moving: none where the engine has to go step
-   * by step, as at the end of a file's block.
+   * Returns a batch of the following entries, without moving. There are none where the engine has
+   * to step one by one, as at the end of an SST block.
    *
-   * @param most how many are of use
+   * @param most the maximum number of entries wanted
    */
   public @Nullable EntriesAhead lookAhead(int most) {
     return null;
   }
 
   /**
-   * Moves to one of the entries that {@link #lookAhead} has just shown.
+   * Moves to one of the entries that {@link #lookAhead} has just returned.
    *
-   * @param count its number, from 1 on
+   * @param count its one-based position in the batch
    */
   public void skip(int count) {
     throw new IllegalStateException("no entries have been exposed for reading in place");
   }
 
-  /** Sets {@link #valueAddress}, not to 0, and {@link #valueLength} to those of the entry. */
+  /** Sets {@link #valueAddress}, which must be nonzero, and {@link #valueLength} for the entry. */
   protected abstract void fetchValue();
 
   public final long keyAddress() {

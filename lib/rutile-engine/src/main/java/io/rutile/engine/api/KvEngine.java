@@ -7,20 +7,20 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The data engine of a store: ordered keys in the column families of {@link Cf}. All methods are
- * safe for use by any thread and may block on disk. Failures are thrown as {@link EngineException}.
+ * A store's key-value engine: ordered keys in the column families of {@link Cf}. All methods are
+ * thread-safe and may block on disk. Failures are thrown as {@link EngineException}.
  *
- * <p>Closing the engine ends its snapshots, cursors and SST readers too: whatever is called on them
- * or on the engine afterwards throws {@link EngineException} of kind CLOSED, except {@code close},
- * which then does nothing.
+ * <p>Closing the engine also closes its snapshots, cursors and SST readers. Any later call on them
+ * or on the engine throws {@link EngineException} of kind CLOSED, except {@code close}, which does
+ * nothing.
  */
 public interface KvEngine extends EngineReader, AutoCloseable {
   EngineSnapshot snapshot();
 
   /**
-   * Grows with every change to what a reader finds, whoever makes it: once the change is readable
-   * and before the call that made it returns. So a snapshot that was taken since this stood where
-   * it stands now holds everything that was acknowledged. What compactions drop is no change.
+   * A counter that increases with every visible change to the data, after the change is readable
+   * and before the call that made it returns. So a snapshot taken since the counter reached its
+   * current value contains every acknowledged write. Records dropped by compactions do not count.
    */
   long changes();
 
@@ -32,22 +32,22 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Applies the batch atomically. With {@code sync} the change is on disk when this returns;
-   * without, any crash may lose it and all later writes, until a sync covers it.
+   * Applies the batch atomically. With {@code sync}, it is durable when this returns. Otherwise a
+   * crash may lose it and all later writes, until a sync covers it.
    */
   void write(WriteBatch batch, boolean sync);
 
   /** Makes everything written so far durable. */
   void sync();
 
-  /** Writes all memtables to SST files, which makes everything written so far durable. */
+  /** Flushes all memtables to SST files, which makes everything written so far durable. */
   void flush();
 
-  /** Manual compaction of [start, end); empty bounds mean the whole family. */
+  /** Compacts [start, end) manually. Empty bounds mean the whole CF. */
   void compactRange(Cf cf, byte[] start, byte[] end, boolean bottommost);
 
   /**
-   * Drops whole SST files that lie inside [start, end). Keys in files that overlap the border stay.
+   * Drops the SST files that are entirely within [start, end). Files that cross a bound are kept.
    */
   void deleteFilesInRange(Cf cf, byte[] start, byte[] end);
 
@@ -56,19 +56,19 @@ public interface KvEngine extends EngineReader, AutoCloseable {
     return newSstWriter(cf, file, SstCompression.FAMILY);
   }
 
-  /** The same with a compression of its own. */
+  /** Builds an SST file with the given compression. */
   SstWriter newSstWriter(Cf cf, Path file, SstCompression compression);
 
   /** Opens an SST file made by {@link #newSstWriter} of the same kind of engine. */
   SstReader openSst(Path file);
 
-  /** How files are written that {@link #openSst} and {@link #ingest} take. */
+  /** Reads and writes files in the form that {@link #openSst} and {@link #ingest} expect. */
   default DataFiles files() {
     return DataFiles.PLAIN;
   }
 
   /**
-   * Adds the files atomically; they are moved, not copied, when {@code move}.
+   * Ingests SST files atomically. With {@code move}, they are moved instead of copied.
    *
    * @param range must contain all their keys; caches and indexes of other keys stay valid
    */
@@ -88,11 +88,11 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Holds compactions to so many bytes per second, unless the engine is falling behind; 0 for no
-   * limit. To be renewed every second.
+   * Limits compaction throughput, unless the engine is falling behind; 0 for no limit. Must be
+   * renewed every second.
    */
   default void paceCompactions(long bytesPerSecond) {
-    // An engine without compactions.
+    // No compactions by default.
   }
 
   default CompactionCost compactionCost(Cf cf, byte[] start, byte[] end) {
@@ -101,9 +101,9 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Does {@code work} while no files are taken in: what it reads is not replaced by a snapshot's
-   * data before it has written. For changes that a store makes by itself, beside replication; short
-   * ones, since {@link #ingest} waits. The work must not call {@link #ingest}.
+   * Runs {@code work} with ingestion blocked, so that a Raft snapshot cannot replace the data
+   * between its reads and its writes. This is for local changes that bypass replication. The work
+   * must be short, since {@link #ingest} waits for it, and must not call {@link #ingest}.
    */
   void betweenIngestions(Runnable work);
 
@@ -133,16 +133,14 @@ public interface KvEngine extends EngineReader, AutoCloseable {
   }
 
   /**
-   * Does what is due from time to time to keep reads fast. To be called every second or so, by a
-   * thread that may read from the disk.
+   * Does the periodic housekeeping that keeps reads fast. Call it about once a second, from a
+   * thread that may block on disk.
    */
   default void maintain() {
     // Most engines need nothing.
   }
 
-  /**
-   * What the engine takes of the disk: a part of {@link #statistics} that costs next to nothing.
-   */
+  /** The disk usage: a very cheap subset of {@link #statistics}. */
   default DiskUse diskUse() {
     EngineStatistics all = statistics();
     return new DiskUse(all.usedBytes(), all.unflushedBytes());

@@ -17,7 +17,9 @@ public final class NeighborLookup implements AutoCloseable {
   private int hits;
   private int steps;
 
-  /** Keys found in a row before a cursor is tried. Doubles after a try that did not pay off. */
+  /**
+   * The consecutive hits required before a cursor is tried. Doubles after each unprofitable try.
+   */
   private long hitsBeforeTry = FIRST_HITS;
 
   public NeighborLookup(EngineReader reader, Cf cf) {
@@ -25,7 +27,7 @@ public final class NeighborLookup implements AutoCloseable {
     this.cf = cf;
   }
 
-  /** The same as {@link EngineReader#get}, for a key that the reader shows. */
+  /** Equivalent to {@link EngineReader#get}, for a key within the reader's range. */
   public byte @Nullable [] get(byte[] key) {
     if (cursor != null) {
       if (cursor.trySteps(key, key.length, 1) >= 0

@@ -1,12 +1,12 @@
 package io.rutile.engine.api;
 
 /**
- * A cursor over the entries that share a prefix, such as the versions of one row. It shows all of
- * them and no others, so its end always means that the prefix has no further entry. Where it stands
- * is undefined until the first {@link #seek}. Owned by one thread.
+ * A cursor over the entries that share a prefix, such as the versions of one row. It returns all of
+ * them and no others, so an invalid cursor means that the prefix is exhausted. Its position is
+ * undefined until the first {@link #seek}. Owned by one thread.
  */
 public interface PrefixCursor extends AutoCloseable {
-  /** A cursor that closes the iterator with itself. */
+  /** Wraps an iterator, and takes ownership of it. */
   static PrefixCursor over(EngineIterator iterator) {
     return new IteratorPrefixCursor(iterator);
   }
@@ -18,17 +18,21 @@ public interface PrefixCursor extends AutoCloseable {
   boolean seek(byte[] key, int prefix);
 
   /**
-   * Tries to do the same as {@link #seek} by stepping forward, which costs a fraction of it. It may
-   * give up for any reason, and then the cursor is on no entry until the next seek.
+   * Tries to do the same as {@link #seek} by stepping forward, which is much cheaper. It may give
+   * up for any reason, which leaves the cursor invalid until the next seek.
    *
-   * @return the steps taken if it succeeded, or else their complement, which is negative
+   * @return the number of steps taken on success; on failure its bitwise complement, which is
+   *     negative
    */
   int trySteps(byte[] key, int prefix, int maxSteps);
 
   /** Moves to the next entry with the prefix. Returns whether there is one. */
   boolean next();
 
-  /** Whether the cursor is on an entry, as {@link #next}, {@link #key} and {@link #value} need. */
+  /**
+   * Whether the cursor is on an entry, which {@link #next}, {@link #key} and {@link #value}
+   * require.
+   */
   boolean valid();
 
   /** The caller must not change the array. */

@@ -5,22 +5,22 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The log of all Raft groups of a store, with one write and one fsync for a whole batch of groups.
- * An entry is opaque bytes under (group, index); each group also has one small state record (its
- * hard state and what belongs with it).
+ * The shared log of all Raft groups on a store. A batch that spans many groups takes one write and
+ * one fsync. Entries are opaque bytes addressed by (group, index). Each group also has one small
+ * state record, which includes its hard state.
  *
  * <p>Reads are safe from any thread; {@link #write} is called by one thread at a time, the log
  * writer.
  *
- * <p>Invariant: the entries of a group are contiguous, {@code firstIndex..lastIndex}. Appending at
- * an index at or below {@code lastIndex} replaces the tail from there. A batch that would break
- * this (a gap, an append below {@code firstIndex}, a compaction beyond {@code lastIndex + 1}) is
- * refused whole with {@link EngineException} of kind INVALID_ARGUMENT; the first append to a group
- * without entries and without a reset may begin at any index.
+ * <p>Invariant: a group's entries are contiguous, {@code firstIndex..lastIndex}. Appending at or
+ * below {@code lastIndex} replaces the tail from that index. A batch that would violate this (a
+ * gap, an append below {@code firstIndex}, a compaction beyond {@code lastIndex + 1}) is rejected
+ * entirely with {@link EngineException} of kind INVALID_ARGUMENT. The first append to a new group
+ * that has not been reset may begin at any index.
  *
- * <p>Failures: no space is {@link EngineException} of kind NO_SPACE, nothing of the batch is then
- * visible and the log stays usable. A failed write or fsync of another cause closes the log for
- * good, because what the disk holds is unknown: every later call throws.
+ * <p>A full disk throws {@link EngineException} of kind NO_SPACE; nothing of the batch is then
+ * visible, and the log stays usable. Any other failed write or fsync leaves the disk's contents
+ * unknown, so every later call throws.
  */
 public interface RaftLog extends AutoCloseable {
   /**
@@ -36,17 +36,16 @@ public interface RaftLog extends AutoCloseable {
   byte @Nullable [] entry(long groupId, long index);
 
   /**
-   * Entries [low, high) in order, at least one, stopping before the total size would exceed {@code
-   * maxBytes}.
+   * Returns the entries in [low, high), up to a total of {@code maxBytes} but at least one.
    *
-   * @throws io.rutile.base.error.CorruptionException when an entry in the group's range is missing
-   *     or damaged
+   * @throws io.rutile.base.error.CorruptionException if an entry in the group's range is missing or
+   *     corrupt
    */
   List<byte[]> entries(long groupId, long low, long high, long maxBytes);
 
   byte @Nullable [] state(long groupId);
 
-  /** Calls back every group known to the log, in ascending order. */
+  /** Calls the consumer with the ID of every group, in ascending order. */
   void forEachGroup(LongConsumer consumer);
 
   RaftLogBatch newBatch();
@@ -61,18 +60,18 @@ public interface RaftLog extends AutoCloseable {
   long usedBytes();
 
   /**
-   * Reclaims segments without live data; any thread may call it beside the log writer. Groups whose
-   * old entries alone keep many segments alive, or take too much heap, are named to {@code
-   * laggard}, which should make them compact their log.
+   * Reclaims segments without live data. Any thread may call it, concurrently with writes. Groups
+   * whose old entries pin many segments, or take too much heap, are reported to {@code laggard},
+   * which should make them compact their logs.
    */
   default void purge(LongConsumer laggard) {
     purge(Long.MAX_VALUE, laggard);
   }
 
   /**
-   * Like {@link #purge(LongConsumer)}, on a disk with limited room.
+   * Like {@link #purge(LongConsumer)}, for a disk that is low on space.
    *
-   * @param maxBytes lowers the size that the log tries to keep to
+   * @param maxBytes lowers the log's target size
    */
   void purge(long maxBytes, LongConsumer laggard);
 

@@ -3,19 +3,19 @@ package io.rutile.engine.api;
 import java.util.List;
 
 /**
- * Changes to the logs of many groups that become durable together, all or none, in the order in
- * which they were added. Owned by one thread.
+ * An atomic batch of changes to the logs of many groups, applied in the order in which they were
+ * added. Owned by one thread.
  */
 public interface RaftLogBatch {
-  /** Writes entries of some type as bytes. */
+  /** Serializes entries. */
   interface Encoder<E> {
-    /** Bytes that {@link #write} writes. */
+    /** The number of bytes that {@link #write} writes. */
     int size(E entry);
 
     void write(E entry, byte[] target, int offset);
   }
 
-  /** For entries that are bytes already. */
+  /** For entries that are already serialized. */
   Encoder<byte[]> BYTES =
       new Encoder<>() {
         @Override
@@ -40,22 +40,21 @@ public interface RaftLogBatch {
 
   void putState(long groupId, byte[] state);
 
-  /** Forgets entries below {@code firstKeptIndex}. */
+  /** Discards the entries below {@code firstKeptIndex}. */
   void compact(long groupId, long firstKeptIndex);
 
-  /** Drops all entries and starts anew at {@code firstIndex}, as after a snapshot. */
+  /** Discards all entries and restarts the log at {@code firstIndex}, as after a snapshot. */
   void reset(long groupId, long firstIndex);
 
-  /** Forgets the group altogether. */
+  /** Removes the group's entries and state. */
   void remove(long groupId);
 
   /** Adds the changes of another batch of the same log, which another thread may have encoded. */
   void addAll(RaftLogBatch other);
 
-  /** Makes room for that many more bytes, which saves growing in steps. */
+  /** Preallocates space for that many more bytes. */
   void reserve(long bytes);
 
-  /** Forgets what was added. */
   void clear();
 
   boolean isEmpty();

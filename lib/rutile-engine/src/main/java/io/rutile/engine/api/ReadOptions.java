@@ -1,13 +1,13 @@
 package io.rutile.engine.api;
 
 /**
- * How to read.
+ * Options for a scan.
  *
- * @param fillCache whether blocks that are read enter the block cache
- * @param readaheadBytes size of read-ahead for long scans, 0 for the engine's own choice
- * @param entries how many entries a scan will look at, as far as that is known; 0 when it is not
- * @param afterTs the scan may omit versions and tombstones with this timestamp or an older one, and
- *     so skip SST files that have no others; 0 to omit none
+ * @param fillCache whether to add the blocks read to the block cache
+ * @param readaheadBytes the readahead size for long scans; 0 lets the engine choose
+ * @param entries the expected number of entries; 0 if unknown
+ * @param afterTs the scan may omit versions and tombstones at or below this timestamp, and so skip
+ *     SST files that have no others; 0 to omit none
  */
 public record ReadOptions(boolean fillCache, long readaheadBytes, int entries, long afterTs) {
   public static final ReadOptions DEFAULT = new ReadOptions(true, 0, 0, 0);

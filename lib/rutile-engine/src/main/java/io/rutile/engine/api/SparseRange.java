@@ -3,8 +3,8 @@ package io.rutile.engine.api;
 import io.rutile.base.bytes.KeyRange;
 
 /**
- * A range whose disk space is held by deleted data.
+ * A range in which deleted data still takes up disk space.
  *
- * @param deletedShare how much of it, from 0 to 1
+ * @param deletedShare the deleted fraction, from 0 to 1
  */
 public record SparseRange(Cf cf, KeyRange range, double deletedShare) {}

@@ -1,14 +1,14 @@
 package io.rutile.engine.api;
 
 /**
- * How an SST file is compressed that leaves the store, where others have to read it.
+ * The compression of an SST file that is exported for other programs to read.
  *
- * @param level the library's own scale; 0 for its default
+ * @param level on the compression library's own scale; 0 for its default
  */
 public record SstCompression(Type type, int level) {
-  /** A compression that every reader of such files knows. */
+  /** The algorithms that all readers of such files support. */
   public enum Type {
-    /** As the column family compresses its last level. */
+    /** The same as the column family's bottommost level. */
     FAMILY,
     LZ4,
     SNAPPY,

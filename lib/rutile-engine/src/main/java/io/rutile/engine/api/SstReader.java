@@ -6,7 +6,7 @@ public interface SstReader extends AutoCloseable {
   EngineIterator iterator();
 
   /**
-   * Reads the whole file and compares its checksums.
+   * Reads the whole file and verifies its checksums.
    *
    * @throws EngineException of kind CORRUPTION naming the file
    */

@@ -6,10 +6,7 @@ public interface SstWriter extends AutoCloseable {
 
   void delete(byte[] key);
 
-  /**
-   * Completes the file and makes it durable. Without a key written, no file is left and 0 is
-   * returned.
-   */
+  /** Completes and syncs the file. If no key was written, leaves no file and returns 0. */
   long finish();
 
   /** Discards an unfinished file. */

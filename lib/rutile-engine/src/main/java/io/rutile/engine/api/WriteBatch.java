@@ -1,7 +1,7 @@
 package io.rutile.engine.api;
 
 /**
- * Changes that an engine applies all or not at all. Owned by one thread until it is written;
+ * A batch of changes that an engine applies atomically. Owned by one thread until it is written;
  * reusable after {@link #clear()}.
  */
 public interface WriteBatch extends AutoCloseable {
@@ -31,9 +31,9 @@ public interface WriteBatch extends AutoCloseable {
   void delete(Cf cf, byte[] key);
 
   /**
-   * Deletes [start, end). An empty end is refused: name the bound. In the write CF, a bound among a
-   * row's versions must be a version's key: RocksDB seeks to it, and Bloom filters would take any
-   * other key for another row.
+   * Deletes [start, end). The end must not be empty. In the write CF, a bound among a row's
+   * versions must be a versioned key: RocksDB seeks to it, and Bloom filters would take any other
+   * key for another row.
    */
   void deleteRange(Cf cf, byte[] start, byte[] end);
 
@@ -43,12 +43,12 @@ public interface WriteBatch extends AutoCloseable {
   /** Approximate bytes held. */
   long sizeBytes();
 
-  /** Remembers this point; {@link #rollbackToSavePoint()} drops what came after it. */
+  /** Sets a save point; {@link #rollbackToSavePoint()} drops the operations added after it. */
   void setSavePoint();
 
   void rollbackToSavePoint();
 
-  /** Forgets the newest save point and keeps what came after it. */
+  /** Removes the newest save point without rolling back. */
   void popSavePoint();
 
   void clear();

@@ -1,6 +1,6 @@
 /**
- * What storage offers to the layers above: column families, snapshots, batches, the shared Raft
- * log, SST files.
+ * The storage interfaces: column families, snapshots, write batches, the shared Raft log and SST
+ * files.
  */
 @NullMarked
 package io.rutile.engine.api;

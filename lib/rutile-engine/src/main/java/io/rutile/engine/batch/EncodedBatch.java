@@ -9,19 +9,18 @@ import java.util.Arrays;
 import java.util.Objects;
 
 /**
- * A write batch as one byte array in the form of RocksDB's log records: eight bytes of sequence
- * number (zero until written), four of count, then the operations, each a tag, the family's number
- * where it is not the default one, and length-prefixed keys and values.
+ * A write batch held in one byte array, in RocksDB's WriteBatch format: an 8-byte sequence number
+ * (zero until written), a 4-byte count, then the operations. Each has a tag, the CF ID unless it is
+ * the default CF, and length-prefixed keys and values.
  *
- * <p>Why so: a batch then costs one crossing into native code instead of one for each operation, it
- * holds no native memory that could leak or be used after it was freed, and a save point is an
- * offset. The numbers of the families are the ordinals of {@link Cf}; an engine checks at open that
- * they are what its files say.
+ * <p>This way a batch costs one native call instead of one per operation, it holds no native memory
+ * that could leak or be used after free, and a save point is just an offset. The CF IDs are the
+ * ordinals of {@link Cf}; an engine checks them against its files when it opens.
  *
  * <p>Owned by one thread until it is written.
  */
 public final class EncodedBatch implements WriteBatch {
-  /** What {@link #forEach} calls for each operation, in order. */
+  /** The callbacks of {@link #forEach}. */
   public interface Visitor {
     void put(Cf cf, byte[] key, byte[] value);
 
@@ -30,7 +29,7 @@ public final class EncodedBatch implements WriteBatch {
     void deleteRange(Cf cf, byte[] start, byte[] end);
   }
 
-  /** What {@link #forEachKey} calls for each operation on one family, in order. */
+  /** The callbacks of {@link #forEachKey}. */
   public interface KeyVisitor {
     void put(byte[] key);
 
@@ -39,7 +38,7 @@ public final class EncodedBatch implements WriteBatch {
     void deleteRange(byte[] start, byte[] end);
   }
 
-  /** What {@link #forEachInPlace} calls for each operation, with ranges of the batch's buffer. */
+  /** The callbacks of {@link #forEachInPlace}, which get ranges of the batch's buffer. */
   public interface InPlaceVisitor {
     void put(Cf cf, byte[] buffer, int keyFrom, int keyTo, int valueFrom, int valueTo);
 
@@ -72,13 +71,13 @@ public final class EncodedBatch implements WriteBatch {
   private int savePointInts;
   private boolean deletesRanges;
 
-  /** A bit for each family that an operation named. */
+  /** A bitmask of the CFs that any operation touches. */
   private int families;
 
-  /** A bit for each family that a point deletion named. */
+  /** A bitmask of the CFs that have point deletions. */
   private int deletedFrom;
 
-  /** The batch as this type; one of another engine is refused. */
+  /** Downcasts the batch, rejecting one that belongs to another kind of engine. */
   public static EncodedBatch of(WriteBatch batch) {
     if (batch instanceof EncodedBatch encoded) {
       return encoded;
@@ -181,22 +180,22 @@ public final class EncodedBatch implements WriteBatch {
     clear();
   }
 
-  /** Whether the batch may hold range deletions: true also after one was rolled back. */
+  /** Whether the batch may hold range deletions. Stays true after a rollback. */
   public boolean deletesRanges() {
     return deletesRanges;
   }
 
-  /** Whether the batch may delete a key of that family: true also after that was rolled back. */
+  /** Whether the batch may delete a key in that CF. Stays true after a rollback. */
   public boolean deletesKeys(Cf cf) {
     return (deletedFrom & 1 << cf.ordinal()) != 0;
   }
 
-  /** Whether the batch may change that family: true also after such a change was rolled back. */
+  /** Whether the batch may change that CF. Stays true after a rollback. */
   public boolean touches(Cf cf) {
     return (families & 1 << cf.ordinal()) != 0;
   }
 
-  /** A copy of the batch in RocksDB's form. */
+  /** A copy of the batch in RocksDB's format. */
   public byte[] encoded() {
     byte[] copy = Arrays.copyOf(buffer, size);
     for (int i = 0; i < 4; i++) {
@@ -225,7 +224,7 @@ public final class EncodedBatch implements WriteBatch {
     }
   }
 
-  /** Calls the visitor for each operation on one family, in order; values are passed over. */
+  /** Calls the visitor for each operation on one CF, in order, skipping the values. */
   public void forEachKey(Cf cf, KeyVisitor visitor) {
     Cursor at = new Cursor(buffer);
     while (at.position < size) {
@@ -312,7 +311,7 @@ public final class EncodedBatch implements WriteBatch {
     size += bytes.length;
   }
 
-  /** Reads the operations back. */
+  /** Decodes the operations. */
   private static final class Cursor {
     private final byte[] buffer;
     private int position = HEADER_BYTES;
@@ -332,7 +331,7 @@ public final class EncodedBatch implements WriteBatch {
       }
     }
 
-    /** Passes a key or value; returns where its bytes begin. */
+    /** Skips a key or value, and returns the offset of its bytes. */
     int skip() {
       int length = varint();
       position += length;

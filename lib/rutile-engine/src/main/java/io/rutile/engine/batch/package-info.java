@@ -1,6 +1,6 @@
 /**
- * Write batches, encoded once in the form that RocksDB logs and every engine reads. A batch is
- * owned by one thread until it is written.
+ * Write batches, encoded once in RocksDB's format, which all engines read. A batch is owned by one
+ * thread until it is written.
  */
 @NullMarked
 package io.rutile.engine.batch;

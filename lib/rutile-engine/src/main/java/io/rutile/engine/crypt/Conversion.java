@@ -20,8 +20,8 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Encrypts or decrypts the files of a directory before anything opens them. Each file is replaced
- * atomically and says by its prefix which form it has, so the next start finishes what a crash has
- * left undone.
+ * atomically, and its header shows whether it is encrypted, so the next startup resumes a
+ * conversion that a crash interrupted.
  *
  * <p>The directory and any file in it may be a symbolic link. It may also be the root of a disk, so
  * only files with known names are touched, and subdirectories are not entered.
@@ -29,14 +29,13 @@ import org.slf4j.LoggerFactory;
 public final class Conversion {
   private static final Logger LOG = LoggerFactory.getLogger(Conversion.class);
 
-  /** Suffix of the drafts that earlier releases may have left. */
+  /** The suffix of temporary files that earlier releases may have left. */
   private static final String OLD_DRAFT_SUFFIX = ".converting";
 
   private Conversion() {}
 
   /**
-   * The ids of the data keys that the chosen files are encrypted with, each with one such file.
-   * Changes nothing.
+   * Maps the ID of each data key that the selected files use to one such file. Read-only.
    *
    * @throws EngineException if a file cannot be read, for example behind a dangling link
    */
@@ -59,9 +58,9 @@ public final class Conversion {
   }
 
   /**
-   * Converts the chosen files that have the other form.
+   * Converts the selected files that are not yet in the target form.
    *
-   * @param encrypted the form that they are to have
+   * @param encrypted whether they should end up encrypted
    */
   public static void run(
       Path directory, Predicate<String> chosen, FileKeys keys, boolean encrypted) {
@@ -92,7 +91,7 @@ public final class Conversion {
     }
   }
 
-  /** The chosen files, dangling links included; none if the directory was never created. */
+  /** The selected files, including dangling links; none if the directory does not exist. */
   static List<Path> list(Path directory, Predicate<String> chosen) throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return List.of();

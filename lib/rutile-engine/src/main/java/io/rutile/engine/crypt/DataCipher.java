@@ -3,7 +3,7 @@ package io.rutile.engine.crypt;
 import java.util.Arrays;
 import java.util.Optional;
 
-/** How files are encrypted: AES in counter mode, by which any part of a file can be read alone. */
+/** The ciphers for data files: AES in CTR mode, which allows random access. */
 public enum DataCipher {
   AES128_CTR("aes128-ctr", 16),
   AES192_CTR("aes192-ctr", 24),

@@ -12,7 +12,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.Arrays;
 
-/** Files that are encrypted as the engine's are. Any thread may call; one uses a stream. */
+/**
+ * Reads and writes files in the engine's encrypted format. Thread-safe, but its streams are not.
+ */
 public final class EncryptedFiles implements DataFiles {
   private final FileKeys keys;
 

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
-/** Section {@code [security.encryption]}: whether a store's files are encrypted, and by what. */
+/** Section {@code [security.encryption]}: encryption at rest. */
 @Section("security.encryption")
 public record EncryptionSettings(
     @Setting(
@@ -44,11 +44,12 @@ public record EncryptionSettings(
   }
 
   /**
-   * The data keys of the store in that directory; null if it is plain and is to stay so.
+   * Opens the data keys of the store in that directory. Returns null if it is unencrypted and
+   * encryption is off.
    *
-   * @param inUse the ids of the keys that its files are encrypted with, each with one such file
+   * @param inUse the IDs of the keys that its files are encrypted with, each with one such file
    * @throws EngineException if one of those keys cannot be obtained
-   * @throws KmsException if the master key is in a KMS that cannot be asked
+   * @throws KmsException if the master key is in a KMS that is unavailable
    */
   public @Nullable FileKeys keys(
       Path directory, Map<Long, Path> inUse, Kms.Connector kms, Clock clock) {

@@ -7,8 +7,8 @@ import javax.crypto.spec.IvParameterSpec;
 import javax.crypto.spec.SecretKeySpec;
 
 /**
- * Encrypts and decrypts any part of one file, which in counter mode is the same. Any thread may
- * call.
+ * Encrypts and decrypts any range of one file. In CTR mode these are the same operation.
+ * Thread-safe.
  */
 public final class FileCipher {
   static final int BLOCK_BYTES = 16;
@@ -20,7 +20,7 @@ public final class FileCipher {
   private final long low;
 
   /**
-   * @param start the counter at the beginning of the file, never the same for two files of a key
+   * @param start the initial counter (IV), which must be unique among the files of a key
    */
   FileCipher(SecretKeySpec key, byte[] start) {
     this.key = key;
@@ -29,7 +29,7 @@ public final class FileCipher {
     this.low = counter.getLong();
   }
 
-  /** Turns plain bytes into encrypted ones, or back, in place. */
+  /** Encrypts or decrypts, in place, the bytes that belong at that position of the file. */
   public void apply(long position, byte[] bytes, int from, int length) {
     try {
       Cipher cipher = CIPHERS.get();

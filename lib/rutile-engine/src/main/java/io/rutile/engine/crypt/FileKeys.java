@@ -18,16 +18,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The keys that encrypt a store's files. Each new file takes the newest key; after some days there
- * is a newer one, while files written before keep theirs. Any thread may call.
+ * Manages the data keys that encrypt a store's files. Each new file uses the newest key. Keys are
+ * rotated periodically, and existing files keep theirs. Thread-safe.
  *
- * <p>Data keys are never deleted, not even when encryption is turned off: no search can prove that
- * no file needs them, since it does not see a disk that is not mounted.
+ * <p>Data keys are never deleted, even when encryption is turned off: no search can prove that a
+ * key is unused, since its files may be on a disk that is not mounted.
  *
  * <p>The master key stays in memory, so a KMS outage does not affect a running store.
  */
 public final class FileKeys {
-  /** Length of what an encrypted file begins with. */
+  /** The length of an encrypted file's header. */
   public static final int PREFIX_BYTES = FilePrefix.BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(FileKeys.class);
@@ -66,7 +66,7 @@ public final class FileKeys {
     return new KeyFile(fileIn(directory)).sealed().isPresent();
   }
 
-  /** Whether the file begins as an encrypted one does. */
+  /** Whether the file has an encryption header. */
   public static boolean isEncrypted(Path file) throws IOException {
     return FilePrefix.is(FilePrefix.read(file));
   }
@@ -101,12 +101,12 @@ public final class FileKeys {
   }
 
   /**
-   * The keys of the store in that directory, and the first one if there are none.
+   * Opens the keys of the store in that directory. A new store gets its first key on demand.
    *
-   * @param previous the master key until now, when it is to be replaced by {@code master}
-   * @param rotation after what time new files get a new key
-   * @throws EngineException of kind INVALID_ARGUMENT when neither master key fits
-   * @throws KmsException when a KMS could not be asked; the key file is unchanged then
+   * @param previous the old master key, if it is being replaced by {@code master}
+   * @param rotation the period after which new files get a new key
+   * @throws EngineException of kind INVALID_ARGUMENT if neither master key opens the key file
+   * @throws KmsException if a KMS is unavailable; the key file is unchanged then
    */
   public static FileKeys open(
       Path directory,
@@ -198,7 +198,7 @@ public final class FileKeys {
   /**
    * Empty if the source does not have the right key.
    *
-   * @param refusals receives the answer of a KMS that says no
+   * @param refusals collects the messages of a KMS that refuses the request
    */
   private static Optional<Unsealed> unseal(
       KeyFile.Sealed sealed, MasterKeySource source, List<String> refusals) {
@@ -246,7 +246,7 @@ public final class FileKeys {
     }
   }
 
-  /** What a new file begins with. */
+  /** Creates the header of a new file. */
   public byte[] newPrefix() {
     byte[] counter = new byte[FileCipher.BLOCK_BYTES];
     random.nextBytes(counter);
@@ -254,9 +254,9 @@ public final class FileKeys {
   }
 
   /**
-   * How the file that begins so is encrypted.
+   * The cipher for the file with this header.
    *
-   * @throws EngineException when it is not, or by a key that is gone
+   * @throws EngineException if the file is not encrypted, or its key is missing
    */
   public FileCipher cipher(byte[] prefix) {
     if (!FilePrefix.is(prefix)) {
@@ -297,7 +297,7 @@ public final class FileKeys {
             entries.isEmpty() ? firstKeyId() : entries.getLast().id() + 1, now, secret);
     List<KeyFile.Entry> next = new ArrayList<>(entries);
     next.add(made);
-    file.write(master, next); // before any file needs it
+    file.write(master, next); // persist the key before any file uses it
     entries.add(made);
     keep(made);
     return made.id();

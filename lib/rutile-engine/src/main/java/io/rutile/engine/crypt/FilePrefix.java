@@ -8,8 +8,8 @@ import java.nio.file.Path;
 import java.util.Arrays;
 
 /**
- * What an encrypted file begins with, in plain: which key it has and where its counter starts. As
- * long as a page, so that what follows stays aligned.
+ * The plaintext header of an encrypted file: a magic number, the key ID and the initial counter. It
+ * is padded to a page, so that the contents stay aligned.
  */
 final class FilePrefix {
   static final int BYTES = 4096;
@@ -23,19 +23,19 @@ final class FilePrefix {
     return ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(keyId).put(counter).array();
   }
 
-  /** Whether a file that begins so is an encrypted one. */
+  /** Whether these first bytes of a file are an encryption header. */
   static boolean is(byte[] start) {
     return start.length == BYTES && ByteBuffer.wrap(start).getLong() == MAGIC;
   }
 
-  /** Whether these first bytes of a file are a prefix that was cut short. */
+  /** Whether these first bytes of a file are a truncated header. */
   static boolean isTruncated(byte[] start) {
     byte[] magic = ByteBuffer.allocate(Long.BYTES).putLong(MAGIC).array();
     int compared = Math.min(start.length, magic.length);
     return start.length < BYTES && Arrays.equals(start, 0, compared, magic, 0, compared);
   }
 
-  /** The first bytes of a file: as many as a prefix has, or all of a shorter file. */
+  /** Reads up to a header's length from the start of the file. */
   static byte[] read(Path file) throws IOException {
     try (InputStream in = Files.newInputStream(file)) {
       return in.readNBytes(BYTES);

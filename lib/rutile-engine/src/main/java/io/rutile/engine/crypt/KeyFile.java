@@ -21,8 +21,8 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The keys of a store's data in one file, sealed by the master key. It is replaced as a whole, so
- * that a crash leaves the old one or the new one. Owned by {@link FileKeys}.
+ * The file that holds a store's data keys, sealed by the master key. It is replaced atomically.
+ * Owned by {@link FileKeys}.
  *
  * <p>Format 1 is for a master key from a file. Format 2 is for one from a KMS, and has the wrapped
  * master key before the sealed bytes, so that the two are always replaced together.
@@ -38,7 +38,7 @@ final class KeyFile {
     this.file = file;
   }
 
-  /** One key, and when it was made. */
+  /** A data key. */
   record Entry(long id, long createdMillis, byte[] secret) {}
 
   /** The contents of the file; {@code wrapped} is null in format 1. */
@@ -116,7 +116,7 @@ final class KeyFile {
     }
   }
 
-  /** Makes the file's name durable, which a process killed during {@link #write} has not done. */
+  /** Syncs the directory entry, which a process killed during {@link #write} may not have done. */
   void sync() {
     try {
       Directories.force(Objects.requireNonNull(file.toRealPath().getParent()));

@@ -12,7 +12,7 @@ public interface Kms {
     Kms connect(MasterKeySettings settings);
   }
 
-  /** A new AES-256 key, in both forms. */
+  /** A new AES-256 key, in plaintext and wrapped. */
   record GeneratedKey(byte[] plaintext, WrappedKey wrapped) {}
 
   /** The vendor's name as TiKV writes it into an envelope. */

@@ -8,13 +8,16 @@ import io.rutile.base.error.RutileException;
  * has no cause, because the exceptions of vendors' libraries may quote credentials.
  */
 public final class KmsException extends RutileException {
-  /** Why the call failed, as far as callers act on it. */
+  /** The causes that callers distinguish. */
   public enum Kind {
     /** No answer, a server error or throttling. The key may well be the right one. */
     UNAVAILABLE,
     /** The request could not be made: a setting or the credentials are unusable. */
     MISCONFIGURED,
-    /** The service said no. Services do not reliably tell a wrong key from a missing permission. */
+    /**
+     * The service refused. Services do not reliably distinguish a wrong key from a missing
+     * permission.
+     */
     REFUSED
   }
 

@@ -50,7 +50,7 @@ public final class MasterKey implements MasterKeySource {
   }
 
   /**
-   * @throws EngineException when there is no such file, or something else is in it
+   * @throws EngineException if the file is unreadable or malformed
    */
   public static MasterKey read(Path file) {
     String text;
@@ -68,7 +68,7 @@ public final class MasterKey implements MasterKeySource {
         return new MasterKey(key, null);
       }
     } catch (IllegalArgumentException e) {
-      // The message below says what is wanted, and must not repeat what may be a secret.
+      // Reported below, without quoting what may be a secret.
     }
     throw new EngineException(
         EngineException.Kind.INVALID_ARGUMENT,
@@ -77,7 +77,7 @@ public final class MasterKey implements MasterKeySource {
             + " -hex 32'");
   }
 
-  /** What has to be stored with the bytes that this key seals; null for a key from a file. */
+  /** The wrapped form, to be stored with whatever this key seals; null for a key from a file. */
   public @Nullable WrappedKey wrapped() {
     return wrapped;
   }
@@ -92,7 +92,7 @@ public final class MasterKey implements MasterKeySource {
     return Objects.equals(stored, wrapped) ? Optional.of(this) : Optional.empty();
   }
 
-  /** A nonce, the encrypted bytes, and the tag that proves them. */
+  /** Encrypts with AES-GCM. Returns the nonce, the ciphertext and the authentication tag. */
   public byte[] seal(byte[] plain) {
     byte[] nonce = new byte[NONCE_BYTES];
     random.nextBytes(nonce);
@@ -106,7 +106,7 @@ public final class MasterKey implements MasterKeySource {
     }
   }
 
-  /** What was sealed; empty when that was done with another key, or was changed since. */
+  /** Decrypts the result of {@link #seal}; empty if the key is wrong or the data was modified. */
   public Optional<byte[]> open(byte[] sealed) {
     if (sealed.length < NONCE_BYTES) {
       return Optional.empty();

@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.Optional;
 import java.util.regex.Pattern;
 
-/** Where a master key is, in TiKV's settings. */
+/** The location of a master key, with the same settings as in TiKV. */
 public record MasterKeySettings(
     @Setting(
             about = "Source of the master key.",

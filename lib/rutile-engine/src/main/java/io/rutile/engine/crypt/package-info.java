@@ -1,4 +1,4 @@
-/** Encryption at rest: keys, and files that only who has them can read. */
+/** Encryption at rest: key management and encrypted files. */
 @NullMarked
 package io.rutile.engine.crypt;
 

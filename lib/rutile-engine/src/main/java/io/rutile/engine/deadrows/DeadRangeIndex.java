@@ -42,10 +42,10 @@ public final class DeadRangeIndex implements WriteTracker {
     final DeadRanges.Range range;
     final boolean confirmed;
 
-    /** The least horizon that may confirm this watch, or use this confirmed range. */
+    /** The lowest horizon that may confirm this watch, or use this confirmed range. */
     final long horizon;
 
-    /** The last write at its last use. Races only blur which entry is evicted. */
+    /** The number of the latest write when it was last used. Races only affect eviction order. */
     long usedAt;
 
     Entry(DeadRanges.Range range, boolean confirmed, long horizon) {

@@ -6,22 +6,24 @@ import java.util.concurrent.locks.LockSupport;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Guards a resource that any thread uses and one thread ends: whoever uses it is counted, and the
- * end waits until nobody is inside.
+ * Guards a resource that many threads use and one closes. It counts the users, and closing waits
+ * until all have left.
  *
- * <p>Why so: a native object that is used after it was freed takes the process down, and a
- * read-write lock would make all readers write one cache line. Here each thread counts itself in
- * one of several stripes, so that an uncontended use costs two atomic additions.
+ * <p>Using a native object after it is freed crashes the process, but a read-write lock would make
+ * all readers write to one cache line. Here the count is striped by thread, and an uncontended use
+ * costs two atomic additions.
  *
- * <p>Correctness: a user first counts itself and then reads {@code closed}; the closer first sets
- * {@code closed} and then reads the counts. All four are sequentially consistent, so either the
- * user sees the gate closed and leaves, or the closer sees the user and waits. A stripe that was
- * zero after {@code closed} was set holds only users who will be turned away.
+ * <p>Correctness: a user increments its stripe and then reads {@code closed}; the closer sets
+ * {@code closed} and then reads the stripes. All four accesses are sequentially consistent, so
+ * either the user sees the gate closed and leaves, or the closer sees the user and waits. Once a
+ * stripe has been zero after {@code closed} was set, it only counts users that will be rejected.
  *
- * <p>Not reentrant for the closing thread: who is inside must not close the gate.
+ * <p>A thread that has entered must not close the gate.
  */
 public final class UseGate {
-  /** Longs between two stripes, so that no two share a cache line or its prefetched neighbour. */
+  /**
+   * The distance between stripes, in longs, so that no two share a cache line or a prefetched pair.
+   */
   private static final int STRIDE = 16;
 
   private final String name;
@@ -31,8 +33,8 @@ public final class UseGate {
   private volatile boolean closed;
 
   /**
-   * @param name what is guarded, for error messages
-   * @param stripes number of counters, a power of two; 1 for what is mostly used by one thread
+   * @param name the guarded resource, for error messages
+   * @param stripes the number of counters, a power of two; 1 if mostly used by one thread
    */
   public UseGate(String name, int stripes) {
     if (Integer.bitCount(stripes) != 1) {
@@ -44,9 +46,9 @@ public final class UseGate {
   }
 
   /**
-   * Comes in. The caller passes the result to {@link #exit} in a finally block.
+   * Registers a user. The caller must pass the result to {@link #exit} in a finally block.
    *
-   * @throws EngineException of kind CLOSED after the gate was closed
+   * @throws EngineException of kind CLOSED if the gate is closed
    */
   public int enter() {
     int slot = tryEnter();
@@ -56,7 +58,7 @@ public final class UseGate {
     return slot;
   }
 
-  /** Comes in, or returns a negative number when the gate is closed. */
+  /** Like {@link #enter}, but returns a negative number if the gate is closed. */
   public int tryEnter() {
     int slot = mask == 0 ? 0 : stripe() * STRIDE;
     inside.getAndIncrement(slot);
@@ -78,10 +80,10 @@ public final class UseGate {
   }
 
   /**
-   * Turns away whoever comes from now on and waits until nobody is inside.
+   * Rejects new users and waits for the current ones to leave.
    *
-   * @return true for the one call that closed the gate and now owns the resource; false, at once,
-   *     when it was closed before
+   * @return true for the one call that closed the gate and now owns the resource; false,
+   *     immediately, if it was already closed
    */
   public boolean close() {
     synchronized (this) {

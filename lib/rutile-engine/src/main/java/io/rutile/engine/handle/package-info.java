@@ -1,6 +1,6 @@
 /**
- * Lifetime of resources that several threads use and one closes. Any thread may call; invariant: a
- * resource is freed once, and only when nobody is inside.
+ * Lifetime management for resources that several threads use and one closes. Invariant: a resource
+ * is freed exactly once, and only while it is not in use.
  */
 @NullMarked
 package io.rutile.engine.handle;

@@ -8,7 +8,7 @@ import io.rutile.engine.api.ForwardingReader;
 import io.rutile.engine.rowcache.RowCache;
 import org.jspecify.annotations.Nullable;
 
-/** A snapshot with what each index knew when it was taken. Any thread may read it. */
+/** A snapshot together with the state of each index at that time. Any thread may read it. */
 final class IndexedSnapshot extends ForwardingReader implements EngineSnapshot {
   private final EngineSnapshot plain;
 

@@ -3,8 +3,8 @@ package io.rutile.engine.raftlog;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * Plays a batch on the ranges of its groups before a byte of it is written, so that one that would
- * leave a gap is refused whole. Owned by the writer.
+ * Validates a batch against its groups' index ranges before any of it is written, so that a batch
+ * that would leave a gap is rejected entirely. Owned by the writer.
  */
 public final class BatchCheck implements LogChange.Visitor {
   /** The ranges before the batch. */
@@ -20,7 +20,7 @@ public final class BatchCheck implements LogChange.Visitor {
     this.before = before;
   }
 
-  /** Throws what {@link LogRange} throws. */
+  /** Throws if {@link LogRange} rejects any change. */
   public void check(LogBatch batch) {
     // Clearing would cost every batch as much as the largest one so far.
     ranges = new Long2ObjectHashMap<>();

@@ -3,7 +3,10 @@ package io.rutile.engine.raftlog;
 import java.util.Map;
 import java.util.function.LongConsumer;
 
-/** Brings the index up to a frame, after it was written and at replay. Owned by the writer. */
+/**
+ * Applies a frame's changes to the in-memory index, after a write and during replay. Owned by the
+ * writer.
+ */
 final class ChangeApplier implements LogChange.Visitor {
   private final Map<Long, GroupIndex> groups;
   private final GroupIndex.LiveBytes live;
@@ -17,7 +20,7 @@ final class ChangeApplier implements LogChange.Visitor {
     this.onTrim = onTrim;
   }
 
-  /** The next changes are in the frame at that offset of that segment. */
+  /** Sets the location of the frame whose changes come next. */
   void at(long segment, int frameOffset) {
     segmentId = segment;
     base = frameOffset;

@@ -10,10 +10,10 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * One log's hold on its directory, against other processes and against this one.
+ * An exclusive lock on a directory, effective both across processes and within this one.
  *
- * <p>A process loses its lock on a file as soon as it closes any descriptor of the file. So a
- * directory that this process holds is found in a set, and its lock file is not opened again.
+ * <p>A process loses its lock on a file as soon as it closes any descriptor of that file. So the
+ * directories that this process holds are tracked in a set, and their lock files are not reopened.
  */
 public final class DirectoryLock implements AutoCloseable {
   private static final Set<Path> HELD = ConcurrentHashMap.newKeySet();
@@ -27,9 +27,9 @@ public final class DirectoryLock implements AutoCloseable {
   }
 
   /**
-   * Until it is closed nobody else has the directory, which has to be there.
+   * Locks an existing directory until {@link #close}.
    *
-   * @throws EngineException of kind LOCKED when somebody else has the directory
+   * @throws EngineException of kind LOCKED if it is already locked
    */
   public static DirectoryLock take(Path path) throws IOException {
     Path directory = path.toRealPath();

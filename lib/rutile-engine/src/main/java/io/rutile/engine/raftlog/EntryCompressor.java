@@ -10,7 +10,7 @@ import java.util.Arrays;
  * never decompresses those of other regions. Immutable.
  */
 final class EntryCompressor {
-  /** Stores every entry as it is. */
+  /** Compresses nothing. */
   static final EntryCompressor NONE = new EntryCompressor(0);
 
   /** Skips Huffman coding of literals, which makes it about as fast as LZ4. */
@@ -54,7 +54,7 @@ final class EntryCompressor {
     return compressed;
   }
 
-  /** The original of a compressed entry whose checksum has been verified. */
+  /** Decompresses an entry whose checksum has been verified. */
   static byte[] decompress(byte[] buffer, int offset, int length) {
     ZstdLibrary.load();
     return Zstd.decompress(Arrays.copyOfRange(buffer, offset, offset + length));

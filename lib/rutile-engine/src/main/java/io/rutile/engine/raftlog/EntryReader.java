@@ -10,13 +10,13 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads entries from segments, neighbours with one read. Any thread may call.
+ * Reads entries from segments, coalescing nearby ones into one read. Thread-safe.
  *
- * <p>A purge may move entries and recycle their segment between the look at the index and the read;
- * the segment's gate then refuses, and the index is asked again.
+ * <p>A purge may move entries and recycle their segment between the index lookup and the read. The
+ * segment's gate is then closed, and the lookup is retried.
  */
 final class EntryReader {
-  /** Entries that lie at most so far apart in a file are read together. */
+  /** Entries at most this far apart in a file are read together. */
   private static final int MAX_GAP_BYTES = 4 << 10;
 
   private static final int MAX_RUN_BYTES = 1 << 20;
@@ -41,7 +41,7 @@ final class EntryReader {
     return null;
   }
 
-  /** Entries [low, high), at least one, until the size would pass {@code maxBytes}. */
+  /** The entries in [low, high), up to a total of {@code maxBytes} but at least one. */
   List<byte[]> entries(GroupIndex group, long low, long high, long maxBytes) {
     Found found = new Found(Math.clamp(high - low, 0, LOCATE_AT_ONCE), maxBytes);
     for (long next = low; next < high && !found.full; next = low + found.entries.size()) {
@@ -106,13 +106,13 @@ final class EntryReader {
       this.lengths = new int[atMost];
     }
 
-    /** Asks the index; false when the group does not have the first entry. */
+    /** Looks up the entries in the index; false if the group does not have the first. */
     boolean locate(long maxBytes) {
       count = group.locate(first, maxBytes, locations, lengths);
       return count > 0;
     }
 
-    /** Adds the entries that one read brings; none when they moved and must be located again. */
+    /** Adds the entries that one read covers; none if they have moved and must be located again. */
     void read(Map<Long, Segment> segments, Found into) {
       Segment segment = segments.get(GroupIndex.segmentOf(locations[0]));
       int slot = segment == null ? -1 : segment.gate.tryEnter();
@@ -140,7 +140,7 @@ final class EntryReader {
       }
     }
 
-    /** How many entries from the first on are near enough in the same file. */
+    /** How many leading entries are in the same file and close enough for one read. */
     private int together() {
       long segmentId = GroupIndex.segmentOf(locations[0]);
       long start = GroupIndex.offsetOf(locations[0]);

@@ -14,9 +14,9 @@ final class FrameReader {
   /**
    * A valid frame.
    *
-   * @param offset where it is in the file
+   * @param offset its position in the file
    * @param bytes header, payload and padding
-   * @param payloadEnd end of the payload in {@code bytes}
+   * @param payloadEnd the end of the payload in {@code bytes}
    */
   record Frame(long offset, byte[] bytes, int payloadEnd) {
     long sequence() {
@@ -43,7 +43,7 @@ final class FrameReader {
     this.fileBytes = segment.file().size();
   }
 
-  /** The frame of this segment that begins at {@code offset}; null when there is none intact. */
+  /** The frame at {@code offset}; null unless it is intact and belongs to this segment. */
   @Nullable Frame at(long offset) throws IOException {
     if (offset + LogBatch.FRAME_HEADER_BYTES > fileBytes) {
       return null;

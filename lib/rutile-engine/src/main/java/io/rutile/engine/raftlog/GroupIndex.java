@@ -4,18 +4,20 @@ import io.rutile.base.error.CorruptionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where one group's entries are: twelve bytes for each in two primitive arrays that are used as a
- * ring from {@code first} to {@code last}, so that compaction moves nothing.
+ * The in-memory index of one group's entries. Each takes twelve bytes in two primitive arrays,
+ * which form a ring buffer from {@code first} to {@code last}, so compaction moves nothing.
  *
- * <p>A location is the segment id in the upper half and the offset of the entry's bytes in the
- * lower; {@value #MISSING} is an entry that a later rewrite must supply, which only a replay sees.
- * Changed by the log's writer, read by anyone: every method is synchronised. Live bytes of segments
- * are booked here, where entries come and go.
+ * <p>A location has the segment ID in its upper half and the offset of the entry's bytes in its
+ * lower half. {@value #MISSING} marks an entry that a later REWRITE must supply, which only happens
+ * during replay. The index also keeps the segments' live byte counts up to date.
+ *
+ * <p>Only the log's writer modifies it, but any thread may read it, so its methods are
+ * synchronized.
  */
 final class GroupIndex {
   static final long MISSING = 0;
 
-  /** Books the bytes of live entries of a segment; called by the writer only. */
+  /** Adjusts a segment's count of live bytes. Called only by the writer. */
   interface LiveBytes {
     void add(long segmentId, long delta);
   }
@@ -82,8 +84,8 @@ final class GroupIndex {
   }
 
   /**
-   * Fills in locations and lengths from {@code low} on, as far as the arrays, the range and {@code
-   * maxBytes} allow, but at least one, and returns how many.
+   * Fills in the locations and lengths of the entries from {@code low} on, as far as the arrays,
+   * the range and {@code maxBytes} allow, but at least one. Returns their number.
    */
   synchronized int locate(long low, long maxBytes, long[] intoLocations, int[] intoLengths) {
     if (!range.contains(low)) {
@@ -104,9 +106,9 @@ final class GroupIndex {
   }
 
   /**
-   * Takes entries whose headers are in that segment at {@code base} plus their offset in the
-   * buffer. A replay that begins in the middle of a group's life may see entries before the first
-   * it knows.
+   * Indexes entries whose headers are in that segment at {@code base} plus their offset in the
+   * buffer. A replay that starts partway through a group's history may see an append below its
+   * first index.
    */
   synchronized void append(
       long segmentId, int base, LogChange.Entries entries, byte[] buffer, LiveBytes live) {
@@ -142,7 +144,7 @@ final class GroupIndex {
     range.remove();
   }
 
-  /** Takes the range as said and these entries' new places; other entries stay where they are. */
+  /** Applies a REWRITE: sets the range and relocates its entries. Others keep their locations. */
   synchronized void rewrite(
       long segmentId, int base, RewrittenRange said, byte[] buffer, LiveBytes live) {
     long keptFirst = Math.max(range.first(), said.first());
@@ -162,7 +164,7 @@ final class GroupIndex {
     rangeSegment = segmentId;
   }
 
-  /** What a REWRITE says. */
+  /** The contents of a REWRITE record. */
   record RewrittenRange(long first, long last, LogChange.Entries entries) {}
 
   synchronized boolean stateIsIn(long segmentId) {
@@ -184,7 +186,7 @@ final class GroupIndex {
   }
 
   /**
-   * After a replay: every entry of the range was found.
+   * Checks after replay that every entry of the range was found.
    *
    * @throws CorruptionException naming the group and the index
    */
@@ -221,7 +223,7 @@ final class GroupIndex {
     live.add(segmentId, bytes);
   }
 
-  /** Books entries [from, to] out of their segments. */
+  /** Removes entries [from, to], and subtracts them from their segments' live bytes. */
   private void forget(long from, long to, LiveBytes live) {
     long segmentId = MISSING;
     long bytes = 0;

@@ -10,13 +10,14 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * A batch in the form in which it is written: a frame header, then the changes. Entries are copied
- * once, when they are added; sealing fills in the header.
+ * A batch in its on-disk format: a frame header followed by the changes, which {@link LogChange}
+ * describes. Entries are copied once, when they are added; sealing fills in the header.
  *
- * <p>Frame, big-endian: payload length (4), CRC32C of all that follows it (4), sequence (8),
- * segment id (8), sequence known durable when this was sealed (8), payload, zeros to a multiple of
- * eight. The segment id within the checksum tells a frame from what an earlier life of a recycled
- * file left behind. Changes are described in {@link LogChange}. Owned by one thread.
+ * <p>A frame is big-endian: payload length (4), CRC32C of everything after it (4), sequence (8),
+ * segment ID (8), the last durable sequence at sealing (8), payload, and zero padding to a multiple
+ * of eight. The checksummed segment ID distinguishes a frame from stale data in a recycled file.
+ *
+ * <p>Owned by one thread.
  */
 public final class LogBatch implements RaftLogBatch {
   static final int FRAME_HEADER_BYTES = 32;
@@ -108,7 +109,9 @@ public final class LogBatch implements RaftLogBatch {
     formatVersion = Math.max(formatVersion, changes.formatVersion);
   }
 
-  /** Says again, in a newer segment, what the group's range is, and holds these of its entries. */
+  /**
+   * Adds a REWRITE, which restates the group's range and moves these entries to a newer segment.
+   */
   void rewrite(long groupId, LogRange range, long firstIndex, List<byte[]> entries) {
     begin(LogChange.REWRITE, groupId, 28);
     writeLong(range.first());
@@ -117,7 +120,7 @@ public final class LogBatch implements RaftLogBatch {
     writeEntries(groupId, firstIndex, entries, BYTES);
   }
 
-  /** Says that segments below {@code firstSegmentId} hold nothing that is needed. */
+  /** Adds a TRIM, which marks the segments below {@code firstSegmentId} as obsolete. */
   void trim(long firstSegmentId) {
     begin(LogChange.TRIM, firstSegmentId, 0);
   }
@@ -146,7 +149,7 @@ public final class LogBatch implements RaftLogBatch {
     LogChange.forEach(buffer, FRAME_HEADER_BYTES, size, visitor);
   }
 
-  /** Bytes of the whole frame in a file. */
+  /** The size of the whole frame on disk. */
   int frameBytes() {
     return frameBytes(size - FRAME_HEADER_BYTES);
   }
@@ -155,10 +158,7 @@ public final class LogBatch implements RaftLogBatch {
     return (FRAME_HEADER_BYTES + payloadBytes + ALIGNMENT - 1) & -ALIGNMENT;
   }
 
-  /**
-   * Fills in the frame header and padding and returns the frame's bytes, the first {@link
-   * #frameBytes}.
-   */
+  /** Fills in the header and padding. The frame is the first {@link #frameBytes} of the result. */
   byte[] seal(long sequence, long segmentId, long durableSequence) {
     int frameBytes = frameBytes();
     reserve(ALIGNMENT);
@@ -174,8 +174,8 @@ public final class LogBatch implements RaftLogBatch {
   }
 
   /**
-   * The checksum stored beside an entry: of its bytes, mixed with whose entry it is, so that an
-   * intact entry found in another's place is refused.
+   * An entry's checksum. It includes the group and index, so that an intact entry read from the
+   * wrong location is rejected.
    */
   static int entryCrc(CRC32C crc, long groupId, long index, byte[] bytes, int offset, int length) {
     crc.reset();

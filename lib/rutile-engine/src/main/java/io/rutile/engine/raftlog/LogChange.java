@@ -3,7 +3,7 @@ package io.rutile.engine.raftlog;
 import java.util.Arrays;
 
 /**
- * The changes of which a frame consists and how to read them. Each begins with a tag (1) and the
+ * The format and decoding of the changes in a Raft log frame. Each begins with a tag (1) and the
  * group's id (8; for TRIM a segment id), then:
  *
  * <pre>
@@ -13,7 +13,7 @@ import java.util.Arrays;
  * RESET    first index (8)
  * REMOVE
  * REWRITE  first (8) and last index (8) of the group, first index of these entries (8), entries:
- *          an old segment's live remains, moved; no other entry changes
+ *          live entries moved from an old segment; no other entry changes
  * TRIM
  * entries: count (4), then for each its length (4), checksum (4), bytes
  * </pre>
@@ -38,8 +38,8 @@ public final class LogChange {
   private LogChange() {}
 
   /**
-   * What {@link #forEach} calls. {@code entriesOffset} is where the first entry's header is in the
-   * buffer that is read; {@link #entryLength} tells each entry's length.
+   * The callbacks of {@link #forEach}. {@code entriesOffset} is the offset of the first entry's
+   * header in the buffer; {@link #entryLength} gives each entry's length.
    */
   public interface Visitor {
     void append(long groupId, long firstIndex, int count, byte[] buffer, int entriesOffset);
@@ -59,7 +59,7 @@ public final class LogChange {
     default void trim(long firstSegmentId) {}
   }
 
-  /** Where a run of entries is in a buffer. */
+  /** The location of consecutive entries in a buffer. */
   record Entries(long firstIndex, int count, int offset) {}
 
   /** The entry's length as it is stored. */
@@ -87,9 +87,9 @@ public final class LogChange {
   }
 
   /**
-   * Reads the changes in [from, to).
+   * Decodes the changes in [from, to).
    *
-   * @throws IndexOutOfBoundsException or IllegalStateException when the bytes are not changes
+   * @throws IndexOutOfBoundsException or IllegalStateException if the bytes are malformed
    */
   static void forEach(byte[] buffer, int from, int to, Visitor visitor) {
     int at = from;

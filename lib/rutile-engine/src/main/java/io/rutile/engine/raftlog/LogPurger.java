@@ -11,24 +11,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frees segments, oldest first. What still lives in the oldest is said again at the end of the log:
- * states and ranges always, since they are small, and entries when they are few.
+ * Frees segments, oldest first. Live data in the oldest segment is rewritten to the end of the log:
+ * states and ranges always, since they are small, and entries if there are few.
  *
  * <p>Every region keeps its last few entries, so waiting for a segment to empty would let one idle
- * region pin the whole log. Many entries are moved only when most of the log is dead, or when it is
+ * region pin the whole log. Many entries are rewritten only if most of the log is dead, or if it is
  * far above its threshold and half dead, so that a pass writes less than it frees. Otherwise the
- * groups with the oldest entries are named, so that they compact. A pass never looks at a segment
- * that it has written itself, so it ends.
+ * groups with the oldest entries are asked to compact. A pass ignores the segments that it has
+ * written itself, so it terminates.
  *
- * <p>Every entry also takes heap in its group's index. When there are too many, the groups with the
- * most are named too.
+ * <p>Every entry also takes heap in its group's index. If there are too many, the groups with the
+ * most are asked to compact too.
  *
- * <p>Entries are moved a chunk at a time with the log's lock held for each chunk only, so that
- * writers wait for one small write at most. A chunk needs no sync of its own: the note that ends
- * the segment's life is synced behind all of them, before the file goes.
+ * <p>Entries are rewritten in chunks, and the log's lock is released between them, so that writers
+ * wait for at most one small write. Chunks are not synced: the TRIM record that retires the segment
+ * is synced after all of them, before the file is removed.
  */
 final class LogPurger {
-  /** Live entries are moved, rather than waited for, up to this share of a segment. */
+  /** Live entries are rewritten, not waited for, if they fill at most 1/8 of a segment. */
   private static final int MOVABLE_SHARE = 8;
 
   private static final int CHUNK_BYTES = 256 << 10;
@@ -45,7 +45,7 @@ final class LogPurger {
     this.indexBytesMax = indexBytesMax;
   }
 
-  /** Frees what can be freed; one call at a time does, others return at once. */
+  /** Frees as much as possible. Returns immediately if another purge is running. */
   void purge(long maxBytes, LongConsumer laggard) {
     if (!purging.tryLock()) {
       return;
@@ -85,7 +85,7 @@ final class LogPurger {
     }
   }
 
-  /** Called without the log's lock, so that writers go on meanwhile. */
+  /** Called without the log's lock, so that writers are not blocked. */
   private static void delete(@Nullable Path retired) {
     if (retired == null) {
       return;
@@ -97,7 +97,7 @@ final class LogPurger {
     }
   }
 
-  /** The oldest segment before {@code end}, when it is worth while to empty it. */
+  /** The oldest segment, if it is before {@code end} and worth emptying. */
   private @Nullable Segment freeable(long end, long threshold) {
     Segment oldest = log.oldestClosed();
     if (oldest == null || oldest.id >= end) {
@@ -115,7 +115,7 @@ final class LogPurger {
     return worthWhile ? oldest : null;
   }
 
-  /** Id of the last segment that has to go for the log to keep to its threshold; 0 for none. */
+  /** The ID of the last segment that must be freed to get below the threshold; 0 for none. */
   private long lastSurplus(long threshold) {
     long surplus = log.sumPositions() - threshold;
     long last = 0;
@@ -159,7 +159,7 @@ final class LogPurger {
     }
   }
 
-  /** Moves up to a chunk of what one group has in the segment; returns whether there is more. */
+  /** Rewrites one chunk of a group's live data in the segment. Returns whether more remains. */
   private boolean moveSome(GroupIndex group, Segment oldest, LogBatch chunk) {
     if (log.groups().get(group.groupId) != group) {
       return false;

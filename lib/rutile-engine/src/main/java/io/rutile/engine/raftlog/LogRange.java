@@ -3,11 +3,11 @@ package io.rutile.engine.raftlog;
 import io.rutile.engine.api.EngineException;
 
 /**
- * The rules of one group's index range, apart from where its entries are: which change is allowed
- * and what it does to first and last index. Owned by whoever holds it.
+ * The index range of one group's log. It validates each change and updates the first and last
+ * index. Not thread-safe.
  *
- * <p>Invariant: {@code last >= first - 1}. Until a first append or reset the range is not
- * established: the group may begin anywhere.
+ * <p>Invariant: {@code last >= first - 1}. Until the first append or reset, the range is not
+ * established, and the log may begin at any index.
  */
 public final class LogRange {
   private boolean established;
@@ -30,14 +30,13 @@ public final class LogRange {
     return index >= first && index <= last;
   }
 
-  /** Takes over the other's range. */
   public void copyFrom(LogRange other) {
     established = other.established;
     first = other.first;
     last = other.last;
   }
 
-  /** Takes entries from {@code firstIndex} on, in place of what was there. */
+  /** Appends entries at {@code firstIndex}, replacing any from that index on. */
   public void append(long groupId, long firstIndex, int count) {
     if (!established) {
       if (firstIndex < 1) {
@@ -52,7 +51,7 @@ public final class LogRange {
     last = firstIndex + count - 1;
   }
 
-  /** Forgets entries below {@code firstKept}; no change when they are forgotten already. */
+  /** Discards the entries below {@code firstKept}, if any. */
   public void compact(long groupId, long firstKept) {
     if (!established || firstKept <= first) {
       return;
@@ -64,7 +63,7 @@ public final class LogRange {
     first = firstKept;
   }
 
-  /** Starts anew, without entries, at {@code firstIndex}. */
+  /** Restarts the log, empty, at {@code firstIndex}. */
   public void reset(long groupId, long firstIndex) {
     if (firstIndex < 1) {
       throw refused(groupId, "cannot reset to index " + firstIndex);
@@ -72,7 +71,7 @@ public final class LogRange {
     set(firstIndex, firstIndex - 1);
   }
 
-  /** The group is forgotten. */
+  /** Returns to the initial, unestablished state. */
   public void remove() {
     established = false;
     first = 1;

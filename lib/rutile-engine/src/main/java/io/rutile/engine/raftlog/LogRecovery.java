@@ -12,15 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replays the segments of a log at start.
+ * Replays a log's segments at startup.
  *
- * <p>Sequences of frames rise by one through all segments, so a lost frame or file is seen. In a
- * closed segment, frames must reach the sequence with which the next one begins. In the last one,
- * the first bad frame is a torn tail unless it is known to have been synced, and so perhaps
- * acknowledged. Two things prove that: the directory's {@link MarkFile}, and a later intact frame,
- * since each carries the sequence that was durable when it was written. Then the start is refused,
- * as for whatever a valid checksum covers but cannot be. A torn tail is cut with a line in the log,
- * and unacknowledged frames beyond it are erased lest they come back.
+ * <p>Frame sequence numbers are consecutive across all segments, so a lost frame or file is
+ * detected. A closed segment's frames must reach the sequence at which the next segment begins. In
+ * the last segment, the first bad frame is a torn tail, unless it is known to have been synced and
+ * so perhaps acknowledged. Two things can prove that: the directory's {@link MarkFile}, and a later
+ * intact frame, since each records the sequence that was durable when it was written. Recovery then
+ * fails, as it does on invalid contents under a valid checksum. A torn tail is truncated with a
+ * warning, and unacknowledged frames beyond it are erased so that they cannot reappear.
  *
  * <p>Used once, by the thread that opens the log.
  */
@@ -53,7 +53,7 @@ final class LogRecovery {
     return lowestNeeded;
   }
 
-  /** Replays all; afterwards each segment knows its end and its live bytes. */
+  /** Replays all segments, and sets each one's end position and live bytes. */
   void replay(List<Segment> opened) throws IOException {
     if (opened.isEmpty()) {
       requireSyncedFrames(directory.path() + " has no segment");
@@ -174,7 +174,7 @@ final class LogRecovery {
     }
   }
 
-  /** Whether at {@code offset} a frame of this segment was begun. */
+  /** Whether a partially written frame of this segment begins at {@code offset}. */
   private static boolean hasTornFrame(Segment segment, long offset) throws IOException {
     if (offset + LogBatch.FRAME_HEADER_BYTES > segment.file().size()) {
       return false;

@@ -11,8 +11,8 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * Tells a full disk from other errors. The JDK passes on no error number, only the C library's
- * text, which is in the language of the process: so the library is asked what it says.
+ * Distinguishes a full disk from other I/O errors. The JDK exposes no errno, only the C library's
+ * localized message, so this compares it with the output of {@code strerror}.
  */
 final class NoSpace {
   private static final int ENOSPC = 28;
@@ -22,7 +22,7 @@ final class NoSpace {
 
   private NoSpace() {}
 
-  /** Whether the disk or the user's share of it is full. */
+  /** Whether the disk is full or the user's quota is exhausted. */
   static boolean isCauseOf(IOException failure) {
     String message = failure.getMessage();
     if (message == null) {
@@ -38,7 +38,7 @@ final class NoSpace {
       texts.add(text(ENOSPC));
       texts.add(text(EDQUOT));
     } catch (Throwable e) {
-      // A C library without strerror: its English text is the best guess.
+      // Without strerror, the English messages are the best guess.
     }
     return List.copyOf(texts);
   }

@@ -58,7 +58,7 @@ public record RaftLogConfig(
     return ConfigRecords.with(defaults(), forSmallMachine());
   }
 
-  /** Settings of a log that shares a small machine, by key. */
+  /** Setting overrides for a log that shares a small machine. */
   public static Map<String, String> forSmallMachine() {
     return Map.of("raft-engine.target-file-size", "16MB", "raft-engine.purge-threshold", "256MB");
   }

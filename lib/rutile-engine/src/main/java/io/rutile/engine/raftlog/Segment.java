@@ -9,19 +9,19 @@ import java.nio.file.Path;
 import java.util.zip.CRC32C;
 
 /**
- * One file of the log: a header of {@value #HEADER_BYTES} bytes, then frames.
+ * One file of the Raft log: a header of {@value #HEADER_BYTES} bytes, followed by frames.
  *
- * <p>Header, big-endian: magic (8), format version (4), CRC32C of the rest (4), segment id (8),
- * sequence of its first frame (8), lowest segment id that was needed when it was begun (8). It is
- * durable before the file gets the name of a segment.
+ * <p>The header is big-endian: magic (8), format version (4), CRC32C of the rest (4), segment ID
+ * (8), the sequence of its first frame (8), and the lowest segment ID still needed when it was
+ * created (8). It is synced before the file is renamed to a segment's name.
  *
- * <p>A fresh file grows by {@value #GROWTH_BYTES} zero bytes at a time, so that most syncs find the
- * blocks and the size in place and need no journal commit of the file system; a recycled file has
- * them from its earlier life. Large frames extend the file themselves: zeros would double their
- * bytes to save a cost that is small beside theirs.
+ * <p>A new file is preallocated with {@value #GROWTH_BYTES} zero bytes at a time, so that most
+ * syncs change no metadata and need no file system journal commit. A recycled file already has its
+ * blocks. Large frames extend the file themselves: preallocation would double their bytes to save a
+ * relatively small cost.
  *
- * <p>The writer appends; any thread reads between {@code gate.tryEnter} and {@code exit}, so that a
- * file is not recycled under a reader.
+ * <p>Only the writer appends. Any thread may read between {@code gate.tryEnter} and {@code exit},
+ * which keeps the file from being recycled.
  */
 final class Segment {
   static final int HEADER_BYTES = 64;
@@ -68,7 +68,7 @@ final class Segment {
     this.allocated = file.size();
   }
 
-  /** What a segment says of itself. */
+  /** The segment header. */
   record Header(int formatVersion, long id, long firstSequence, long lowestNeeded) {
     ByteBuffer encode() {
       byte[] bytes = new byte[HEADER_BYTES];
@@ -109,7 +109,7 @@ final class Segment {
         SegmentRaftLog.CORRUPTION_CODE, path + " at offset " + offset + ": " + what);
   }
 
-  /** Direct memory through which frames reach the file; one for each log. */
+  /** Allocates the direct buffer through which frames are written; one per log. */
   static ByteBuffer newStaging() {
     return ByteBuffer.allocateDirect(STAGING_BYTES);
   }
@@ -118,12 +118,12 @@ final class Segment {
     return file;
   }
 
-  /** Where the next frame goes. */
+  /** The offset of the next frame. */
   long position() {
     return position;
   }
 
-  /** The end of what a replay found. */
+  /** Sets the write position to the end of the replayed frames. */
   void resumeAt(long end) {
     position = end;
   }
@@ -140,7 +140,7 @@ final class Segment {
     liveBytes += delta;
   }
 
-  /** Writes a frame and moves on; when it throws, the file holds no complete new frame. */
+  /** Appends a frame. If this throws, the file holds no complete new frame. */
   void append(byte[] frame, int length, ByteBuffer staging) throws IOException {
     int done = 0;
     while (done < length) {

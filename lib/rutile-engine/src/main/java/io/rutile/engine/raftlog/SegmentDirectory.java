@@ -22,22 +22,24 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The files of one log: {@code LOCK}, a {@link MarkFile} with the last synced frame, segments
- * {@code <id>.raftlog} with ids without a gap, and retired files {@code <id>.recycled} that become
- * segments again.
+ * {@code <id>.raftlog} with consecutive IDs, and retired files {@code <id>.recycled} that await
+ * reuse.
  *
  * <p>A file gets a segment's name only after its header is durable, and each rename or deletion is
- * durable before the next begins, so that after any crash the segments are one run of ids. Owned by
- * the writer.
+ * durable before the next begins, so the IDs are still consecutive after any crash. Owned by the
+ * writer.
  */
 final class SegmentDirectory {
   private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.raftlog");
   private static final Pattern RECYCLED = Pattern.compile("(\\d{20})\\.recycled");
   private static final String FRESH = "fresh.tmp";
 
-  /** Enough for what a busy log frees and needs again between two purges. */
+  /** Enough for the files that a busy log frees and reuses between two purges. */
   private static final int RECYCLED_MAX = 8;
 
-  /** Purges in a row that found a second recycled file unused, after which one is deleted. */
+  /**
+   * A recycled file is deleted after this many consecutive purges have found two or more unused.
+   */
   static final int SPARE_PURGES = 8;
 
   private final Path path;
@@ -58,9 +60,9 @@ final class SegmentDirectory {
   }
 
   /**
-   * Takes the directory for this process, making it if it is not there.
+   * Locks the directory, creating it if necessary.
    *
-   * @param keys encrypt the files; null for plain ones
+   * @param keys the encryption keys; null for unencrypted files
    */
   static SegmentDirectory lock(Path path, RaftLogConfig config, @Nullable FileKeys keys)
       throws IOException {
@@ -81,7 +83,7 @@ final class SegmentDirectory {
     }
   }
 
-  /** Also true if only the mark is left of a log. */
+  /** Also true if only the log's mark remains. */
   static boolean hasLog(Path path) throws IOException {
     return hasSegments(path) || mark(path).read().isPresent();
   }
@@ -103,7 +105,7 @@ final class SegmentDirectory {
     return path;
   }
 
-  /** Any thread may ask. */
+  /** May be called from any thread. */
   int recycledCount() {
     return recycled.size();
   }
@@ -171,7 +173,7 @@ final class SegmentDirectory {
     }
   }
 
-  /** Begins a segment, in a recycled file when there is one. */
+  /** Creates a segment, reusing a recycled file if there is one. */
   Segment create(Segment.Header header) throws IOException {
     Path target = path.resolve(segmentName(header.id()));
     Path source = recycled.isEmpty() ? path.resolve(FRESH) : recycled.peekFirst();
@@ -193,7 +195,7 @@ final class SegmentDirectory {
   }
 
   /**
-   * Takes a segment that nobody reads any more out of the log.
+   * Removes a segment that is no longer needed from the log.
    *
    * @return its file, for the caller to delete; null if it is recycled
    */
@@ -210,8 +212,8 @@ final class SegmentDirectory {
   }
 
   /**
-   * Called once per purge: gives up a recycled file that the write rate does not need, for the
-   * caller to delete.
+   * Called once per purge. Returns a recycled file that the write rate does not need, if any, for
+   * the caller to delete.
    */
   @Nullable Path takeSurplus() {
     if (recycled.size() <= 1) {
@@ -221,7 +223,7 @@ final class SegmentDirectory {
     return ++sparePurges >= SPARE_PURGES ? recycled.removeLast() : null;
   }
 
-  /** Gives up a recycled file, if there is one, for the caller to delete. */
+  /** Removes a recycled file from the pool, if there is one, for the caller to delete. */
   @Nullable Path takeRecycled() {
     return recycled.pollLast();
   }

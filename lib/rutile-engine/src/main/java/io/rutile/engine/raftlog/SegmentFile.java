@@ -14,12 +14,12 @@ import java.nio.file.StandardOpenOption;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A file for positional reads and writes by several threads that survives an interrupt of any of
- * them. A {@link FileChannel} closes itself, for everybody, when one of its users is interrupted;
- * here such a user reopens it and does its work again, and finds the interrupt pending afterwards.
+ * A file for concurrent positional reads and writes that survives interrupts. A {@link FileChannel}
+ * closes for all its users when one of them is interrupted. Here the thread reopens it and retries,
+ * and its interrupt flag is restored afterwards.
  *
- * <p>Where the store has {@link FileKeys}, what is written is encrypted; positions are those of the
- * contents all the same.
+ * <p>If the store has {@link FileKeys}, the contents are encrypted. Positions exclude the
+ * encryption header.
  */
 final class SegmentFile implements Closeable {
   private interface Work {
@@ -40,7 +40,7 @@ final class SegmentFile implements Closeable {
     this.start = prefix == null ? 0 : prefix.length;
   }
 
-  /** Opens a file that is there for reading and writing. */
+  /** Opens an existing file for reading and writing. */
   static SegmentFile open(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel = FileChannel.open(path, StandardOpenOption.READ, StandardOpenOption.WRITE);
     try {
@@ -57,8 +57,8 @@ final class SegmentFile implements Closeable {
   }
 
   /**
-   * Opens a file that gets new contents, making it if there is none. What is in it stays, but is
-   * not to be read: under another key it means nothing.
+   * Opens or creates a file for new contents. Any old contents remain but must not be read: if
+   * encrypted, they are garbage under the new header.
    */
   static SegmentFile begin(Path path, @Nullable FileKeys keys) throws IOException {
     FileChannel channel =
@@ -127,7 +127,7 @@ final class SegmentFile implements Closeable {
     return ByteBuffer.wrap(bytes);
   }
 
-  /** Makes the contents durable, by fdatasync. */
+  /** Syncs the contents with fdatasync. */
   void force() throws IOException {
     uninterrupted(open -> open.force(false));
   }

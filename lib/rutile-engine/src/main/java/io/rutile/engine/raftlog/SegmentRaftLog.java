@@ -22,25 +22,25 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Raft log in shared segment files: a batch of all groups' changes is one frame, one write and
- * one fdatasync.
+ * A Raft log stored in shared segment files. A batch of all groups' changes takes one frame, one
+ * write and one fdatasync.
  *
- * <p>Why so: the cost of a durable append is the sync, so all regions of a store share it; and a
- * sync of blocks that exist costs half that of a growing file, so segments are recycled. The index
- * (see {@link GroupIndex}) is in memory and rebuilt at start by {@link LogRecovery}; entries are
- * read from the files and compared with their checksums each time, since the caller keeps recent
- * ones in a cache of its own.
+ * <p>The sync dominates the cost of a durable append, so all regions of a store share it. Syncing
+ * existing blocks costs half as much as syncing a growing file, so segments are recycled. The index
+ * (see {@link GroupIndex}) is in memory, and {@link LogRecovery} rebuilds it at startup. Every read
+ * goes to the files and verifies checksums, since the caller caches recent entries itself.
  *
- * <p>Threads: writes, purges and segment changes hold {@code writeLock}; reads take no lock but the
- * group's for a moment, and hold the segment open while they read. Order at a write: check, write,
- * sync, then publish in the index, so nothing is read that a crash could take back when the write
- * was synced.
+ * <p>Threads: writes, purges and segment changes hold {@code writeLock}. Reads only lock the group
+ * briefly, and keep the segment open while they read. A write is validated, written and synced
+ * before it is published in the index, so a crash cannot undo a synced write that a reader has
+ * seen.
  *
- * <p>Segments leave in the order of their ids only, {@link LogPurger} having moved what is alive in
- * the oldest: so what remains is always one run of frames, and a replay of it gives the state.
+ * <p>Segments are removed strictly in ID order, after {@link LogPurger} has rewritten the live data
+ * of the oldest. The remaining frames are thus always contiguous, and replaying them restores the
+ * state.
  *
- * <p>A failed sync is never repeated: the kernel may have dropped the dirty pages and report
- * success the second time. The log is then closed for good.
+ * <p>A failed sync is never retried: the kernel may have dropped the dirty pages, and would report
+ * success the second time. The log then fails permanently.
  */
 public final class SegmentRaftLog implements RaftLog {
   static final String CORRUPTION_CODE = ErrorCodes.ENGINE_DATA_LOSS;
@@ -96,21 +96,20 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   /**
-   * Opens the log in that directory, making it if there is none.
+   * Opens the log in that directory, creating it if necessary.
    *
-   * @throws EngineException of kind LOCKED when another process has it, INVALID_ARGUMENT when it is
-   *     of another format version
-   * @throws CorruptionException naming file and offset when something is damaged or missing that
-   *     was durable
+   * @throws EngineException of kind LOCKED if it is in use, or INVALID_ARGUMENT if its format
+   *     version is unsupported
+   * @throws CorruptionException naming the file and offset, if synced data is corrupt or missing
    */
   public static SegmentRaftLog open(Path path, RaftLogConfig config) {
     return open(path, config, null);
   }
 
   /**
-   * The same.
+   * Like {@link #open(Path, RaftLogConfig)}, with encryption.
    *
-   * @param keys encrypt the files; null for plain ones
+   * @param keys the encryption keys; null for unencrypted files
    */
   public static SegmentRaftLog open(Path path, RaftLogConfig config, @Nullable FileKeys keys) {
     try {
@@ -246,11 +245,11 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   /**
-   * What the log consists of, near enough while others write.
+   * Statistics of the log; approximate during concurrent writes.
    *
-   * @param files segments that are in use
-   * @param spareFiles that become segments again
-   * @param entries of all groups
+   * @param files the segments in use
+   * @param spareFiles the recycled files that await reuse
+   * @param entries the entries of all groups
    */
   public record Contents(int files, int spareFiles, long entries) {}
 
@@ -277,7 +276,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  /** Syncs what was written, closes the files and frees the directory. */
+  /** Syncs pending writes, closes the files and unlocks the directory. */
   @Override
   public void close() {
     if (!gate.close()) {
@@ -300,7 +299,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  // What follows is called with writeLock held; LogPurger is the other caller.
+  // The methods below are shared with LogPurger, and are called with writeLock held.
 
   ReentrantLock writeLock() {
     return writeLock;
@@ -318,23 +317,23 @@ public final class SegmentRaftLog implements RaftLog {
     return reader;
   }
 
-  /** The oldest segment when it is not the one that is written to. */
+  /** The oldest segment, or null if that is the active one. */
   @Nullable Segment oldestClosed() {
     Segment oldest = segments.firstEntry().getValue();
     return oldest == active ? null : oldest;
   }
 
-  /** The segment that is written to. */
+  /** The segment that receives writes. */
   Segment activeSegment() {
     return active;
   }
 
-  /** The end of what is durable in the segment that is written to. */
+  /** The end of the synced part of the active segment. */
   long durablePosition() {
     return durablePosition;
   }
 
-  /** All segments but the one that is written to, oldest first. */
+  /** All segments except the active one, oldest first. */
   Collection<Segment> closedSegments() {
     return segments.headMap(active.id).values();
   }
@@ -366,7 +365,7 @@ public final class SegmentRaftLog implements RaftLog {
     }
   }
 
-  /** Writes a checked batch, makes it durable if asked, and publishes it. */
+  /** Writes a validated batch, syncs it if requested, and publishes it in the index. */
   void commit(LogBatch batch, boolean sync) {
     if (!batch.isEmpty()) {
       int frameBytes = batch.frameBytes();
@@ -390,7 +389,7 @@ public final class SegmentRaftLog implements RaftLog {
   }
 
   /**
-   * Lets go of the oldest segment, on which nothing depends, once that is durable.
+   * Removes the oldest segment, which must have no live data, after syncing a TRIM record.
    *
    * @return its file, for the caller to delete; null if it is recycled
    */

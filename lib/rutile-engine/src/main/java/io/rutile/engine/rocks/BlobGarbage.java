@@ -25,7 +25,7 @@ final class BlobGarbage {
     this.families = families;
   }
 
-  /** Changing the option makes RocksDB schedule the compactions that it then calls for. */
+  /** Changing the option makes RocksDB schedule the resulting compactions. */
   synchronized void review(RocksConfig config) throws RocksDBException {
     for (Cf cf : Cf.values()) {
       ColumnFamilyHandle family = families[cf.ordinal()];

@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Options of one column family, section {@code [rocksdb.defaultcf]} and those of the others. The
- * defaults are those of {@code defaultcf}; {@link RocksConfig} says where others differ.
+ * The options of one column family: section {@code [rocksdb.defaultcf]} and its siblings. The
+ * defaults are those of {@code defaultcf}; {@link RocksConfig} declares the overrides for each CF.
  */
 public record CfConfig(
     @Setting(
@@ -126,7 +126,7 @@ public record CfConfig(
         boolean disableAutoCompactions,
     TitanConfig titan) {
 
-  /** How far RocksDB's brake is above the thresholds of flow control. */
+  /** The ratio of RocksDB's write stall thresholds to those of flow control. */
   private static final int BRAKE_FACTOR = 20;
 
   private static final int LEVELS = 7;
@@ -141,8 +141,8 @@ public record CfConfig(
   }
 
   /**
-   * The same for an engine whose writers are held back by flow control: RocksDB's own brake, which
-   * stops the writes of all families at once, comes only far above what flow control lets happen.
+   * A copy for an engine with flow control. RocksDB's own write stalls, which stop the writes to
+   * all CFs at once, are moved far above the levels that flow control allows.
    */
   CfConfig withFlowControl() {
     return ConfigRecords.with(

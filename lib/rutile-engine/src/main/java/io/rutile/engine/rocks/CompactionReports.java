@@ -12,11 +12,10 @@ import org.rocksdb.CompactionJobStats;
 import org.rocksdb.RocksDB;
 
 /**
- * Counts compactions, and tells each to a recording of the process. Called by RocksDB's own
- * threads.
+ * Counts compactions and reports them to Flight Recorder. Called on RocksDB's background threads.
  */
 final class CompactionReports extends AbstractEventListener {
-  /** Why a family was compacted, in RocksDB's word without its prefix. */
+  /** A CF and a compaction reason, which is RocksDB's name without its {@code k} prefix. */
   record Why(String family, String reason) {}
 
   private final Map<Why, LongAdder> counts = new ConcurrentHashMap<>();
@@ -25,7 +24,7 @@ final class CompactionReports extends AbstractEventListener {
     super(EnabledEventCallback.ON_COMPACTION_COMPLETED);
   }
 
-  /** How many compactions there were so far. */
+  /** The number of compactions so far. */
   Map<Why, LongAdder> counts() {
     return counts;
   }

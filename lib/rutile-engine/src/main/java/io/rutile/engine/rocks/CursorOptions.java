@@ -10,21 +10,21 @@ import org.rocksdb.ReadTier;
 import org.rocksdb.Slice;
 import org.rocksdb.Snapshot;
 
-/** Options of an iterator with the bounds that they point to. All live as long as the iterator. */
+/** An iterator's read options and the bounds that they point to. All must outlive the iterator. */
 final class CursorOptions {
-  /** What a cursor is for. */
+  /** How a cursor is used. */
   enum Use {
-    /** Walks as far as it has to. */
+    /** Scans a range, skipping any number of deleted entries. */
     RANGE,
-    /** The same, over one range after another. */
+    /** Like {@link #RANGE}, but reused for one range after another. */
     POOLED_RANGE,
-    /** Gives up on a move that passes over many deleted entries. */
+    /** Gives up on a move that skips many deleted entries. */
     NEARBY,
-    /** Stays within the row that it was sought to, and consults Bloom filters. */
+    /** Stays within the row of its seek target, and consults Bloom filters. */
     ROW
   }
 
-  /** Beyond this many deleted entries, it is cheaper to make a cursor that ends with the key. */
+  /** Beyond this many deleted entries, it is cheaper to create a cursor bounded by the key. */
   private static final int NEARBY_SKIPPED_MAX = Threshold.of(64);
 
   private final org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
@@ -83,7 +83,7 @@ final class CursorOptions {
     return reads;
   }
 
-  /** What is to be freed after the iterator, in this order. */
+  /** The objects to free after the iterator, in this order. */
   List<AutoCloseable> parts() {
     return parts;
   }

@@ -36,7 +36,7 @@ final class DeletedSpace {
 
   private static final long MIN_TOMBSTONES = 10_000;
 
-  /** Files with the most tombstones that are weighed in a pass, in each column family. */
+  /** How many of the files with the most tombstones a pass evaluates in each column family. */
   private static final int CANDIDATES = 256;
 
   private static final int MAX_NOTED = 4096;
@@ -71,8 +71,8 @@ final class DeletedSpace {
   }
 
   /**
-   * The next range that is worth compacting, the best first. A pass lists the files once, and ends
-   * with an empty answer.
+   * The next range that is worth compacting, best first. A pass lists the files once, and ends with
+   * an empty result.
    */
   synchronized Optional<SparseRange> worst() {
     for (Span range = deletedRanges.poll(); range != null; range = deletedRanges.poll()) {

@@ -17,9 +17,9 @@ import java.util.Optional;
 import java.util.regex.Pattern;
 import java.util.stream.Stream;
 
-/** What can be told about an engine from its files, without opening it. */
+/** Inspects an engine's directory without opening the engine. */
 public final class EngineDirectory {
-  /** Names the MANIFEST; RocksDB takes a directory without it for an empty one. */
+  /** The file that names the MANIFEST. RocksDB treats a directory without it as empty. */
   public static final String CURRENT = "CURRENT";
 
   /** The file of the {@link WalMark}. */

@@ -29,7 +29,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReader;
 
-/** Reads the data files of an engine one by one, also where the engine does not open. */
+/** Verifies an engine's data files one by one, even if the engine cannot be opened. */
 public final class FileCheck {
   /** RocksDB's minimum; listing the files needs none of them open. */
   private static final int OPEN_FILES = 20;
@@ -37,12 +37,12 @@ public final class FileCheck {
   private FileCheck() {}
 
   /**
-   * The data files that the MANIFEST lists and that are missing, and the SST files among them that
-   * fail their checksums, each with what is wrong. If the MANIFEST cannot be read, that is reported
-   * and all SST files in the directory are checked.
+   * Returns the files that the MANIFEST lists but that are missing or, for SST files, fail their
+   * checksums, each with the reason. If the MANIFEST is unreadable, that is reported and all SST
+   * files in the directory are checked.
    *
-   * @param directory of an engine that is not open
-   * @param keys with which its files are encrypted; null for plain ones
+   * @param directory the directory of an engine that is not open
+   * @param keys the encryption keys; null for unencrypted files
    */
   public static Map<Path, String> damaged(Path directory, @Nullable FileKeys keys) {
     RocksLibrary.load();
@@ -68,7 +68,7 @@ public final class FileCheck {
   }
 
   /**
-   * What is wrong with an SST file; null if it is sound.
+   * Describes the corruption in an SST file; null if it is intact.
    *
    * @throws EngineException if the failure says nothing about the file, such as a lack of file
    *     descriptors

@@ -36,7 +36,7 @@ record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, b
     try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
       how.setMoveFiles(move);
       how.setAllowBlockingFlush(blockingFlush);
-      how.setWriteGlobalSeqno(false); // others may have links to the file
+      how.setWriteGlobalSeqno(false); // the file may have other hard links
       database.ingestExternalFile(family, files, how);
     }
   }

@@ -38,9 +38,9 @@ final class KeyLookups {
   }
 
   /**
-   * Reads several keys with one crossing into native code. RocksJava gives null for a key that
-   * could not be read, or that RocksDB skipped because the values passed the size limit, as for one
-   * that is absent; so what comes back null is read again alone, which tells them apart.
+   * Reads several keys with one native call. RocksJava returns null not only for an absent key, but
+   * also for one that failed to read, or that RocksDB skipped after reaching the size limit. So
+   * each key that comes back null is read again on its own.
    */
   byte[] @Nullable [] readAll(Cf cf, PointReads how, List<byte[]> keys) {
     if (keys.isEmpty()) {

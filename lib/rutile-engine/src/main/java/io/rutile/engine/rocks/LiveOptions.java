@@ -16,13 +16,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Changes the options that RocksDB takes while it is open. The others of a {@link RocksConfig} have
- * their effect at the next start. Called within the engine's gate. Thread-safe.
+ * Changes the options that RocksDB accepts while it is open. The rest of a {@link RocksConfig}
+ * takes effect at the next start. Called within the engine's gate. Thread-safe.
  */
 final class LiveOptions {
   private static final Logger LOG = LoggerFactory.getLogger(LiveOptions.class);
 
-  /** As a text, since the library refuses the number from the method that is meant for it. */
+  /** Set as text, since RocksJava rejects the value from its own setter. */
   private static final String LEVEL_MULTIPLIER = "max_bytes_for_level_multiplier=";
 
   private final RocksDB database;
@@ -33,7 +33,9 @@ final class LiveOptions {
   /** Guarded by {@code this}. */
   private boolean backlogAllowed;
 
-  /** Guarded by {@code this}. Their compactions stay off, whatever the configuration says. */
+  /**
+   * The CFs whose compactions stay off regardless of the configuration. Guarded by {@code this}.
+   */
   private final Set<Cf> paused = EnumSet.noneOf(Cf.class);
 
   LiveOptions(
@@ -55,7 +57,7 @@ final class LiveOptions {
         .orElseThrow();
   }
 
-  /** Brings the engine to that configuration; what is as it was is not touched. */
+  /** Applies a new configuration, leaving unchanged options alone. */
   synchronized void change(RocksConfig to) throws RocksDBException {
     RocksConfig from = current;
     if (to.blockCacheBytes() != from.blockCacheBytes()) {
@@ -71,7 +73,7 @@ final class LiveOptions {
     current = to;
   }
 
-  /** Turns off, or on again, the write stalls that wait for compactions. */
+  /** Disables or re-enables the write stalls that wait for compactions. */
   synchronized void allowBacklog(boolean allowed) {
     if (allowed == backlogAllowed) {
       return;

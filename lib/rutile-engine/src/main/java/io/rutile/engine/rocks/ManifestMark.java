@@ -18,11 +18,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Notices a MANIFEST that has lost its end. RocksDB takes a truncated file, or a record whose
- * length was corrupted, for an interrupted write. It then forgets the SST files that later flushes
- * and ingestions added, deletes them, and replays the newest WAL on top, which leaves a hole in the
+ * Detects a MANIFEST that has lost its tail. RocksDB mistakes a truncated file, or a record with a
+ * corrupt length, for an interrupted write. It then forgets the SST files that later flushes and
+ * ingestions added, deletes them, and replays the newest WAL on top, which leaves a hole in the
  * data. So after each flush and ingestion a {@link MarkFile} records the MANIFEST's number, length
- * and checksum. Lost compactions need no mark, since RocksDB misses their inputs.
+ * and checksum. Lost compactions need no mark, since RocksDB notices that their inputs are missing.
  *
  * <p>Thread-safe; RocksDB's threads report the flushes.
  */

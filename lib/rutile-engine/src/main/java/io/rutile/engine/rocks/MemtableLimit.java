@@ -11,7 +11,7 @@ import org.rocksdb.Status;
  * pins. Thread-safe.
  */
 final class MemtableLimit {
-  /** Reading the size takes RocksDB's mutex, so only this many bytes apart. */
+  /** Reading the size takes RocksDB's mutex, so it is checked only once per this many bytes. */
   private static final long CHECK_BYTES = 1 << 20;
 
   private final RocksDB database;
@@ -32,7 +32,7 @@ final class MemtableLimit {
   }
 
   /**
-   * Only a running flush is waited for. If flushes fail, the write must reach RocksDB to learn why.
+   * Waits only for a running flush. If flushes fail, the write must reach RocksDB to get the error.
    *
    * @throws RocksDBException with a transient status, if the write has to wait
    */

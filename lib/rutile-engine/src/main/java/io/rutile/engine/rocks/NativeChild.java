@@ -3,9 +3,9 @@ package io.rutile.engine.rocks;
 import io.rutile.engine.handle.UseGate;
 
 /**
- * A native object that lives no longer than its engine: a snapshot, a cursor, an SST reader or
- * writer. It is freed once, by its own close or by the engine's, whichever comes first; the second
- * waits for the first.
+ * A native object that must not outlive its engine: a snapshot, a cursor, an SST reader or writer.
+ * It is freed exactly once, when either it or the engine is closed; the later call waits for the
+ * earlier.
  */
 abstract class NativeChild implements AutoCloseable {
   private final RocksKvEngine engine;
@@ -25,7 +25,7 @@ abstract class NativeChild implements AutoCloseable {
     return engine;
   }
 
-  /** Frees the native object; called once, with nobody inside and the database still open. */
+  /** Frees the native object. Called once, when it has no users and the database is still open. */
   abstract void free();
 
   @Override
@@ -34,7 +34,7 @@ abstract class NativeChild implements AutoCloseable {
     engine.forget(this);
   }
 
-  /** Synchronised so that whoever comes second returns when the object is freed, not before. */
+  /** Synchronized, so that a second caller does not return until the object is freed. */
   final synchronized void closeNow() {
     if (gate.close()) {
       free();

@@ -6,8 +6,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How many files the engine may keep open. Java has raised the process's limit as far as the system
- * allows; an engine that wants more than that would fail in the midst of a compaction.
+ * Caps the engine's open files to fit the process limit, which the JVM has already raised as far as
+ * it can. An engine that exceeded it would fail in the middle of a compaction.
  */
 final class OpenFiles {
   private static final Logger LOG = LoggerFactory.getLogger(OpenFiles.class);
@@ -16,7 +16,7 @@ final class OpenFiles {
 
   private OpenFiles() {}
 
-  /** The configured number, or less where the process may not have as many. */
+  /** The configured number, lowered if necessary to fit the process limit. */
   static int allowed(int configured) {
     if (!(ManagementFactory.getOperatingSystemMXBean() instanceof UnixOperatingSystemMXBean unix)) {
       return configured;

@@ -6,7 +6,10 @@ import io.rutile.engine.rocks.scan.GuardedIterator;
 import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
-/** One scan's use of a snapshot's iterator. Closing it returns that. Used by one thread. */
+/**
+ * A scan's lease on one of a snapshot's pooled iterators, which closing returns to the pool. Used
+ * by one thread.
+ */
 final class PooledIterator implements GuardedIterator {
   private final RocksSnapshot owner;
   private final int pool;

@@ -8,10 +8,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cursor that a snapshot lends to one user, who returns it by closing this. It has no bounds, so
- * where many keys were deleted it would walk over all of them to find the next one. It gives up
- * instead, and a cursor that is bounded by the current prefix takes its place until the next seek.
- * Used by one thread.
+ * A cursor borrowed from a snapshot's pool, to which closing returns it. It has no bounds, so it
+ * could step over any number of deleted keys to find the next one. It gives up instead, and a
+ * cursor bounded by the current prefix substitutes for it until the next seek. Used by one thread.
  */
 final class PooledPrefixCursor extends AbstractPrefixCursor {
   private final RocksSnapshot owner;

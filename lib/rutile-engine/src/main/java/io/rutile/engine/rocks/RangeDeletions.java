@@ -19,19 +19,21 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps range deletions out of the way of reads. RocksDB passes over what a range deletion covers
- * in one step when that lies in an older memtable or file, but key by key, and beyond the bound of
- * the cursor, when it lies in the same memtable. So a look at each of the covered keys would cost
- * the square of their number.
+ * Rewrites range deletions so that they do not slow down reads. RocksDB skips a deleted range in
+ * one step if its keys are in an older memtable or file. If they are in the same memtable as the
+ * tombstone, it skips them one by one, even past the cursor's bound, so looking up each of them
+ * would take quadratic time.
  *
- * <p>Therefore a range with few keys is deleted key by key, and before one with many is deleted the
- * memtable is flushed if it holds some of them. Point tombstones count as well: a log that is
+ * <p>Therefore a range with few keys is deleted key by key, and before a larger one is deleted, the
+ * memtable is flushed if it holds some of its keys. Point tombstones count as well: a log that is
  * trimmed a little at a time would otherwise step over all its earlier trims. Stateless.
  */
 final class RangeDeletions {
   private static final Logger LOG = LoggerFactory.getLogger(RangeDeletions.class);
 
-  /** As many may lie in the memtable with the deletion that covers them, by RocksDB's estimate. */
+  /**
+   * How many keys, by RocksDB's estimate, may share a memtable with the deletion that covers them.
+   */
   private static final int COVERED_MAX = Threshold.of(64);
 
   /** The most that point deletes may add to a batch, which is on the heap. */
@@ -43,10 +45,10 @@ final class RangeDeletions {
   private RangeDeletions() {}
 
   /**
-   * A batch that does the same and is kinder to reads. May wait for a flush.
+   * Returns an equivalent batch that is cheaper for reads. May wait for a flush.
    *
    * @param keysMax a range with up to this many keys is deleted key by key
-   * @param ranges is told each range that the batch deletes
+   * @param ranges receives each range that the batch deletes
    */
   static EncodedBatch resolve(
       RocksKvEngine engine, EncodedBatch batch, int keysMax, Consumer<DeletedSpace.Span> ranges) {
@@ -131,7 +133,7 @@ final class RangeDeletions {
     try {
       engine.flush(cf);
     } catch (EngineException e) {
-      // Deletions are what helps a full disk, so they do not depend on it.
+      // Deletions are what frees a full disk, so they must not depend on a flush.
       LOG.warn("failed to flush before deleting a range; reads of the range may be slow", e);
     }
   }

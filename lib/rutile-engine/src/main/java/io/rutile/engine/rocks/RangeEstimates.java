@@ -17,9 +17,9 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SizeApproximationFlag;
 import org.rocksdb.Slice;
 
-/** How much a range of keys has, as far as that can be told without reading it. */
+/** Estimates the size and key count of a range without scanning it. */
 final class RangeEstimates {
-  /** Above every key: stands for "no bound" where RocksDB wants one. */
+  /** Greater than every key; stands for "unbounded" where RocksDB requires a bound. */
   private static final byte[] PAST_ALL_KEYS = pastAllKeys();
 
   /** A file with less of the range is not sampled: those in level 0 overlap every region. */
@@ -35,7 +35,7 @@ final class RangeEstimates {
     this.metrics = metrics;
   }
 
-  /** The end of a range as RocksDB wants it, where an empty one is none. */
+  /** Converts an end key, where empty means unbounded, to one that RocksDB accepts. */
   static byte[] bound(byte[] end) {
     return end.length == 0 ? PAST_ALL_KEYS : end;
   }
@@ -47,8 +47,8 @@ final class RangeEstimates {
   }
 
   /**
-   * Uncompressed bytes, which is TiKV's unit for region sizes. Of blob files, which RocksDB leaves
-   * out, the range has the same share as of the files with the keys.
+   * Uncompressed bytes, which is TiKV's unit for region sizes. RocksDB omits blob files, so the
+   * range is assumed to have the same share of them as of the SST files.
    */
   long bytes(Cf cf, ColumnFamilyHandle family, byte[] start, byte[] end) throws RocksDBException {
     long inMemory = size(database, family, start, end, SizeApproximationFlag.INCLUDE_MEMTABLES);
@@ -61,7 +61,7 @@ final class RangeEstimates {
     return inMemory + prorate(family, start, end, inFiles, SstSummary::rawBytes) + blobs;
   }
 
-  /** Bytes of the range in SST files, as they are on disk. */
+  /** The range's on-disk size in SST files. */
   long fileBytes(ColumnFamilyHandle family, byte[] start, byte[] end) {
     return size(database, family, start, end, SizeApproximationFlag.INCLUDE_FILES);
   }
@@ -89,8 +89,8 @@ final class RangeEstimates {
   }
 
   /**
-   * The range's share of a property of the files. Those that lie within the range count in full.
-   * The rest of its bytes on disk is divided among the others, and converted at each one's own
+   * The range's share of a file property. Files entirely within the range count in full. Its
+   * remaining on-disk bytes are divided among the other files, and converted at each one's own
    * rate.
    */
   private long prorate(
@@ -132,8 +132,8 @@ final class RangeEstimates {
   }
 
   /**
-   * About how many of a file's bytes lie in the range. RocksDB measures only all levels together,
-   * so the file is taken to be spread like those.
+   * Estimates how many of a file's bytes are in the range. RocksDB measures only all levels
+   * together, so the file is assumed to have the same distribution.
    */
   private double weight(ColumnFamilyHandle family, Sst file, byte[] start, byte[] end) {
     byte[] past = Bytes.next(file.largest());

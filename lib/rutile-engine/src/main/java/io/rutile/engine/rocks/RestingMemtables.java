@@ -9,24 +9,24 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Flushes memtables when the writes that filled them have ended. RocksDB would keep a memtable
- * until it is full, perhaps for days: it takes memory, a start has to replay it, and a scan pays a
- * cache miss for each of its entries. Even a tiny one keeps every WAL file since its first write,
- * so all are flushed once the engine as a whole has come to rest. Called within the engine's gate.
+ * Flushes memtables that have become idle. RocksDB would keep a memtable until it is full, perhaps
+ * for days: it takes memory, a restart has to replay it, and a scan pays a cache miss for each of
+ * its entries. Even a tiny one pins every WAL file since its first write, so all are flushed once
+ * the whole engine is idle. Called within the engine's gate.
  */
 final class RestingMemtables {
   private static final Logger LOG = LoggerFactory.getLogger(RestingMemtables.class);
 
-  /** A smaller one is not worth a file. */
+  /** A smaller memtable is not worth a file. */
   static final long BYTES_MIN = 16L << 20;
 
-  /** A memtable rests when it grows by no more than a hundredth over so many looks. */
+  /** A memtable is idle if it changes by at most 1% over this many checks. */
   static final int LOOKS = 10;
 
   /** Less WAL than this is not worth a file in every column family. */
   static final long WAL_BYTES_MIN = 64L << 20;
 
-  /** The engine rests when a period of {@link #LOOKS} adds no more than this share to the WAL. */
+  /** The engine is idle if a period of {@link #LOOKS} adds at most 1/20 of the WAL's size. */
   private static final int WAL_REST_SHARE = 20;
 
   private final RocksDB database;
@@ -83,7 +83,7 @@ final class RestingMemtables {
     }
   }
 
-  /** The memtable's size, and what its tombstones delete at the mean size of an entry on disk. */
+  /** The memtable's size, plus what its tombstones delete at the mean on-disk size of an entry. */
   private double bytesAtStake(ColumnFamilyHandle family) throws RocksDBException {
     long tombstones = database.getLongProperty(family, "rocksdb.num-deletes-active-mem-table");
     long live = database.getLongProperty(family, "rocksdb.estimate-num-keys");

@@ -8,7 +8,7 @@ import io.rutile.engine.index.IndexOptions;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Section {@code [rocksdb]}: options of the data engine. */
+/** Section {@code [rocksdb]}: the options of the KV engine. */
 @Section("rocksdb")
 public record RocksConfig(
     @Setting(
@@ -173,7 +173,7 @@ public record RocksConfig(
             })
         CfConfig raftCf) {
 
-  /** TiKV's defaults, with the given cache, for a machine that it has for itself. */
+  /** The defaults for a dedicated machine, with the given block cache size. */
   public static RocksConfig defaults(long blockCacheBytes) {
     return ConfigRecords.defaults(RocksConfig.class)
         .with(Map.of("storage.block-cache.capacity", blockCacheBytes));
@@ -184,7 +184,7 @@ public record RocksConfig(
     return ConfigRecords.defaults(RocksConfig.class).with(forSmallMachine());
   }
 
-  /** Settings of an engine that shares a small machine, by key. */
+  /** Setting overrides for an engine that shares a small machine. */
   public static Map<String, String> forSmallMachine() {
     Map<String, String> items = new HashMap<>();
     items.put("storage.block-cache.capacity", "32MB");
@@ -208,12 +208,12 @@ public record RocksConfig(
         .only(rowCache, deadRangeIndex, lockIndex, writeStaging);
   }
 
-  /** The same but for some settings, by whole key. */
+  /** A copy with some settings overridden, by full key. */
   public RocksConfig with(Map<String, ?> settings) {
     return ConfigRecords.with(this, settings);
   }
 
-  /** Options of that family, as they result from its own and from the common ones. */
+  /** The effective options of a CF, combining its own with the engine-wide ones. */
   public CfConfig of(Cf cf) {
     CfConfig family =
         switch (cf) {
@@ -226,7 +226,7 @@ public record RocksConfig(
     return titan ? braked : braked.withoutTitan();
   }
 
-  /** Bytes of memtables when each family has as many as it may. */
+  /** The total size of the memtables if every CF has its maximum number. */
   public long fullMemtablesBytes() {
     long bytes = 0;
     for (Cf cf : Cf.values()) {

@@ -20,8 +20,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIteratorInterface;
 
 /**
- * A RocksDB iterator behind its gate. Whether it stands on an entry is remembered here: RocksDB
- * does not check, and moving or reading an invalid iterator is undefined there. Used by one thread.
+ * A RocksDB iterator guarded by a gate. It tracks validity itself: RocksDB does not check it, and
+ * moving or reading an invalid iterator is undefined behavior. Used by one thread.
  */
 final class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
   private static final int KEY_OFFSET = 2 * Long.BYTES;
@@ -33,7 +33,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   private @Nullable AutoCloseable attached;
   private @Nullable IteratorBounds bounds;
 
-  /** For the C API: the iterator's address, a length that it returns, and a key to seek. */
+  /** Arguments for the C API: the iterator's address, a length out-parameter and a seek key. */
   private @Nullable OffHeapBuffer scratch;
 
   private boolean valid;
@@ -44,8 +44,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   private byte @Nullable [] sought;
 
   /**
-   * @param handle over a column family or an SST file
-   * @param with native options and bounds, freed after the iterator in this order
+   * @param handle an iterator over a column family or an SST file
+   * @param with the native options and bounds, freed after the iterator in this order
    */
   RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, List<AutoCloseable> with) {
     super(engine, new UseGate("the cursor", 1));
@@ -88,7 +88,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     }
   }
 
-  /** The iterator as the C API takes it, whose calls are cheaper than JNI's with arrays. */
+  /** Prepares an iterator pointer for the C API, whose calls are cheaper than JNI's with arrays. */
   private long place(int keyBytes) {
     if (scratch == null) {
       scratch = new OffHeapBuffer();
@@ -121,7 +121,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     }
   }
 
-  /** Requests for a hot row seek it again and again, and a pooled cursor is often there already. */
+  /** Requests for a hot row seek to it repeatedly, so a pooled cursor is often already in place. */
   boolean seekUnlessThere(byte[] key, int prefix) {
     if (standsAt(key, prefix)) {
       return true;
@@ -131,7 +131,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     return valid;
   }
 
-  /** No entry lies between the last seek's target and the current key. */
+  /** Relies on there being no entry between the last seek's target and the current key. */
   private boolean standsAt(byte[] key, int prefix) {
     byte[] last = sought;
     return valid
@@ -224,8 +224,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /**
-   * Whether the last move ended on nothing because there was too much to pass over. Only of a
-   * cursor that was opened with such a limit.
+   * Whether the last move gave up because it would have skipped too many entries. Only possible for
+   * a cursor that was opened with such a limit.
    */
   boolean gaveUp() {
     return gaveUp;
@@ -246,7 +246,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     }
   }
 
-  /** After a move: an iterator that stands on nothing may have met an error. */
+  /** Updates the validity after a move. An invalid iterator may have hit an error. */
   private boolean settle() {
     sought = null;
     valid = moves.isValid();

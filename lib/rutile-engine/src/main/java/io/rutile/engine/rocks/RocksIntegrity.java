@@ -37,8 +37,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The corrupt SST files of one open database. What is known of them lives in memory: after a
- * restart, the caller has them verified again.
+ * Tracks the corrupt SST files of one open database. The state is only in memory: after a restart,
+ * the caller must verify the files again.
  *
  * <p>A corrupt file can fail every compaction until it is dropped, and its repair needs writes. So
  * meanwhile writes do not wait for compactions. Thread-safe.
@@ -68,7 +68,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   /** The corrupt files that could not be read, as opposed to those that returned wrong data. */
   private final Set<String> unreadable = new HashSet<>();
 
-  /** The sequence number at which each file was first given up. */
+  /** The sequence number at the first attempt to drop each file. */
   private final Map<String, Long> abandonedAt = new HashMap<>();
 
   /** Files that a compaction keeps from being dropped. Their CFs' compactions are paused. */
@@ -298,8 +298,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   /**
-   * The first half of closing, once the gate is shut: stops compactions if files were given up, and
-   * lists those files with the levels in which they stay.
+   * The first phase of closing, after the gate is closed. If files are waiting to be dropped, stops
+   * compactions and lists those files with their final levels.
    */
   synchronized List<LiveFileMetaData> abandoned() {
     if (abandonedAt.isEmpty()) {
@@ -311,7 +311,7 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
     return List.copyOf(files.values());
   }
 
-  /** The second half, once the database has closed cleanly. */
+  /** The second phase, after the database has closed cleanly: removes them from the MANIFEST. */
   void remove(List<LiveFileMetaData> abandoned, DataFiles files) {
     try {
       for (LiveFileMetaData file : abandoned) {

@@ -53,21 +53,21 @@ import org.rocksdb.RocksIterator;
 import org.rocksdb.Snapshot;
 
 /**
- * The data engine on RocksDB.
+ * The KV engine, implemented on RocksDB.
  *
- * <p>Lifetime is the dangerous part: a native object that is used after it was freed takes the
- * process down. So every use passes a {@link UseGate}: the engine's for its own calls, the object's
- * for snapshots, cursors and SST files. Closing the engine shuts its gate, waits for calls under
- * way, ends every object that is still open (each waits for its own users), and only then frees
- * families, database and options. A call that comes later is a typed error.
+ * <p>Using a native object after it is freed crashes the process, so every use passes a {@link
+ * UseGate}: the engine's for its own calls, and the object's own for snapshots, cursors and SST
+ * files. Closing the engine closes its gate, waits for calls in flight, closes every object that is
+ * still open (each waits for its own users), and only then frees the CFs, the database and the
+ * options. Later calls fail with a typed error.
  *
- * <p>A write batch is one array in RocksDB's own form ({@link EncodedBatch}), so a write is one
- * crossing into native code. Synced writes of several threads are grouped by RocksDB itself: the
- * first writer writes the WAL for all who wait. Deletions of ranges are written in a form that does
- * not slow reads down ({@link RangeDeletions}).
+ * <p>A write batch is one array in RocksDB's own format ({@link EncodedBatch}), so a write is one
+ * native call. RocksDB group-commits concurrent synced writes: the first writer writes the WAL for
+ * all that are waiting. Range deletions are rewritten so that they do not slow down reads ({@link
+ * RangeDeletions}).
  *
- * <p>When the disk is full, writes fail with an error of kind NO_SPACE and reads are served, until
- * space returns; see {@link WriteGuard}.
+ * <p>While the disk is full, writes fail with an error of kind NO_SPACE and reads are still served;
+ * see {@link WriteGuard}.
  */
 public final class RocksKvEngine implements KvEngine {
   private static final int GATE_STRIPES = 16;
@@ -136,26 +136,25 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   /**
-   * Opens the engine in that directory, making it if there is none.
+   * Opens the engine in that directory, creating it if necessary.
    *
-   * @throws EngineException of kind LOCKED when another process has it, INVALID_ARGUMENT when it is
-   *     not this program's, CORRUPTION naming the file that is damaged
+   * @throws EngineException of kind LOCKED if it is in use, INVALID_ARGUMENT if it is not a Rutile
+   *     engine, or CORRUPTION naming the corrupt file
    */
   public static RocksKvEngine open(Path path, RocksConfig config) {
     return open(path, config, Map.of(), null);
   }
 
-  /** The same, with a compaction filter for the write CF. */
+  /** Opens the engine with a compaction filter for the write CF. */
   public static RocksKvEngine open(Path path, RocksConfig config, CompactionFilter writeFilter) {
     return open(path, config, Map.of(Cf.WRITE, writeFilter), null);
   }
 
   /**
-   * The same.
+   * Like {@link #open(Path, RocksConfig)}, with compaction filters and encryption.
    *
-   * @param filters compaction filters, for the column families that have one
-   * @param keys encrypt all files; null for plain ones
-   * @throws EngineException as there
+   * @param filters the compaction filters, for the column families that have one
+   * @param keys the encryption keys; null for unencrypted files
    */
   public static RocksKvEngine open(
       Path path, RocksConfig config, Map<Cf, CompactionFilter> filters, @Nullable FileKeys keys) {
@@ -422,8 +421,8 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   /**
-   * Changes what RocksDB lets be changed while it is open: sizes, triggers, rates and the block
-   * cache. Other options stay as they were.
+   * Applies the options that RocksDB can change while it is open: sizes, triggers, rates and the
+   * block cache. Other options are ignored.
    */
   public synchronized void configure(RocksConfig changed) {
     calls.run(
@@ -499,7 +498,6 @@ public final class RocksKvEngine implements KvEngine {
     }
   }
 
-  /** Bytes that the block cache may take. */
   long blockCacheCapacity() throws RocksDBException {
     return database.getLongProperty("rocksdb.block-cache-capacity");
   }
@@ -518,7 +516,7 @@ public final class RocksKvEngine implements KvEngine {
     children.remove(child);
   }
 
-  /** Takes charge of a new object; called within the engine's gate or a child's. */
+  /** Registers a new child object. Called within the engine's gate or a child's. */
   <T extends NativeChild> T adopt(T child) {
     children.add(child);
     return child;

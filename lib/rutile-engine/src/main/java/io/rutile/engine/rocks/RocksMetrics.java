@@ -28,7 +28,9 @@ final class RocksMetrics {
   private static final int LEVELS = 7;
   private static final long MILLIS_PER_SECOND = 1_000;
 
-  /** A level of more files has its compression measured only when their number has changed much. */
+  /**
+   * A level with more files has its compression remeasured only when its file count changes much.
+   */
   private static final int WALKED_FILES_MAX = 256;
 
   private record Level(Cf cf, int number) {}
@@ -155,7 +157,7 @@ final class RocksMetrics {
           new Histogram(HistogramType.BYTES_PER_READ, "bytes_per_read", "bytes_per_read"),
           new Histogram(HistogramType.BYTES_PER_WRITE, "bytes_per_write", "bytes_per_write"));
 
-  /** Why writes of a family were slowed or stopped: RocksDB's word and TiKV's. */
+  /** Write stall causes: TiKV's label by RocksDB's name. */
   private static final Map<String, String> STALLS =
       Map.of(
           "l0-file-count-limit-delays", "level0_file_limit_slowdown",
@@ -242,7 +244,7 @@ final class RocksMetrics {
         delayed > 0 || stopped > 0);
   }
 
-  /** Without the properties that RocksDB gives as maps of texts. */
+  /** Avoids the properties that RocksDB returns as string maps. */
   DiskUse diskUse() throws RocksDBException {
     long files = 0;
     long tables = 0;
@@ -364,7 +366,7 @@ final class RocksMetrics {
     return labels;
   }
 
-  /** What one reading gathers. */
+  /** Accumulates the values of one reading. */
   private final class Reading {
     private final Map<String, Long> properties = new LinkedHashMap<>();
     private final List<EngineMetric> metrics = new ArrayList<>();

@@ -32,23 +32,23 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Opens the database of an engine directory and refuses what is not one: a directory of another
- * program, or families other than {@link Cf}, whose numbers write batches rely on.
+ * Opens the database in an engine directory. It rejects another program's directory, and column
+ * families other than those of {@link Cf}, whose IDs write batches rely on.
  *
- * <p>RocksDB writes what it recovers from its log into files at once. A disk that has no room for
- * them must not keep the database closed, since only an open one can delete.
+ * <p>RocksDB normally flushes what it recovers from the WAL. If the disk has no room for that, the
+ * database must still open, since only an open one can delete data.
  */
 final class RocksOpener {
   private static final Logger LOG = LoggerFactory.getLogger(RocksOpener.class);
 
-  /** Says whose directory it is and in which form. */
+  /** Marks the directory as Rutile's, and records its format version. */
   private static final String FORMAT_FILE = "RUTILE";
 
   private static final String FORMAT = "rutile-engine 1\n";
 
   private RocksOpener() {}
 
-  /** An open database and its families by the ordinal of {@link Cf}. */
+  /** An open database and its CF handles, indexed by {@link Cf} ordinal. */
   record Opened(RocksDB database, ColumnFamilyHandle[] families) {}
 
   static Opened open(Path path, RocksOptions options, @Nullable FileKeys keys) {
@@ -137,7 +137,7 @@ final class RocksOpener {
     return new EngineException(EngineException.Kind.IO, path + ": " + Causes.describe(e, path), e);
   }
 
-  /** Corruption makes a store rebuild itself, so a read that may succeed next time is none. */
+  /** Corruption makes a store rebuild itself, so a possibly transient read error must not count. */
   static EngineException openFailure(Path path, RocksDBException e) {
     String what = path + ": failed to open the engine";
     String message = String.valueOf(e.getMessage());
@@ -149,7 +149,7 @@ final class RocksOpener {
         : RocksErrors.translate(what, e);
   }
 
-  /** Durable before the engine makes its first file, which says that the directory is in use. */
+  /** Must be durable before RocksDB creates its first file, which marks the directory as in use. */
   private static void writeFormat(Path path) throws IOException {
     try (FileChannel file =
         FileChannel.open(
@@ -171,7 +171,7 @@ final class RocksOpener {
     }
     String found = Files.readString(file, StandardCharsets.ISO_8859_1);
     if (found.isEmpty()) {
-      // A power cut right after an earlier version had made the directory.
+      // Left by a power cut right after an earlier version created the directory.
       writeFormat(path);
       return;
     }

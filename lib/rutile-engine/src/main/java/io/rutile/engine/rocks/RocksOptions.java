@@ -36,15 +36,18 @@ import org.rocksdb.StatsLevel;
 import org.rocksdb.WALRecoveryMode;
 
 /**
- * The native option objects of one engine, made from {@link RocksConfig} and freed after the
- * database in reverse order. Owned by the engine.
+ * The native option objects of one engine, built from {@link RocksConfig} and freed in reverse
+ * order after the database. Owned by the engine.
  *
- * <p>Write-ahead logs are recovered to a point in time: what a power loss left of the unsynced end
- * is cut. That loses nothing that was acknowledged, because applied entries stay in the Raft log
- * until the engine has synced them, and are applied again.
+ * <p>The WAL uses point-in-time recovery, which drops an unsynced tail torn by a power loss. No
+ * acknowledged write is lost, because applied entries stay in the Raft log until the engine has
+ * synced them, and are applied again.
  */
 final class RocksOptions implements AutoCloseable {
-  /** RocksDB marks an index whose keys are spread evenly, and older readers, as TiKV's, fail. */
+  /**
+   * Otherwise RocksDB flags an index with evenly spread keys, which older readers such as TiKV
+   * reject.
+   */
   private static final double NO_UNIFORM_MARK = -1;
 
   /** In place of an estimated block size, makes the cache's hash table grow as needed. */
@@ -78,8 +81,8 @@ final class RocksOptions implements AutoCloseable {
   private final @Nullable EncryptedEnvironment environment;
 
   /**
-   * @param filters compaction filters, for the column families that have one
-   * @param keys encrypt all files; null for plain ones
+   * @param filters the compaction filters, for the column families that have one
+   * @param keys the encryption keys; null for unencrypted files
    */
   RocksOptions(
       Path directory,
@@ -123,14 +126,12 @@ final class RocksOptions implements AutoCloseable {
     return options;
   }
 
-  /**
-   * Options for reading files of this engine that no open database reads; the caller frees them.
-   */
+  /** Options for reading this engine's files outside the database. The caller frees them. */
   Options forFiles() {
     return EncryptedEnvironment.options(environment);
   }
 
-  /** How many compactions there were, and why. */
+  /** The number of compactions, by CF and reason. */
   Map<CompactionReports.Why, LongAdder> compactions() {
     return reports.counts();
   }
@@ -216,7 +217,9 @@ final class RocksOptions implements AutoCloseable {
     return DBOptions.getDBOptionsFromProps(options);
   }
 
-  /** With what only the C API can set, which knows no options of a column family alone. */
+  /**
+   * Applies the options that only the C API can set. It has no CF options, so it needs a carrier.
+   */
   private ColumnFamilyOptions emptyFamily(boolean versioned, @Nullable CompactionFilter filter) {
     try (ColumnFamilyOptions plain =
             ColumnFamilyOptions.getColumnFamilyOptionsFromProps(withoutSetters());
@@ -232,7 +235,7 @@ final class RocksOptions implements AutoCloseable {
     }
   }
 
-  /** Options that RocksJava knows by name only. */
+  /** Options for which RocksJava has no setter. */
   private static Properties withoutSetters() {
     Properties options = new Properties();
     // Blocks of files that were compacted away leave the cache at once, not when it is full.
@@ -278,10 +281,10 @@ final class RocksOptions implements AutoCloseable {
         .setDisableAutoCompactions(config.disableAutoCompactions())
         .setCompressionPerLevel(compressions(config.compressionPerLevel()))
         .setBottommostCompressionType(compression(config.bottommostCompression()))
-        // A lookup of a key that the memtable lacks is spared the search of its skip list.
+        // Spares the skip list search for a key that is not in the memtable.
         .setMemtableWholeKeyFiltering(!versioned)
         .setMemtablePrefixBloomSizeRatio(FILTER_SHARE_OF_MEMTABLE)
-        // RocksDB's default writes every file anew after 30 days.
+        // By default, RocksDB rewrites every file after 30 days.
         .setTtl(0)
         .setPeriodicCompactionSeconds(0);
     if (config.bottommostCompression().equals("zstd")) {

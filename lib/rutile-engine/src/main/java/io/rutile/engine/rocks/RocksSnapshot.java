@@ -19,25 +19,25 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.Snapshot;
 
 /**
- * A RocksDB snapshot. A cursor made from it pins the files and memtables that it reads, so it may
- * outlive the snapshot. An in-place cursor may move on to newer files, and then sees the effects of
- * compaction filters and file deletions.
+ * A RocksDB snapshot. A cursor created from it pins the files and memtables that it reads, so it
+ * may outlive the snapshot. An in-place cursor may move on to newer files, and then sees the
+ * effects of compaction filters and file deletions.
  *
- * <p>To make a cursor costs more than to look at a key with it, so a few of those that are given
- * back wait here for the next user, until the snapshot is closed or stops pooling.
+ * <p>Creating a cursor costs more than a lookup with it, so a few are pooled for reuse until the
+ * snapshot is closed or stops pooling.
  */
 final class RocksSnapshot extends NativeChild implements EngineSnapshot {
-  /** Cursors that may wait, in each pool. */
+  /** The maximum number of idle cursors in each pool. */
   private static final int IDLE_MAX = Threshold.of(64);
 
   /** Readers share a snapshot, so every core may be using one of its cursors. */
   private static final int CONCURRENT_READERS =
       Math.max(4, Runtime.getRuntime().availableProcessors());
 
-  /** Cursors are pooled by the ordinal of their column family, and those of rows after these. */
+  /** The first pools are indexed by CF ordinal. The pool of row cursors comes next. */
   private static final int ROW_POOL = Cf.values().length;
 
-  /** Those of range scans follow, again by column family. */
+  /** The pools for range scans follow, again by CF. */
   private static final int RANGE_POOLS = ROW_POOL + 1;
 
   /** A cursor keeps its read tier, so cache-only cursors have a second set of pools. */
@@ -176,7 +176,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     return idle.get(place) == null ? null : idle.getAndSet(place, null);
   }
 
-  /** A cursor over [lower, upper) that walks as far as it has to. */
+  /** A cursor over [lower, upper) with no limit on skipped entries. */
   RocksCursor within(Cf cf, byte[] lower, byte[] upper) {
     int slot = gate().enter();
     try {
@@ -186,7 +186,7 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     }
   }
 
-  /** Takes back a cursor that nobody uses any more. */
+  /** Returns a cursor to its pool, or closes it. */
   void giveBack(int pool, RocksCursor cursor) {
     if (!cursor.isReusable() || !keep(pool, cursor)) {
       cursor.close();

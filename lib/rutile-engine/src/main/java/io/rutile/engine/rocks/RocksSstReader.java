@@ -15,8 +15,8 @@ import org.rocksdb.SstFileReader;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Reads an SST file that is not part of the database. Its cursors read through its native table, so
- * they end with it.
+ * Reads an SST file that is not part of the database. Its cursors depend on its native table
+ * reader, so they are closed with it.
  */
 final class RocksSstReader extends NativeChild implements SstReader {
   private final Path file;

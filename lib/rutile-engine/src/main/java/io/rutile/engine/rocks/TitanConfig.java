@@ -3,9 +3,9 @@ package io.rutile.engine.rocks;
 import io.rutile.base.config.Setting;
 
 /**
- * Large values apart from keys, in RocksDB's blob files: section {@code [rocksdb.defaultcf.titan]}
- * and those of the other families. Off by default, other than in TiKV: regions are split and
- * balanced by the sizes that RocksDB estimates for ranges, and it leaves blob files out of them.
+ * Key-value separation using RocksDB's blob files: section {@code [rocksdb.defaultcf.titan]} and
+ * its siblings. Unlike in TiKV it is off by default, because regions are split and balanced by
+ * RocksDB's range size estimates, which omit blob files.
  */
 public record TitanConfig(
     @Setting(

@@ -7,10 +7,10 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Notices a WAL that has lost synced writes. RocksDB takes any corrupt record for a torn end, and
- * opens without it and all that follows. A store cannot always replay those writes: once they are
- * synced, it drops Raft logs, snapshots and imported SSTs. So after each sync a {@link MarkFile}
- * records RocksDB's sequence number, which recovery must reach again.
+ * Detects a WAL that has lost synced writes. RocksDB mistakes any corrupt record for a torn tail,
+ * and opens without it and all that follows. A store cannot always replay those writes: once they
+ * are synced, it drops Raft logs, snapshots and imported SSTs. So after each sync a {@link
+ * MarkFile} records RocksDB's sequence number, which recovery must reach again.
  *
  * <p>That number survives a flush as long as the newest write does, so the engine must write no
  * {@code SingleDelete} and no empty range deletion. Thread-safe.

@@ -40,7 +40,9 @@ final class WalSync extends AbstractEventListener {
     this.directory = directory;
   }
 
-  /** For the files that a killed process left, if the next one keeps them instead of flushing. */
+  /**
+   * Syncs the files that a killed process left, for a recovery that keeps them instead of flushing.
+   */
   static void syncAll(Path directory) throws IOException {
     for (Path file : EngineDirectory.walFiles(directory)) {
       sync(file);
@@ -68,7 +70,7 @@ final class WalSync extends AbstractEventListener {
     }
   }
 
-  /** The file that RocksDB has left since the last call. It keeps writing to one that is empty. */
+  /** The WAL that RocksDB has switched away from since the last call. It reuses an empty one. */
   synchronized Optional<Path> takePrevious() throws IOException {
     OptionalLong previous = current;
     current = database == 0 ? OptionalLong.empty() : CurrentWal.number(database);

@@ -14,7 +14,7 @@ final class WriteRate extends AbstractEventListener {
   private static final long REFILL_MICROS = 10_000;
   private static final int FAIRNESS = 10;
 
-  /** A limiter that can be changed has to be there from the start. */
+  /** The limiter cannot be added later, so a huge rate stands for no limit. */
   private static final long NO_LIMIT = 1L << 40;
 
   private final RateLimiter limiter;

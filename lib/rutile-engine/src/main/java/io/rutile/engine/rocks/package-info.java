@@ -1,9 +1,9 @@
 /**
- * The data engine on RocksDB; nothing outside this package and its subpackages knows that library.
+ * The KV engine on RocksDB. Only this package and its subpackages depend on that library.
  *
- * <p>Threads: every class is safe for use by any thread unless it says that one thread owns it; the
- * calls block and pin the carrier of a virtual thread. Invariant: no native object is touched after
- * it was freed, because each use passes its owner's {@link io.rutile.engine.handle.UseGate}.
+ * <p>Threads: every class is thread-safe unless it says that one thread owns it. Calls block, and
+ * pin a virtual thread's carrier. Invariant: no native object is used after it is freed, because
+ * each use passes its owner's {@link io.rutile.engine.handle.UseGate}.
  */
 @NullMarked
 package io.rutile.engine.rocks;

@@ -13,27 +13,27 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hot rows by family and key, without the data prefix.
+ * An off-heap cache of frequently read rows, by CF and key without the data prefix.
  *
- * <p>What for: a point get from RocksDB costs one to four microseconds even when every block is
- * cached, for the way through skip list, index, filter and block; a row found here costs a tenth of
- * that, and no other thread. What it costs: each key that is written marks its row and drops it.
+ * <p>A point get from RocksDB costs one to four microseconds even when every block is cached, for
+ * the skip list, index, filter and block searches. A hit here costs a tenth of that, and needs no
+ * other thread. In return, every written key must mark and invalidate its row.
  *
- * <p>Once the cache is a quarter full, a row is admitted only at its second offer, as far as a
- * small table of hashes tells, so that keys that are read once take little room.
+ * <p>Once the cache is a quarter full, a row is admitted only at its second offer, as tracked by a
+ * small table of hashes, so that keys that are read once take little space.
  *
- * <p>What is found is the row as it is now: a write drops it before the engine has the new one, and
- * its mark keeps out what readers have seen before it ended. A put then caches a raw row again,
- * unless another write to its mark has overlapped it.
+ * <p>A hit is always current: a write invalidates the row before the engine has the new value, and
+ * its {@linkplain WriteMarks mark} rejects values that were read before the write ended. A put then
+ * caches a raw row again, unless another write on the same mark overlapped it.
  *
- * <p>Rows are found by hash, so a change to a key range cannot drop them. Lookups bypass the range
- * until {@link #purge} has passed over all rows. Any thread.
+ * <p>Rows are indexed by hash, so a change to a key range cannot invalidate them directly. Lookups
+ * bypass the range until {@link #purge} has scanned all rows. Thread-safe.
  */
 public final class RowCache implements CachedRows, WriteTracker {
-  /** Rows that are longer are not kept: for them copying dominates, not finding. */
+  /** Larger rows are not cached: copying them costs more than the lookup. */
   private static final int ROW_BYTES_MAX = Threshold.of(4 << 10);
 
-  /** What a row is expected to take, which decides how many offers are remembered. */
+  /** The expected size of a row, which sizes the admission table. */
   private static final int ROW_BYTES_EXPECTED = 128;
 
   private static final int OFFERS_MAX = 1 << 24;
@@ -47,8 +47,8 @@ public final class RowCache implements CachedRows, WriteTracker {
   private static final int PURGE_BYTES = Threshold.of(16 << 20);
 
   /**
-   * @param purging what the current pass over the shards drops
-   * @param waiting what has changed since that pass began
+   * @param purging the ranges that the current pass over the shards drops
+   * @param waiting the ranges that have changed since that pass began
    */
   private record Stale(StaleRanges purging, StaleRanges waiting) {}
 
@@ -61,12 +61,14 @@ public final class RowCache implements CachedRows, WriteTracker {
   private final WriteMarks marks = new WriteMarks();
   private final RowShard[] shards;
 
-  /** Of each row that was offered lately a byte of its hash, in a place that the rest says. */
+  /**
+   * The admission table: a one-byte tag for each recently offered row, indexed by other hash bits.
+   */
   private final byte[] offeredOnce;
 
   /**
-   * @param capacityBytes memory for rows, outside of the heap; the tables that find them, 12 to 25
-   *     bytes a row, come on top
+   * @param capacityBytes the off-heap memory for rows; the hash tables take another 12 to 25 bytes
+   *     per row
    */
   public RowCache(long capacityBytes) {
     int count = Integer.highestOneBit(Math.clamp(capacityBytes / SHARD_BYTES_MIN, 1, SHARDS_MAX));
@@ -102,9 +104,9 @@ public final class RowCache implements CachedRows, WriteTracker {
   }
 
   /**
-   * Offers what a snapshot holds of a row.
+   * Offers a row that was read from a snapshot.
    *
-   * @param time what {@link #now} said before the snapshot was taken
+   * @param time the value of {@link #now} before the snapshot was taken
    */
   public void offer(long time, Cf cf, byte[] key, CachedRow row) {
     long hash = BytesHash.of(key);
@@ -143,7 +145,7 @@ public final class RowCache implements CachedRows, WriteTracker {
     };
   }
 
-  /** A row that the batch changes twice has two writes on its mark, and so stays out. */
+  /** A row that the batch changes twice has two writes on its mark, and so is not cached. */
   private void writeThrough(TouchedRows touched, long began) {
     for (int i = 0; i < touched.count; i++) {
       TouchedRows.Put put = touched.puts[i];

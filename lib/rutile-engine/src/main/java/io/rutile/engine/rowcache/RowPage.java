@@ -7,14 +7,14 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * Rows one behind the other outside of the heap, which would keep room to spare beside them. A row
- * is
+ * An off-heap page of consecutive rows. On the heap they would need headroom for the garbage
+ * collector. A row is
  *
  * <pre>
- * asked for lately (1) | family (1) | key bytes (2) | value bytes (2) | version (8) | key | value
+ * referenced (1) | CF (1) | key bytes (2) | value bytes (2) | version (8) | key | value
  * </pre>
  *
- * <p>and is named by its offset. Guarded by the lock of its {@link RowShard}.
+ * <p>and is identified by its offset. Guarded by the lock of its {@link RowShard}.
  */
 final class RowPage {
   static final int BYTES = 32 << 10;
@@ -32,7 +32,7 @@ final class RowPage {
     return KEY + key.length + row.value().length;
   }
 
-  /** Behind the last row. */
+  /** The offset after the last row. */
   int end() {
     return end;
   }
@@ -57,7 +57,7 @@ final class RowPage {
     return bytes.get(at + FAMILY) == cf.ordinal() && Arrays.equals(key(at), key);
   }
 
-  /** A copy of the row, which counts as asked for. Readers may race: they all write the same. */
+  /** Copies the row and sets its reference bit. Racing readers all write the same value. */
   CachedRow read(int at) {
     if (!isAskedFor(at)) {
       bytes.put(at, (byte) 1);
@@ -80,12 +80,14 @@ final class RowPage {
     return KEY + bytes.getChar(at + KEY_LENGTH) + bytes.getChar(at + VALUE_LENGTH);
   }
 
-  /** Gives all room free. The rows stay readable, and can be taken back in their order. */
+  /** Frees all space. The rows stay readable, and can be reinserted in their original order. */
   void rewind() {
     end = 0;
   }
 
-  /** Adds a row of before the last {@link #rewind} as one that is new; returns its offset. */
+  /**
+   * Reinserts a row from before the last {@link #rewind}, unreferenced, and returns its new offset.
+   */
   int takeBack(int from) {
     int at = end;
     end += size(from);

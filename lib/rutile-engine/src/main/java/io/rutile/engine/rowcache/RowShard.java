@@ -12,15 +12,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The rows of a {@link RowCache} that share some bits of their hash: pages, and a table from hash
- * to place. No row is an object, so the collector has nothing to trace or to move when rows come
- * and go.
+ * One hash partition of a {@link RowCache}: pages of rows, and a table from hash to location. Rows
+ * are not objects, so they cost the garbage collector nothing.
  *
- * <p>New rows fill one page. When it is full, a new one is made, unless there are enough, or a
- * quarter of their room is taken by rows that were written since. Then the pages are swept in turn;
- * if room is short, a sweep also drops the rows that nobody has asked for since the last one.
+ * <p>New rows are appended to one page. When it is full, another is allocated, unless the shard is
+ * at its limit or a quarter of its space is invalidated rows. In that case the pages are compacted
+ * round-robin. If space is short, a sweep also evicts the rows that have not been read since the
+ * previous one.
  *
- * <p>Any thread. Only writers of the engine wait for the lock; to others a busy shard is a miss.
+ * <p>Thread-safe. Only the engine's writers wait for the lock; readers treat a busy shard as a
+ * miss.
  */
 final class RowShard {
   private static final Logger LOG = LoggerFactory.getLogger(RowShard.class);
@@ -31,10 +32,10 @@ final class RowShard {
   private final Supplier<RowPage> allocator;
   private final List<RowPage> pages = new ArrayList<>();
 
-  /** Page and offset by the low half of the hash; of rows that share it, one is kept. */
+  /** Page and offset by the low half of the hash. On a collision, only one row is kept. */
   private Int2IntHashMap places = new Int2IntHashMap(NOWHERE);
 
-  /** The mark of all rows under which these were read. */
+  /** The value of {@link WriteMarks#markOfAll} for which the cached rows are valid. */
   private long markOfAll;
 
   private int pagesMax;
@@ -48,7 +49,7 @@ final class RowShard {
     this.pagesMax = Math.clamp(capacityBytes / RowPage.BYTES, 1, Integer.MAX_VALUE / RowPage.BYTES);
   }
 
-  /** What the pages take, near enough while others write. */
+  /** The size of the pages; approximate while others write. */
   long bytes() {
     return (long) pages.size() * RowPage.BYTES;
   }
@@ -110,7 +111,7 @@ final class RowShard {
     }
   }
 
-  /** The row of that hash is about to be written. Returns whether it was cached. */
+  /** Invalidates the row with that hash before a write. Returns whether it was cached. */
   boolean drop(long hash) {
     long stamp = lock.writeLock();
     try {
@@ -175,7 +176,9 @@ final class RowShard {
     return hasRoom(size);
   }
 
-  /** Gives up for good at the first failure, since each takes the JVM about half a second. */
+  /**
+   * Stops growing permanently at the first failure, since each takes the JVM about half a second.
+   */
   private void grow() {
     try {
       pages.add(allocator.get());

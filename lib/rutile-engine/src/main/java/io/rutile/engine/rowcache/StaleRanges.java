@@ -22,7 +22,7 @@ final class StaleRanges {
   }
 
   /**
-   * @param range of on-disk keys
+   * @param range a range of on-disk keys
    */
   StaleRanges with(KeyRange range) {
     byte[] start = range.start();

@@ -5,27 +5,28 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Says whether something may have changed since it was read. Rows share marks by their hash, so a
- * mark may tell of a change that was another row's, never the other way round.
+ * Detects whether a row may have changed since it was read. Rows share marks by hash, so false
+ * positives are possible, but false negatives are not.
  *
- * <p>A mark is the number of writes to its rows that are under way, and the end of the last one on
- * a clock that ticks at each end. A writer raises the count <em>before</em> its change can be seen
- * and takes the time <em>after</em> it can be seen by all. So
+ * <p>A mark holds the number of writes in flight to its rows, and the time at which the last one
+ * ended, on a logical clock that ticks whenever a write ends. A writer increments the count
+ * <em>before</em> its change is visible, and takes the time <em>after</em> it is visible to all.
+ * So:
  *
  * <ul>
- *   <li>a value is current as long as the mark is what it was when the value was;
- *   <li>what is read in a snapshot is current if nothing is under way and the last write ended no
- *       later than the clock stood before the snapshot was taken: a write that the snapshot misses
- *       ends later.
+ *   <li>a value that was current stays so while the mark is unchanged;
+ *   <li>a value read from a snapshot is current if no write is in flight, and the last one ended no
+ *       later than the clock's reading before the snapshot was taken: a write that the snapshot
+ *       misses ends later.
  * </ul>
  *
- * <p>Safe for use by any thread; takes no lock.
+ * <p>Thread-safe and lock-free.
  */
 final class WriteMarks {
   private static final int MARKS_LOG = Threshold.of(14);
   private static final int MARKS = 1 << MARKS_LOG;
 
-  /** Bits of a mark that count writes under way; the others hold the time. */
+  /** The bits of a mark that count writes in flight; the others hold the time. */
   private static final int COUNT_BITS = 20;
 
   private static final long COUNT_MASK = (1L << COUNT_BITS) - 1;
@@ -35,28 +36,27 @@ final class WriteMarks {
   private final AtomicLong ranges = new AtomicLong();
   private final AtomicLong clock = new AtomicLong();
 
-  /** The mark that the row of that hash shares. */
   private static int indexOf(long hash) {
     return (int) (hash >>> Long.SIZE - MARKS_LOG);
   }
 
-  /** Now, for a snapshot that is taken after this returns. */
+  /** The current time, for a snapshot that is taken after this returns. */
   long now() {
     return clock.get();
   }
 
-  /** A write to the row of that hash begins. */
+  /** Begins a write to the row with that hash. */
   void begin(long hash) {
     marks.getAndIncrement(indexOf(hash));
   }
 
-  /** A write to any number of rows begins. */
+  /** Begins a write that may change any row. */
   void beginAll() {
     everything.getAndIncrement();
   }
 
   /**
-   * A write to key ranges begins. Its mark keeps new rows out, but leaves the cached ones valid.
+   * Begins a write to key ranges. Its mark keeps new rows out, but leaves the cached ones valid.
    */
   void beginRanges() {
     ranges.getAndIncrement();
@@ -70,7 +70,7 @@ final class WriteMarks {
     return ranges.get();
   }
 
-  /** The time for writes that end now: all of a batch share it. */
+  /** Advances the clock, and returns the end time for all writes of a batch. */
   long tick() {
     return clock.incrementAndGet();
   }
@@ -87,18 +87,17 @@ final class WriteMarks {
     return Math.max(mark >>> COUNT_BITS, time) << COUNT_BITS | (mark & COUNT_MASK) - 1;
   }
 
-  /** The mark of the row of that hash. */
   long mark(long hash) {
     return marks.get(indexOf(hash));
   }
 
-  /** The mark of writes to any number of rows. */
+  /** The mark of writes that may change any row. */
   long markOfAll() {
     return everything.get();
   }
 
   /**
-   * Whether no write has ended since {@code time}, and none is in flight but the caller's.
+   * Whether no write has ended since {@code time}, and none is in flight except the caller's.
    *
    * @param ownWrites how many the caller has begun on this mark
    */

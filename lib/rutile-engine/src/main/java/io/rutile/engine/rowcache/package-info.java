@@ -1,10 +1,9 @@
 /**
- * Rows that are read again and again, kept in the heap in front of the engine, and the marks by
- * which a kept row is known to be current.
+ * The row cache: frequently read rows, kept off-heap in front of the engine.
  *
- * <p>Owns the kept rows. Any thread reads and offers rows; whoever writes to the engine marks the
- * rows it touches before and after. Invariant: a row that is found was, at some moment during the
- * search, what a read of the engine would have returned.
+ * <p>Any thread may look up and offer rows. A writer marks the rows that it touches before and
+ * after its write. Invariant: a hit is what a read of the engine would have returned at some point
+ * during the lookup.
  */
 @NullMarked
 package io.rutile.engine.rowcache;

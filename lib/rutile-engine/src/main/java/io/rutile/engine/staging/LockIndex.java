@@ -116,7 +116,7 @@ final class LockIndex {
     }
   }
 
-  /** Finds the locks of unknown ranges, for as long as they fit. */
+  /** Scans the unknown ranges for their locks, as long as those fit in the index. */
   void scanUnknownRanges() {
     if (!scanning.tryLock()) {
       return;

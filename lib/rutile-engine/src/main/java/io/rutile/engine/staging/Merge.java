@@ -8,8 +8,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The position of a cursor over staged changes and the engine's entries beneath them. While a
- * staged value is current, the engine's cursor stands beyond its key. Owned by one thread.
+ * The merge logic of a cursor over staged changes and the engine's entries beneath them. While a
+ * staged value is current, the engine's cursor is past its key. Owned by one thread.
  */
 final class Merge {
   /** The engine's cursor, which has the same bounds. */

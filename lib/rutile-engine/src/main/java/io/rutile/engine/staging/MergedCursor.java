@@ -62,7 +62,7 @@ final class MergedCursor extends InPlaceCursor {
     return show(merge.step(false));
   }
 
-  /** Shows the engine's entries up to the next staged key. */
+  /** Returns the engine's following entries, up to the next staged key. */
   @Override
   public @Nullable EntriesAhead lookAhead(int most) {
     if (merge.stagedValue() != null || !merge.isAscending()) {

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * An engine's prefix cursor with staged changes on top. While a staged value is current, the
- * engine's cursor stands beyond its key. Owned by one thread.
+ * engine's cursor is past its key. Owned by one thread.
  */
 final class MergedPrefixCursor implements PrefixCursor {
   private final StagedKeys changes;

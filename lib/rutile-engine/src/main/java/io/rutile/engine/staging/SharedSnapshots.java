@@ -40,7 +40,7 @@ final class SharedSnapshots {
     }
   }
 
-  /** Lets go of the shared snapshot, whose cursors pin memtables and files. */
+  /** Releases the shared snapshot, whose cursors pin memtables and files. */
   void trim() {
     Shared held = current.get();
     if (held != null) {
@@ -55,7 +55,7 @@ final class SharedSnapshots {
     /** The engine's count from before the snapshot was taken. */
     final long changes;
 
-    /** Its first reader, and one for being shared. */
+    /** Starts with one reference for the first reader and one for being shared. */
     private final AtomicInteger users = new AtomicInteger(2);
 
     private final AtomicBoolean retired = new AtomicBoolean();

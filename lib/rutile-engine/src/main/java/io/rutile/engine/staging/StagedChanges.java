@@ -70,8 +70,8 @@ final class StagedChanges {
   }
 
   /**
-   * These changes and then a batch without range deletions. Deleting a lock that the engine does
-   * not have leaves no trace.
+   * A copy with a batch applied, which must have no range deletions. Deleting a lock that the
+   * engine does not have leaves no trace.
    *
    * @param mayBeStored whether the engine may have a lock
    */

@@ -48,7 +48,7 @@ import org.slf4j.LoggerFactory;
 public final class StagedEngine extends ForwardingEngine {
   private static final Logger LOG = LoggerFactory.getLogger(StagedEngine.class);
 
-  /** The most bytes to stage, as a mean over the most keys. */
+  /** The byte limit of a lane is this times its key limit. */
   private static final int BYTES_PER_KEY = Threshold.of(1 << 10);
 
   /** A batch above this share of the limits gains nothing from being staged. */
@@ -297,7 +297,7 @@ public final class StagedEngine extends ForwardingEngine {
     }
   }
 
-  /** Dropping a file of tombstones brings back what they deleted. */
+  /** Dropping a file of tombstones resurrects what they deleted. */
   @Override
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     changeFiles(cf, new KeyRange(start, end), () -> engine.deleteFilesInRange(cf, start, end));

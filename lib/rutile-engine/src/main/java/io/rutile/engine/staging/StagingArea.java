@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 /**
  * The staged changes of all lanes. Immutable.
  *
- * <p>No key is staged in two lanes: writers see to that among their own lanes, and the shared lane
+ * <p>No key is staged in two lanes: writers ensure that among their own lanes, and the shared lane
  * has changes only while no other does.
  */
 final class StagingArea {

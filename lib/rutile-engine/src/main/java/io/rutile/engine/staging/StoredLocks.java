@@ -27,7 +27,7 @@ final class StoredLocks {
   /** A key counts once more for each multiple of this length, which bounds the bytes too. */
   private static final int KEY_BYTES = Threshold.of(256);
 
-  /** A range that may hold any locks. Its identity tells a scan whether it was replaced since. */
+  /** A range that may hold any locks. A scan uses its identity to detect that it was replaced. */
   static final class Unknown {
     private static final int MAX_BACKOFF = Threshold.of(64);
 
@@ -52,7 +52,7 @@ final class StoredLocks {
       return skips < 0;
     }
 
-    /** A scan was in vain, so the next one waits twice as long. */
+    /** Doubles the backoff after a fruitless scan. */
     void postpone() {
       backoff = Math.min(2 * backoff + 1, MAX_BACKOFF);
       skips = backoff;
@@ -75,9 +75,9 @@ final class StoredLocks {
   }
 
   /**
-   * Knows nothing yet.
+   * An index in which the whole key space is unknown.
    *
-   * @param maxKeys 0 to never know anything
+   * @param maxKeys 0 disables the index
    */
   static StoredLocks unknown(int maxKeys) {
     return new StoredLocks(maxKeys, SortedTree.empty(), 0, SortedTree.empty())
@@ -117,13 +117,15 @@ final class StoredLocks {
     return at != null && Bytes.inRange(key, at.key, at.value.end) ? at.value : null;
   }
 
-  /** What holds while a batch is being written, and if that fails: its puts, but no deletions. */
+  /**
+   * The state while a batch is being written, or after it fails: its puts, but not its deletions.
+   */
   StoredLocks during(EncodedBatch batch) {
     return maxKeys == 0 ? this : withKeys(new Replay(this, null).of(batch));
   }
 
   /**
-   * What holds once a batch is written.
+   * The state after a batch is written.
    *
    * @param gone whether a key that the batch deleted is still absent
    */
@@ -168,7 +170,7 @@ final class StoredLocks {
     return withKeys(folded).forgetting(start, end);
   }
 
-  /** The same, but [start, end) may hold any locks. */
+  /** A copy in which [start, end) is unknown. */
   StoredLocks forgetting(byte[] start, byte[] end) {
     if (new KeyRange(start, end).isEmpty()) {
       return this;
@@ -193,9 +195,9 @@ final class StoredLocks {
   }
 
   /**
-   * The same with a range resolved, unless it has been replaced or its locks do not fit.
+   * A copy with the range resolved, unless it has been replaced or its locks do not fit.
    *
-   * @param found by a scan that began after the range was created
+   * @param found the result of a scan that began after the range was created
    */
   StoredLocks resolving(Unknown range, List<byte[]> found) {
     if (unknown.get(range.start) != range

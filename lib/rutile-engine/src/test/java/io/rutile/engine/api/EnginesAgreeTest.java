@@ -14,7 +14,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The same random operations on both engines must show the same data at every step. */
+/**
+ * Applies the same random operations to RocksDB and the memory engine, and compares their reads.
+ */
 class EnginesAgreeTest {
   private static final int STEPS = 400;
 

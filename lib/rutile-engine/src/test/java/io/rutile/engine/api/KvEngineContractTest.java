@@ -26,11 +26,11 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** What every data engine promises. */
+/** The contract that every {@link KvEngine} must meet. */
 @ParameterizedClass
 @MethodSource("engines")
 class KvEngineContractTest {
-  /** Makes an engine in a directory. */
+  /** Opens an engine in a directory. */
   interface Factory {
     KvEngine open(Path directory);
   }

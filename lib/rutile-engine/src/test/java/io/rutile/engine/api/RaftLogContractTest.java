@@ -19,7 +19,7 @@ import org.junit.jupiter.params.Parameter;
 import org.junit.jupiter.params.ParameterizedClass;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What every Raft log promises. */
+/** The contract that every {@link RaftLog} must meet. */
 @ParameterizedClass
 @ValueSource(strings = {"segments", "memory"})
 class RaftLogContractTest {

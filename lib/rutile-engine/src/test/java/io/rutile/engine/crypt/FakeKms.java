@@ -7,12 +7,15 @@ import java.util.Arrays;
 import java.util.HashSet;
 import java.util.Set;
 
-/** A KMS that has every key. Its ciphertext is the key's ID and the plaintext. For one thread. */
+/**
+ * A fake KMS in which every key exists. A ciphertext is the key ID plus the plaintext. Not
+ * thread-safe.
+ */
 public final class FakeKms implements Kms.Connector {
   public boolean down;
   public boolean deniesDecryption;
 
-  /** The version of every key that encrypts. */
+  /** The current version of every key. */
   public String version = "v1";
 
   public final Set<String> destroyedVersions = new HashSet<>();

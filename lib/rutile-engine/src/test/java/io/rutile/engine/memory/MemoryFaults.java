@@ -15,8 +15,8 @@ import java.util.concurrent.ConcurrentSkipListMap;
 import java.util.function.Consumer;
 
 /**
- * The corrupt files of a {@link MemoryKvEngine}. They outlive restarts, but the knowledge of them
- * does not. Dropping one deletes its whole range, so that dropping it too early loses data.
+ * The simulated corrupt files of a {@link MemoryKvEngine}. They survive restarts, but must then be
+ * detected again. Dropping one deletes its whole range, so dropping it too early loses data.
  */
 final class MemoryFaults implements FileIntegrity {
   private record Fault(CorruptFile file, KeyRange badBlock) {}
@@ -49,7 +49,7 @@ final class MemoryFaults implements FileIntegrity {
     badBlobs.put(key, value);
   }
 
-  /** The faults turn out to be read errors that have passed. */
+  /** Turns the faults into transient read errors that have now cleared. */
   void recover() {
     recovered.addAll(faults.keySet());
     badBlobs.clear();

@@ -28,18 +28,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A data engine in memory whose disk can lose power: {@link #crash} ends it and gives the engine
+ * An in-memory engine that simulates power loss: {@link #crash} closes it and returns the engine
  * that a restarted process would find.
  *
- * <p>State is an immutable tree for each family, published by one volatile write, so a snapshot is
- * a reference and readers never wait. Beside it stands the durable state and the states of the
- * writes since: as in a write-ahead log, a power loss keeps the durable state and any prefix of
- * those writes, so one of these states is what a crash leaves, each batch whole or absent. At most
- * {@value #MAX_UNSYNCED_WRITES} of them are held; beyond, the oldest become durable, as the log of
- * a real engine reaches the disk by itself in the end.
+ * <p>The state is an immutable tree per CF, published by one volatile write, so a snapshot is a
+ * reference and readers never wait. The engine also keeps the durable state and the state after
+ * each later write. As with a WAL, a power loss keeps the durable state and some prefix of those
+ * writes, each batch whole or not at all. Beyond {@value #MAX_UNSYNCED_WRITES} unsynced writes, the
+ * oldest become durable, just as a real WAL eventually reaches the disk.
  *
- * <p>SST files are real files under the paths that callers name, so that they can be copied and
- * damaged like RocksDB's. Writers are serialised; any thread may read.
+ * <p>SST files are real files at the callers' paths, so that they can be copied and corrupted like
+ * RocksDB's. Writers are serialized; any thread may read.
  */
 public final class MemoryKvEngine implements KvEngine {
   private static final int MAX_UNSYNCED_WRITES = 1024;
@@ -61,8 +60,8 @@ public final class MemoryKvEngine implements KvEngine {
   }
 
   /**
-   * Cuts the power: ends this engine and returns what is found after the restart: all that was
-   * synced, and of the later writes a prefix whose length {@code random} decides.
+   * Simulates a power loss. Closes this engine, and returns one with everything that was synced and
+   * a random prefix of the later writes.
    */
   public synchronized MemoryKvEngine crash(RandomGenerator random) {
     requireOpen();
@@ -75,7 +74,7 @@ public final class MemoryKvEngine implements KvEngine {
     return successor(survivor);
   }
 
-  /** Ends the process but not the machine: returns an engine with everything written so far. */
+  /** Simulates a process restart: returns an engine with everything written so far. */
   public synchronized MemoryKvEngine restart() {
     requireOpen();
     end();
@@ -88,12 +87,15 @@ public final class MemoryKvEngine implements KvEngine {
     return next;
   }
 
-  /** From now on a file spans {@code range}, and entries in {@code badBlock} cannot be read. */
+  /**
+   * Simulates a file that spans {@code range}, in which the entries in {@code badBlock} are
+   * corrupt.
+   */
   public void corruptFile(Cf cf, KeyRange range, KeyRange badBlock) {
     faults.addFile(cf, range, badBlock);
   }
 
-  /** The current value of that key of the default CF cannot be read, and no file is to blame. */
+  /** Corrupts the current value of that key in the default CF, without implicating a file. */
   public void corruptBlob(byte[] key) {
     faults.addBlob(key, Objects.requireNonNull(current.tree(Cf.DEFAULT).get(key)));
   }
@@ -175,7 +177,7 @@ public final class MemoryKvEngine implements KvEngine {
     requireOpen();
   }
 
-  /** A tree is one file that never lies inside a range, so no key goes. */
+  /** A tree counts as one file that is never entirely within a range, so nothing is deleted. */
   @Override
   public void deleteFilesInRange(Cf cf, byte[] start, byte[] end) {
     requireOpen();
@@ -305,7 +307,6 @@ public final class MemoryKvEngine implements KvEngine {
         (key, value) -> faults.onRead(cf, key, value));
   }
 
-  /** A frozen state. */
   private static final class Snapshot implements EngineSnapshot {
     private final MemoryKvEngine engine;
     private final MemoryState state;

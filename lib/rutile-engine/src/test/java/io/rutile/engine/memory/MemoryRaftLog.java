@@ -19,12 +19,12 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A Raft log in memory whose disk can lose power. It holds the groups twice, as written and as
- * durable, sharing the entries' bytes, and the batches between the two: {@link #crash} keeps the
- * durable state and a prefix of those batches. A torn last batch is the same as an absent one,
- * since a log drops it at recovery.
+ * An in-memory Raft log that simulates power loss. It holds the groups twice, as written and as
+ * durable, sharing the entries' bytes, along with the batches between the two. {@link #crash} keeps
+ * the durable state and a prefix of those batches. A torn last batch is the same as an absent one,
+ * since recovery drops it.
  *
- * <p>All methods are synchronised, so any thread may call.
+ * <p>Thread-safe.
  */
 public final class MemoryRaftLog implements RaftLog {
   private final ArrayDeque<Consumer<Groups>> unsynced = new ArrayDeque<>();
@@ -43,8 +43,8 @@ public final class MemoryRaftLog implements RaftLog {
   }
 
   /**
-   * Cuts the power: ends this log and returns what is found after the restart: all that was synced,
-   * and of the later batches a prefix whose length {@code random} decides.
+   * Simulates a power loss. Closes this log, and returns one with everything that was synced and a
+   * random prefix of the later batches.
    */
   public synchronized MemoryRaftLog crash(RandomGenerator random) {
     requireOpen();
@@ -56,7 +56,7 @@ public final class MemoryRaftLog implements RaftLog {
     return new MemoryRaftLog(durable);
   }
 
-  /** Ends the process but not the machine: returns a log with everything written so far. */
+  /** Simulates a process restart: returns a log with everything written so far. */
   public synchronized MemoryRaftLog restart() {
     requireOpen();
     closed = true;
@@ -242,7 +242,7 @@ public final class MemoryRaftLog implements RaftLog {
     }
   }
 
-  /** The changes of one batch, kept beyond the batch's next use. */
+  /** A copy of one batch's changes, which outlives the batch's reuse. */
   private record Changes(List<Consumer<Groups>> steps) implements Consumer<Groups> {
 
     static Changes of(LogBatch batch) {

@@ -14,8 +14,9 @@ import java.util.zip.CRC32C;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The memory engine's SST file, read whole: magic, then for each key its length, the value's length
- * (-1 for a deletion) and the bytes, then a CRC32C of all before.
+ * The memory engine's SST file, which is read whole. The format is a magic number, the entries and
+ * a CRC32C of both. An entry is the key length, the value length (-1 for a deletion), the key and
+ * the value.
  */
 final class MemorySst {
   static final int MAGIC = 0x52544D53;

@@ -8,7 +8,7 @@ import io.rutile.engine.api.SstReader;
 import java.nio.file.Path;
 import java.util.function.BooleanSupplier;
 
-/** Reads a {@link MemorySst} file, whose checksum is compared at open and on demand. */
+/** Reads a {@link MemorySst} file, verifying its checksum at open and on demand. */
 final class MemorySstReader implements SstReader {
   private final Path file;
   private final MemorySst sst;

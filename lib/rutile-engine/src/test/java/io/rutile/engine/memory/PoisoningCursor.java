@@ -42,7 +42,7 @@ public final class PoisoningCursor extends InPlaceCursor {
     this.emulatesLookAhead = emulatesLookAhead;
   }
 
-  /** A reader whose cursors poison, around those of a real engine. */
+  /** Wraps a real engine's reader, so that its in-place cursors poison old addresses. */
   public static EngineReader around(EngineReader reader) {
     return new ForwardingReader(reader) {
       @Override

@@ -1,8 +1,8 @@
 /**
- * Engines in memory for simulation: they keep apart what was synced and what was only written, so
- * that a power loss can be played from a seed.
+ * In-memory engines for simulation. They distinguish synced from unsynced writes, so that a seed
+ * can replay a power loss.
  *
- * <p>Invariant: the same calls and the same seed give the same state, whatever the JVM.
+ * <p>Invariant: the same calls and the same seed give the same state on any JVM.
  */
 @NullMarked
 package io.rutile.engine.memory;

@@ -4,7 +4,7 @@ import java.nio.channels.FileChannel;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
 
-/** Asks from another process whether a log's directory is locked. */
+/** Checks from another process whether a log's directory is locked. */
 final class LockProbe {
   private static final int LOCKED = 3;
 

@@ -29,7 +29,7 @@ final class LogWorkload {
     }
   }
 
-  /** Starts over from what a log holds, as after a crash. */
+  /** Resynchronizes with a log's contents, as after a crash. */
   void resumeFrom(RaftLog log) {
     ranges.clear();
     log.forEachGroup(group -> {
@@ -102,7 +102,7 @@ final class LogWorkload {
     }
   }
 
-  /** All that a log holds, in a form that compares. */
+  /** A comparable digest of a log's contents. */
   static Map<Long, String> dump(RaftLog log) {
     Map<Long, String> dump = new TreeMap<>();
     log.forEachGroup(group -> {

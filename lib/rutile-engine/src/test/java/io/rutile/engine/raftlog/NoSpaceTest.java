@@ -9,7 +9,7 @@ import org.junit.jupiter.api.condition.EnabledOnOs;
 import org.junit.jupiter.api.condition.OS;
 
 class NoSpaceTest {
-  /** The device answers every write with "no space", in the words of this process's language. */
+  /** The device fails every write with ENOSPC, whose message is in this process's locale. */
   @Test
   @EnabledOnOs(OS.LINUX)
   void aFullDeviceIsNoSpace() throws IOException {

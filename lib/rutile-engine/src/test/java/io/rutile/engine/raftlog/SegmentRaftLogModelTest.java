@@ -27,8 +27,8 @@ import java.util.TreeSet;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The segment log against the memory log: same random batches, with purges, restarts, power losses
- * and damage to any byte.
+ * Checks the segment log against the memory log under the same random batches, with purges,
+ * restarts, power losses and corruption of any byte.
  */
 class SegmentRaftLogModelTest {
   /** Segments so small that a few batches fill one. */
@@ -161,7 +161,9 @@ class SegmentRaftLogModelTest {
     assertThat(batch.isEmpty()).isTrue();
   }
 
-  /** Purges; whoever is named a laggard stays one, as if its peers were slow. */
+  /**
+   * Purges without compacting the laggards, as if their peers were slow. Returns whether it wrote.
+   */
   private static boolean purge(SegmentRaftLog log, MemoryRaftLog model) {
     long before = log.activeSegment().position();
     Segment active = log.activeSegment();
@@ -197,7 +199,7 @@ class SegmentRaftLogModelTest {
     }
   }
 
-  /** Loses unsynced sectors of the segment that was written to, or cuts the file. */
+  /** Zeroes unsynced sectors of the active segment, or truncates it. */
   private static void tear(Path directory, Segment active, long durable, SplittableRandom random)
       throws IOException {
     Path file = directory.resolve(active.path.getFileName());

@@ -22,18 +22,18 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Filters in Java, called by RocksDB's own threads. */
+/** Compaction filters written in Java, which RocksDB's own threads call. */
 @Timeout(60)
 class CompactionFilterTest {
   private static final int RECORDS = 20_000;
   private static final String UNDER_LOAD = "under load";
 
-  /** 128 and the number of SIGTERM, as shells count. */
+  /** The exit status after SIGTERM: 128 + 15. */
   private static final int ENDED_BY_SIGNAL = 143;
 
   @TempDir private Path directory;
 
-  /** Looks at keys that end in '0', drops those whose value ends in '0'. */
+  /** Drops the records whose key and value both end in '0'. */
   private static final class EveryHundredth implements CompactionFilter {
     final AtomicInteger runs = new AtomicInteger();
     final AtomicInteger ends = new AtomicInteger();
@@ -154,7 +154,7 @@ class CompactionFilterTest {
     }
   }
 
-  /** What another process does: compacts with a filter, and ends with the engine open or closed. */
+  /** A child process that compacts with a filter, and exits with the engine open or closed. */
   static final class Compacting {
     private Compacting() {}
 
@@ -173,7 +173,7 @@ class CompactionFilterTest {
       }
     }
 
-    /** Writes and compacts until the signal comes, as a server under load does. */
+    /** Writes and compacts until it is signaled, like a server under load. */
     private static void untilStopped(CompactionFilterTest test, RocksKvEngine engine) {
       Runtime.getRuntime().addShutdownHook(new Thread(engine::close));
       for (int i = 0; i < 2; i++) {
@@ -195,7 +195,7 @@ class CompactionFilterTest {
     }
   }
 
-  /** RocksDB ends its threads while the process exits; none may stand in the JVM's way then. */
+  /** RocksDB joins its threads at exit, which hangs if one is still attached to the JVM. */
   @ParameterizedTest
   @CsvSource({"on, close", "on, exit", "on, halt", "off, close", "off, exit"})
   void theProcessEndsAfterFilteredCompactions(String filtered, String end) throws Exception {
@@ -208,7 +208,7 @@ class CompactionFilterTest {
     }
   }
 
-  /** At whatever moment of a filtered compaction the signal comes, the process ends. */
+  /** The process exits at whatever point of a filtered compaction the signal arrives. */
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 90, 150})
   @Tag("night")

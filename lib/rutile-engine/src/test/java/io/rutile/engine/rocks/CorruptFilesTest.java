@@ -111,7 +111,7 @@ class CorruptFilesTest {
     try (RocksKvEngine engine = open()) {
       flipMiddle(writeFlushed(engine, "b"));
     }
-    for (int start = 0; start < 2; start++) { // the second begins beyond the trigger
+    for (int start = 0; start < 2; start++) { // the second start is already above the trigger
       try (RocksKvEngine engine = open()) {
         for (int i = 0; i < 10; i++) {
           write(engine, "b");

@@ -49,7 +49,7 @@ class CrashRecoveryTest {
     engine.close();
   }
 
-  /** Without compactions, no file changes behind a copy. */
+  /** Without compactions, no file changes while the directory is copied. */
   private static RocksConfig config() {
     Map<String, String> settings = new HashMap<>();
     settings.put("rocksdb.wal-bypass-bytes-per-sec", "1"); // must have no effect

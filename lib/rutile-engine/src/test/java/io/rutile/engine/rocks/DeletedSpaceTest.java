@@ -112,7 +112,7 @@ class DeletedSpaceTest {
 
     assertThat(engine.findDeletedSpace()).isEmpty();
 
-    // Opening one file reads a few blocks, and eight lie below.
+    // Opening one file reads a few blocks, and there are eight files below.
     assertThat(engine.readCounters().since(before).blockReads()).isBetween(1L, 8L);
   }
 

@@ -44,7 +44,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A full disk, played on a small file system in memory; needs the right to mount one. */
+/** Simulates a full disk with a small tmpfs. Needs permission to mount one. */
 @Tag("night")
 class DiskFullTest {
   private static final int DISK_BYTES = 48 << 20;
@@ -102,7 +102,7 @@ class DiskFullTest {
     }
   }
 
-  /** RocksDB would take the sync of a WAL whose last append failed for a fatal error. */
+  /** RocksDB would treat the sync of a WAL whose last append failed as a fatal error. */
   @Test
   void aSyncAfterARefusedWriteReportsTheFullDiskAndTheEngineResumes() throws Exception {
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), RocksConfig.small())) {
@@ -404,7 +404,7 @@ class DiskFullTest {
     }
   }
 
-  /** Takes all free space, also while the engine writes. */
+  /** Takes all free space, even while the engine writes. */
   private Path fill() throws IOException {
     Path filler = disk.resolve("filler");
     assertThatThrownBy(() -> Files.write(filler, new byte[DISK_BYTES]))

@@ -44,7 +44,7 @@ import org.rocksdb.PerfLevel;
 import org.rocksdb.RocksDB;
 import org.rocksdb.RocksDBException;
 
-/** What is RocksDB's own: directories, damage, native lifetimes. */
+/** Behavior specific to the RocksDB engine: directories, corruption and native lifetimes. */
 class RocksKvEngineTest {
   private static final int LARGE_VALUES = 40;
   private static final long LARGE_BYTES = LARGE_VALUES * (64L << 10);
@@ -189,13 +189,13 @@ class RocksKvEngineTest {
     }
   }
 
-  /** Entries of memtables that RocksDB passes over for three looks at a key that is not there. */
+  /** The memtable entries that RocksDB skips in three lookups of deleted keys. */
   private long steps(RocksKvEngine engine, int keys) throws RocksDBException {
     byte[] key = key(keys / 2);
     try (Options options = new Options().setCreateIfMissing(true);
         RocksDB counting = RocksDB.open(options, temporary.resolve("counts" + keys).toString());
         EngineSnapshot snapshot = engine.snapshot()) {
-      counting.setPerfLevel(PerfLevel.ENABLE_COUNT); // as it is by default: scans count on it
+      counting.setPerfLevel(PerfLevel.ENABLE_COUNT); // the default, which scans rely on
       PerfContext counts = counting.getPerfContext();
       counts.reset();
       try (PrefixCursor cursor = snapshot.nearby(Cf.DEFAULT)) {
@@ -237,7 +237,7 @@ class RocksKvEngineTest {
     }
   }
 
-  /** Writes large values that cannot be compressed; the size that their range has in files. */
+  /** Flushes large, incompressible values, and returns the estimated size of their range. */
   private static long sizeOfFlushedValues(RocksKvEngine engine) {
     Random random = new Random(1);
     byte[] value = new byte[64 << 10];
@@ -509,7 +509,7 @@ class RocksKvEngineTest {
     }
   }
 
-  /** Scans with a short hold on the engine at a time. */
+  /** Scans, holding the cursor for only 100 entries at a time. */
   private static long sumInPlace(EngineSnapshot snapshot) {
     long sum = 0;
     try (InPlaceCursor cursor =

@@ -109,7 +109,7 @@ class RowFilterTest {
     SplittableRandom random = new SplittableRandom(40);
     TreeSet<byte[]> model = new TreeSet<>(Bytes::compare);
     for (int round = 0; round < 4; round++) {
-      // Files without a filter, as earlier releases wrote them, lie among the others.
+      // Mix in files without a filter, as earlier releases wrote them.
       RocksConfig config =
           UNCOMPACTED.with(Map.of("rocksdb.writecf.bloom-filter-bits-per-key", round % 2 * 10));
       try (RocksKvEngine engine = RocksKvEngine.open(directory, config)) {

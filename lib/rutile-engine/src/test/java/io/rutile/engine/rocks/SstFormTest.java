@@ -12,9 +12,9 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files go to stores of TiKV, in snapshots and backups, whose RocksDB is older. */
+/** SST files in snapshots and backups must be readable by TiKV, whose RocksDB is older. */
 class SstFormTest {
-  /** How RocksDB's property of that name ends in a file; the number follows. */
+  /** The end of the table property's name. Its value follows in the file. */
   private static final String UNIFORM_BLOCKS = "uniform.blocks";
 
   private static final int ROWS = 20_000;

@@ -12,7 +12,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a WAL once its writes are flushed. */
+/** The deletion of a WAL file after its writes are flushed. */
 class WalArchiveTest {
   private static final byte[] KEY = {'k'};
   private static final int VALUE_BYTES = 3 << 20;

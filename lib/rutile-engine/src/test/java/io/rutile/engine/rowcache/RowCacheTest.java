@@ -32,7 +32,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Rows are found as long as nothing that they depend on was written, and no longer. */
+/** A cached row is returned only until a write affects it. */
 class RowCacheTest {
   private Runnable duringWrites = () -> {};
   private final KvEngine engine =
@@ -46,7 +46,7 @@ class RowCacheTest {
     engine.close();
   }
 
-  /** That engine, with a look at it just before and just after each write takes effect. */
+  /** Wraps the engine to run {@link #duringWrites} just before and just after each write. */
   private KvEngine lookedAt(KvEngine inner) {
     return (KvEngine)
         Proxy.newProxyInstance(
@@ -78,7 +78,7 @@ class RowCacheTest {
     }
   }
 
-  /** Offers twice: a row that is offered for the first time may not be kept. */
+  /** Offers twice, since the first offer may not be admitted. */
   private static void keep(EngineSnapshot snapshot, Cf cf, String key, CachedRow row) {
     snapshot.keep(cf, bytes(key), row);
     snapshot.keep(cf, bytes(key), row);
@@ -258,7 +258,7 @@ class RowCacheTest {
     duringWrites = () -> {};
     assertThat(taken).hasSize(2);
     for (EngineSnapshot snapshot : taken) {
-      // What was taken while the write was under way may miss it.
+      // A snapshot taken while the write was in flight may miss it.
       keep(snapshot, Cf.DEFAULT, "k", new CachedRow(0, bytes("late")));
       assertThat(found(Cf.DEFAULT, "k")).isEqualTo("2");
       snapshot.close();
@@ -337,8 +337,8 @@ class RowCacheTest {
   }
 
   /**
-   * Writers count their own keys up; readers ask the cache, and the engine when it has nothing.
-   * Nobody may see less than what was acknowledged before, or than another has seen.
+   * Writers increment their own keys; readers try the cache, then the engine. No read may return
+   * less than an acknowledged write or an earlier read.
    */
   @Test
   void readersNeverGoBack() throws InterruptedException {
@@ -402,7 +402,7 @@ class RowCacheTest {
       long seen = read(name);
       assertThat(seen).as("%s, seed %s", name, seed).isGreaterThanOrEqualTo(least);
       synchronized (acknowledged[writer]) {
-        // Whoever reads after this reader must see as much.
+        // Later reads must see at least this value.
         acknowledged[writer][key] = Math.max(acknowledged[writer][key], seen);
       }
     }

@@ -36,7 +36,7 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 import org.junit.jupiter.api.Test;
 
-/** Staging against an engine that gets every write at once. */
+/** Checks the staged engine against a model that applies every write immediately. */
 class StagedEngineTest {
   private static final int STAGED_KEYS = 24;
   private static final int STORED_LOCKS = 12;

@@ -12,9 +12,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The machine's clocks. Java's own monotonic clock stands still while a machine or a virtual one is
- * suspended, after which a leader would believe in a lease that is long over. So Linux is asked for
- * the time since boot, which goes on; the call costs what Java's does.
+ * The system clock. {@link System#nanoTime} stops while a machine or VM is suspended, after which a
+ * leader would trust a lease that expired long ago. On Linux this reads {@code CLOCK_BOOTTIME}
+ * instead, which includes suspended time and costs the same.
  */
 public final class BootClock implements Clock {
   private static final int CLOCK_BOOTTIME = 7;
@@ -32,7 +32,7 @@ public final class BootClock implements Clock {
     }
     long[] time = new long[2];
     int failure;
-    try { // Only a call on the constant itself is certain to be compiled into a direct one.
+    try { // The JIT is only guaranteed to make a direct call if the handle is a constant.
       failure = (int) SINCE_BOOT.invokeExact(CLOCK_BOOTTIME, MemorySegment.ofArray(time));
     } catch (Throwable e) {
       throw new IllegalStateException("failed to read the time since boot", e);
@@ -49,12 +49,12 @@ public final class BootClock implements Clock {
     return nanos < 0 ? monotonicNanos() : nanos;
   }
 
-  /** Loads JMX on first use, which most commands never get to. */
+  /** Defers loading JMX, which most commands never need. */
   private static final class Threads {
     static final ThreadMXBean BEAN = ManagementFactory.getThreadMXBean();
   }
 
-  /** Null where there is no such clock: the choice is made once, as the two count differently. */
+  /** Null if the clock is unavailable. Chosen once, since the two clocks are not comparable. */
   @SuppressWarnings("restricted") // One call into the C library.
   private static @Nullable MethodHandle sinceBoot() {
     if (!System.getProperty("os.name").equals("Linux")) {

@@ -27,10 +27,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Answers all questions about a database's SST files, for size estimates, space reclamation and the
- * block reader: which files hold a range, and what is in each.
+ * The metadata of a database's SST files, for size estimates, space reclamation and the block
+ * reader: which files overlap a range, and what each contains.
  *
- * <p>Files are immutable, so their facts are read once.
+ * <p>Files are immutable, so each property is read once and cached.
  *
  * <p>Thread-safe; called within the engine's gate.
  */
@@ -82,7 +82,7 @@ public final class SstCatalog {
   private final LinkedHashMap<String, Facts> byName = new LinkedHashMap<>(16, 0.75f, true);
 
   /**
-   * @param readerOptions makes options with the database's environment, which the catalog frees
+   * @param readerOptions creates options with the database's environment, which the catalog frees
    */
   public SstCatalog(Path directory, RocksDB database, Supplier<Options> readerOptions) {
     this.directory = directory;
@@ -139,8 +139,8 @@ public final class SstCatalog {
   }
 
   /**
-   * Entries whose size on disk and uncompressed is typical of the file's part of [start, end). That
-   * is the whole file, unless it holds data that compresses very differently.
+   * A summary whose compression ratio is typical of the file's part of [start, end). It is that of
+   * the whole file, unless the file holds data that compresses very differently.
    */
   public SstSummary typical(Sst file, byte[] start, byte[] end) {
     SstSummary whole = summary(file.name());
@@ -150,7 +150,7 @@ public final class SstCatalog {
       return whole;
     }
     byte[] upper = Bytes.smallerEnd(end, Bytes.next(file.largest()));
-    // Where samples disagree, nothing says which prevails, except the mean of the file.
+    // If the samples disagree, only the file's mean indicates which prevails.
     List<SstSummary> samples = new ArrayList<>(sample(file, start, upper));
     samples.sort(Comparator.comparingDouble(SstSummary::compression));
     if (samples.isEmpty()) {
@@ -163,8 +163,8 @@ public final class SstCatalog {
   }
 
   /**
-   * The bytes that all levels had in a file's key range when this was first asked. Measuring that
-   * for a file in level 0 visits most other files.
+   * The size of all levels within a file's key range, cached from the first call. Measuring that
+   * for an L0 file visits most other files.
    */
   public long spanBytes(String name, LongSupplier measure) {
     Facts facts = facts(name);

@@ -1,10 +1,10 @@
 package io.rutile.engine.rocks.catalog;
 
 /**
- * The table properties of an SST file, or the same for some of its blocks.
+ * The table properties of an SST file, or their equivalent for some of its blocks.
  *
- * @param rawBytes of keys and values before compression
- * @param puts entries other than tombstones
+ * @param rawBytes the uncompressed size of keys and values
+ * @param puts the number of entries other than tombstones
  */
 public record SstSummary(long fileBytes, long rawBytes, long puts, long tombstones) {
   static final SstSummary EMPTY = new SstSummary(0, 0, 0, 0);

@@ -1,4 +1,4 @@
-/** What the engine knows about its SST files. */
+/** Cached metadata of the engine's SST files. */
 @NullMarked
 package io.rutile.engine.rocks.catalog;
 

@@ -35,7 +35,7 @@ import org.slf4j.LoggerFactory;
  *
  * <p>Invariant: no exception leaves the upcall, since that would end the process.
  */
-// Calls into C are what this class is for; the upcall is found by name and has a fixed signature.
+// This class exists to call C. The upcall is found by name and has a fixed signature.
 @SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
 public final class BackgroundErrors {
   private static final Logger LOG = LoggerFactory.getLogger(BackgroundErrors.class);

@@ -13,9 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Passes the corruption that any read or compaction in this process meets to the open engines, and
- * logs it at most once a second. RocksDB names the file only in the text of its errors. A report
- * goes to all engines, since it is a mere suspicion that each verifies. Thread-safe.
+ * Forwards the corruption that any read or compaction in this process hits to the open engines, and
+ * logs it at most once a second. RocksDB names the file only in its error text. A report goes to
+ * all engines, since it is only a suspicion that each verifies. Thread-safe.
  */
 public final class CorruptionReports {
   private static final Logger LOG = LoggerFactory.getLogger(CorruptionReports.class);
@@ -31,7 +31,7 @@ public final class CorruptionReports {
 
   private static final List<Listener> LISTENERS = new CopyOnWriteArrayList<>();
 
-  /** Called by the thread that met the error; must not block. */
+  /** Called on the thread that hit the error; must not block. */
   public interface Listener {
     void onSstError(String name);
 

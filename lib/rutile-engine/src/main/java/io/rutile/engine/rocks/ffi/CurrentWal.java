@@ -9,7 +9,7 @@ import java.lang.foreign.MemorySegment;
 import java.lang.invoke.MethodHandle;
 import java.util.OptionalLong;
 
-/** Names the WAL file that a database is writing, which only the C API tells. */
+/** Finds the WAL file that a database is writing, which only the C API exposes. */
 public final class CurrentWal {
   private static final MethodHandle NEW_FILE =
       function("get_current_wal_file", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));

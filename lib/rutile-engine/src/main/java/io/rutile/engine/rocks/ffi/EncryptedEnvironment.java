@@ -34,12 +34,12 @@ import org.slf4j.LoggerFactory;
  * <p>Vtable slots are found by address. If one is missing, or the {@link Platform} is unknown, the
  * engine fails to open; it never falls back to plaintext.
  *
- * <p>Threads: RocksDB's own and all that read. The JVM attaches the former at their first call and
- * cannot let them go once it ends: see {@link ExitHandler}.
+ * <p>Threads: RocksDB's own, and any that reads. The JVM attaches the former at their first call,
+ * and cannot detach them once it is exiting: see {@link ExitHandler}.
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */
-// Calls into C++ are what this class is for; upcalls are found by name and have fixed signatures.
+// This class exists to call C++. Upcalls are found by name and have fixed signatures.
 @SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
 public final class EncryptedEnvironment {
   private static final Logger LOG = LoggerFactory.getLogger(EncryptedEnvironment.class);
@@ -69,7 +69,7 @@ public final class EncryptedEnvironment {
   private static final String MAKE_ENVIRONMENT =
       "_ZN7rocksdb15NewEncryptedEnvEPNS_3EnvERKSt10shared_ptrINS_18EncryptionProviderEE";
 
-  /** A table begins with two words that are no functions; objects point behind them. */
+  /** A vtable starts with two words that are not functions; objects point just past them. */
   private static final long TABLE_START = 2 * Long.BYTES;
 
   private static final byte OK = 0;
@@ -129,7 +129,7 @@ public final class EncryptedEnvironment {
     return new EncryptedEnvironment(platform, keys);
   }
 
-  /** New options for files that are encrypted so; null stands for plain ones. */
+  /** New options that use the environment; null means unencrypted files. */
   public static Options options(@Nullable EncryptedEnvironment environment) {
     Options options = new Options();
     if (environment != null) {
@@ -138,7 +138,7 @@ public final class EncryptedEnvironment {
     return options;
   }
 
-  /** Has all files of databases, writers and readers with these options encrypted. */
+  /** Makes databases, SST writers and SST readers with these options use encrypted files. */
   public void useFor(RocksObject options) {
     try (Arena arena = Arena.ofConfined()) {
       MemorySegment wrapped = arena.allocate(2L * Long.BYTES);
@@ -177,7 +177,7 @@ public final class EncryptedEnvironment {
 
   // RocksDB calls the functions below. Those that return a Status take its address first.
 
-  /** The provider would miss its own cipher. */
+  /** Replaces the provider's own checks, which would fail because it has no cipher. */
   private long accept(long status, long provider, long options) {
     return guarded(status, 0, () -> {});
   }
@@ -186,7 +186,7 @@ public final class EncryptedEnvironment {
     return guarded(status, 0, () -> {});
   }
 
-  /** Writes what a new file begins with. */
+  /** Writes a new file's header. */
   private long begin(long status, long provider, long name, long prefix, long length) {
     return guarded(
         status,
@@ -201,7 +201,7 @@ public final class EncryptedEnvironment {
         });
   }
 
-  /** Makes the stream for a file that begins so. */
+  /** Creates the cipher stream for a file with this header. */
   private long open(long status, long provider, long name, long options, long prefix, long result) {
     return guarded(
         status,
@@ -226,7 +226,7 @@ public final class EncryptedEnvironment {
     }
   }
 
-  /** Encrypts bytes of a file, or decrypts them. */
+  /** Encrypts or decrypts a range of a file in place. */
   private long apply(long status, long stream, long position, long data, long length) {
     return guarded(
         status,
@@ -275,7 +275,7 @@ public final class EncryptedEnvironment {
     return status;
   }
 
-  /** What a C++ string at an address says. */
+  /** Reads the {@code std::string} at an address. */
   private static String text(long string) {
     if (string == 0) {
       return "unknown";
@@ -285,7 +285,7 @@ public final class EncryptedEnvironment {
     return new String(bytes, StandardCharsets.UTF_8);
   }
 
-  /** A copy of a table of virtual functions with some of them replaced; for objects to point at. */
+  /** Copies a vtable, replacing some functions. Returns the pointer to store in objects. */
   private static long table(String name, int functions, Map<String, Long> replaced) {
     long original = Symbols.find(name).address();
     MemorySegment copy = Arena.global().allocate((long) functions * Long.BYTES, Long.BYTES);
@@ -308,7 +308,7 @@ public final class EncryptedEnvironment {
     return Linker.nativeLinker().defaultLookup().findOrThrow(name);
   }
 
-  /** Pointers and sizes are longs here: no segment is made for each call. */
+  /** Passes pointers and sizes as longs, to avoid allocating a segment per call. */
   private static MethodHandle call(
       MemorySegment function, @Nullable MemoryLayout result, int arguments) {
     return Linker.nativeLinker().downcallHandle(function, descriptor(result, arguments));

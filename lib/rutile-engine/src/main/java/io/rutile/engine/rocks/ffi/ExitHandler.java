@@ -31,7 +31,7 @@ import org.rocksdb.ThreadType;
  * to shut down. Otherwise the last engine to close replaces the threads if the cipher has left them
  * attached to the JVM.
  */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
+@SuppressWarnings("restricted") // This class exists to call C.
 public final class ExitHandler {
   private static final long STOP_NANOS = TimeUnit.SECONDS.toNanos(5);
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(1);

@@ -7,11 +7,11 @@ import java.lang.foreign.FunctionDescriptor;
 import java.lang.invoke.MethodHandle;
 
 /**
- * Calls of iterators in RocksDB's C API, which the library of its Java API exports too. They give
- * addresses of keys and values, where the Java API gives copies.
+ * The iterator functions of RocksDB's C API, which its JNI library also exports. They return the
+ * addresses of keys and values, where the Java API returns copies.
  *
- * <p>They are ordinary calls: faster ones that are "critical" would let no garbage collection begin
- * before the end of a scan.
+ * <p>They are ordinary downcalls. Critical ones are faster, but would block garbage collection
+ * until the end of a scan.
  */
 public final class IteratorCalls {
   private static final MethodHandle NEXT = iterator("next", FunctionDescriptor.ofVoid(JAVA_LONG));
@@ -28,7 +28,7 @@ public final class IteratorCalls {
 
   private IteratorCalls() {}
 
-  /** Moves to the first key at or after that at an address. */
+  /** Moves to the first key at or after the off-heap key. */
   public static void seek(long iterator, long key, long length) {
     try {
       SEEK.invokeExact(iterator, key, length);
@@ -61,7 +61,7 @@ public final class IteratorCalls {
     }
   }
 
-  /** The key's address; its length, eight bytes, is put at {@code lengthPlace}. */
+  /** Returns the key's address, and stores its length as a long at {@code lengthPlace}. */
   public static long key(long iterator, long lengthPlace) {
     try {
       return (long) KEY.invokeExact(iterator, lengthPlace);
@@ -70,7 +70,7 @@ public final class IteratorCalls {
     }
   }
 
-  /** The value's address; its length, eight bytes, is put at {@code lengthPlace}. */
+  /** Returns the value's address, and stores its length as a long at {@code lengthPlace}. */
   public static long value(long iterator, long lengthPlace) {
     try {
       return (long) VALUE.invokeExact(iterator, lengthPlace);

@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.stream.IntStream;
 
 /**
- * The files of a level that overlap a range, in key order, or for level 0 in no order. Asked by the
- * C API, since the Java API lists all files of a family, of which a store has many thousands.
+ * The files of a level that overlap a range, in key order except in L0. It uses the C API, since
+ * the Java API can only list all of a CF's files, of which a store has many thousands.
  */
 public final class LevelFiles {
   private static final FunctionDescriptor ACTION = FunctionDescriptor.ofVoid(JAVA_LONG);
@@ -68,7 +68,7 @@ public final class LevelFiles {
 
   /** A file's name, without directory, and its first and last key. */
   public record Sst(String name, byte[] smallest, byte[] largest) {
-    /** An empty {@code upper} is no bound. */
+    /** An empty {@code upper} means unbounded. */
     public boolean overlaps(byte[] lower, byte[] upper) {
       return !isBefore(largest, lower) && (upper.length == 0 || isBefore(smallest, upper));
     }
@@ -80,7 +80,7 @@ public final class LevelFiles {
 
   private final int level;
 
-  /** Without directory. */
+  /** File names, without the directory. */
   private final List<String> names = new ArrayList<>();
 
   private final List<byte[]> smallest = new ArrayList<>();
@@ -91,9 +91,9 @@ public final class LevelFiles {
   }
 
   /**
-   * The files that have keys of [lower, upper), in runs of files of which none overlaps another.
-   * Below L0, files are disjoint only by internal key: neighbors can share a user key, of which the
-   * first has the newer entry. A new run starts there.
+   * The files that overlap [lower, upper), grouped into sorted runs. Below L0, files are disjoint
+   * only by internal key: neighbors can share a user key, of which the first has the newer entry. A
+   * new run starts there.
    *
    * @param upper empty for no bound
    */
@@ -145,23 +145,23 @@ public final class LevelFiles {
   }
 
   /**
-   * The levels that have such files, newest first.
+   * The levels with files that overlap [lower, upper), newest first.
    *
-   * @param database native handle of the database
-   * @param family native handle of the family
+   * @param database the database's native handle
+   * @param family the CF's native handle
    * @param upper empty for no bound
    */
   public static List<LevelFiles> in(long database, long family, byte[] lower, byte[] upper) {
     return in(database, family, ALL_LEVELS, lower, upper);
   }
 
-  /** The same for one level. */
+  /** Like {@link #in(long, long, byte[], byte[])}, for one level. */
   public static List<LevelFiles> in(
       long database, long family, int onlyLevel, byte[] lower, byte[] upper) {
     try (OffHeapBuffer start = new OffHeapBuffer();
         OffHeapBuffer end = new OffHeapBuffer();
         OffHeapBuffer handles = new OffHeapBuffer()) {
-      // What the C API calls a database and a family are places that hold such handles.
+      // The C API's database and CF types are structs that hold these handles.
       OffHeap.putLong(handles.address(), database);
       OffHeap.putLong(handles.address() + 2 * Long.BYTES, family);
       long options = (long) NEW_OPTIONS.invokeExact();

@@ -10,7 +10,7 @@ import java.lang.invoke.MethodHandle;
 import org.jspecify.annotations.Nullable;
 
 /** Loads short functions into executable memory, which is never freed. */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
+@SuppressWarnings("restricted") // This class exists to call C.
 final class MachineCode {
   private static final int PROT_READ_WRITE = 3;
   private static final int PROT_READ_EXEC = 5;

@@ -24,30 +24,29 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compaction filters written in Java. RocksDB's Java API takes only filters written in C++, but its
- * library also exports the C API, and that takes functions: here those functions are upcalls.
+ * Runs compaction filters written in Java. RocksDB's Java API only accepts filters written in C++,
+ * but its library also exports the C API, which takes function pointers. Those are upcalls here.
  *
- * <p>The C API hands the functions of a factory a pointer of its own, which here is a number: the
- * factory's place in a table. So these functions, made once, serve all engines, and nothing native
- * refers to a Java object.
+ * <p>The C API passes a state pointer to a factory's functions. Here it is the factory's index in a
+ * table, so one set of upcall stubs serves all engines, and no native object refers to a Java
+ * object.
  *
- * <p>Threads: RocksDB's background threads. The JVM attaches such a thread at its first upcall and
- * would detach it when the thread ends. That is too late: RocksDB ends its threads from a handler
- * of the process's exit, when the JVM lets nobody in any more, and the process would stand still.
- * So a thread belongs to the JVM for the time of one compaction: what RocksDB calls to destroy a
- * filter is the JVM's own function that detaches the calling thread. It takes the JVM for its
- * argument, and the one pointer that a filter has is that. Hence the compaction under way is known
- * by its thread, every compaction gets a filter, even if it lets everything stay, and the end of a
- * run is noticed by the end of the thread's life as a Java thread.
+ * <p>The upcalls run on RocksDB's background threads. The JVM attaches such a thread at its first
+ * upcall, and would detach it when the thread ends. That is too late: RocksDB ends its threads in
+ * an exit handler, when the JVM blocks all callers, so the process would hang. A thread is
+ * therefore attached for only one compaction: the filter's destructor is the JVM's own {@code
+ * DetachCurrentThread}, and its state pointer is the JVM, which that function takes as its
+ * argument. As a result, the current run is kept in a thread-local, every compaction gets a filter
+ * even if it drops nothing, and the end of a run is detected by joining the Java thread.
  *
  * <p>Invariant: no exception leaves an upcall, since that would end the process.
  */
-// Calls into C are what this class is for; upcalls are found by name and have fixed signatures.
+// This class exists to call C. Upcalls are found by name and have fixed signatures.
 @SuppressWarnings({"restricted", "UnusedMethod", "UnusedVariable"})
 public final class NativeCompactionFilters {
   private static final Logger LOG = LoggerFactory.getLogger(NativeCompactionFilters.class);
 
-  /** Bound on the engines that are open at a time. */
+  /** The maximum number of filters installed at a time. */
   private static final int PLACES = 1024;
 
   private static final byte KEEP = 0;
@@ -60,13 +59,13 @@ public final class NativeCompactionFilters {
   private static final AtomicReferenceArray<@Nullable CompactionFilter> FACTORIES =
       new AtomicReferenceArray<>(PLACES);
 
-  /** The compaction that the thread is at work on. */
+  /** The calling thread's current compaction. */
   private static final ThreadLocal<CompactionFilter.@Nullable Run> CURRENT = new ThreadLocal<>();
 
-  /** All memory, for reading what RocksDB points at. */
+  /** A segment over all memory, for dereferencing RocksDB's pointers. */
   private static final MemorySegment MEMORY = MemorySegment.NULL.reinterpret(Long.MAX_VALUE);
 
-  // Pointers are longs here: the values are only passed on, and no segment is made for each call.
+  // Pointers are passed as longs, to avoid allocating a segment per call.
   private static final MethodHandle CREATE_FACTORY =
       function("rocksdb_compactionfilterfactory_create", 4);
   private static final MethodHandle CREATE_FILTER = function("rocksdb_compactionfilter_create", 4);
@@ -94,8 +93,8 @@ public final class NativeCompactionFilters {
   private NativeCompactionFilters() {}
 
   /**
-   * Has whatever uses copies of these options ask {@code filter}. Options of a family are made from
-   * them; the C API knows no options of a family alone.
+   * Installs the filter in the options, and in copies of them. CF options must be derived from
+   * these, since the C API has no type for them.
    */
   public static void install(Options options, CompactionFilter filter) {
     int place = put(filter);
@@ -150,7 +149,7 @@ public final class NativeCompactionFilters {
     }
   }
 
-  /** The thread that compacts is a Java thread until its filter is destroyed. */
+  /** The compaction thread stays a live Java thread until its filter is destroyed. */
   private static void awaitEnd(Thread compacting, CompactionFilter.Run run) {
     try {
       compacting.join();
@@ -208,7 +207,7 @@ public final class NativeCompactionFilters {
     }
   }
 
-  /** JNI's handle of the JVM that runs this. */
+  /** The JNI handle of this JVM. */
   private static long runningJvm() {
     Path library =
         Path.of(System.getProperty("java.home"), "lib", "server", System.mapLibraryName("jvm"));

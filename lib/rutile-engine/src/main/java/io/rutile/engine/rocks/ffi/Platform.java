@@ -3,7 +3,7 @@ package io.rutile.engine.rocks.ffi;
 import io.rutile.engine.api.EngineException;
 import org.jspecify.annotations.Nullable;
 
-/** The platforms whose instruction set and C++ ABI this package knows. */
+/** The platforms whose instruction set and C++ ABI this package supports. */
 public enum Platform {
   LINUX_X86_64,
   LINUX_AARCH64;

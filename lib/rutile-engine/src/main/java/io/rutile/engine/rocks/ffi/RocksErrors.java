@@ -5,8 +5,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.Status;
 
 /**
- * RocksDB's status codes as {@link EngineException}s. Corruption is reported here, where every path
- * meets.
+ * Translates RocksDB's status codes to {@link EngineException}s. Corruption is reported from here,
+ * since every error path passes through it.
  */
 public final class RocksErrors {
   private RocksErrors() {}

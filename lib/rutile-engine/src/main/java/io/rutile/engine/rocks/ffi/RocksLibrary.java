@@ -10,7 +10,7 @@ import org.rocksdb.RocksDB;
 import org.rocksdb.util.Environment;
 
 /**
- * Loads RocksDB's native library and knows which version of it was audited.
+ * Loads RocksDB's native library.
  *
  * <p>RocksDB unpacks 17 MB into a temporary file that it deletes only on a clean exit, so a server
  * in a crash loop would fill the disk. Here the file is deleted as soon as it is loaded, unless

@@ -24,7 +24,7 @@ import org.slf4j.LoggerFactory;
  * given as machine code instead, and tested before use. On other platforms there is no extractor,
  * and reads are merely slower.
  */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
+@SuppressWarnings("restricted") // This class exists to call C.
 public final class RowPrefix {
   private static final Logger LOG = LoggerFactory.getLogger(RowPrefix.class);
 

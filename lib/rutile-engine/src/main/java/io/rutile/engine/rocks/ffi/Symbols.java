@@ -7,7 +7,7 @@ import java.lang.foreign.SymbolLookup;
 import java.lang.invoke.MethodHandle;
 
 /** Finds what RocksDB's JNI library exports besides its Java API: the C API and C++ symbols. */
-@SuppressWarnings("restricted") // Calls into C are what this class is for.
+@SuppressWarnings("restricted") // This class exists to call C.
 final class Symbols {
   private Symbols() {}
 
@@ -22,7 +22,7 @@ final class Symbols {
     return Linker.nativeLinker().downcallHandle(find("rocksdb_" + name), descriptor, options);
   }
 
-  /** A C function throws nothing; what a downcall throws is the JVM's, like a stack overflow. */
+  /** C functions do not throw, so a failed downcall is a JVM error such as a stack overflow. */
   static RuntimeException failure(Throwable e) {
     if (e instanceof Error error) {
       throw error;

@@ -54,8 +54,9 @@ public final class BlockReader implements AutoCloseable {
   /**
    * The database to read.
    *
-   * @param families those that may be read; scans of the others always use RocksDB's iterator
-   * @param fileOptions makes options with the database's environment, which the reader frees
+   * @param families the CFs that may be read directly; scans of the others always use RocksDB's
+   *     iterator
+   * @param fileOptions creates options with the database's environment, which the reader frees
    */
   public record Source(
       Path directory,

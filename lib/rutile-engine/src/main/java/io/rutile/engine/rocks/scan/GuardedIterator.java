@@ -11,7 +11,7 @@ public interface GuardedIterator extends AutoCloseable {
   /** The native iterator, for use inside the gate. */
   AbstractRocksIterator<?> handle();
 
-  /** Has another object freed with this one, replacing what was attached before. */
+  /** Attaches an object to be freed with this one, replacing the previous attachment. */
   void attach(@Nullable AutoCloseable other);
 
   /**

@@ -8,8 +8,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * What memtables show to a snapshot, by RocksDB's iterator over nothing else. That hides deletions,
- * so one that is passed over falls back.
+ * A snapshot's view of the memtables, through a RocksDB iterator restricted to them. That iterator
+ * hides tombstones, so skipping one makes the scan fall back.
  */
 final class MemtableIterator extends SortedRun {
   private final RocksIterator iterator;
@@ -17,7 +17,7 @@ final class MemtableIterator extends SortedRun {
   private final long iteratorPlace = calls.address();
   private final long lengthPlace = iteratorPlace + Long.BYTES;
 
-  /** The key, which RocksDB may have in a place that it uses for the next one. */
+  /** A copy of the key, since RocksDB may reuse its buffer for the next one. */
   private final OffHeapBuffer key = new OffHeapBuffer();
 
   MemtableIterator(RocksIterator iterator) {
@@ -66,7 +66,7 @@ final class MemtableIterator extends SortedRun {
         throw RocksErrors.translate("failed to scan memtables", e);
       }
     }
-    valid = isOnEntry; // Not before: a fallback resumes from the last entry.
+    valid = isOnEntry; // Set last: a fallback resumes from the previous entry.
     return valid;
   }
 

@@ -10,18 +10,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs merged by key, up to a bound; of one key the newest run's entry counts. Nearly all entries
- * come from one run, the lowest level's. So the next keys of the others are looked at only when the
- * current run reaches the nearest of them, its <em>fence</em>; and since the current run tells how
- * many bytes each key has in common with the one before, that too is seldom a comparison.
+ * Merges sorted runs by key, up to a bound. For equal keys, the newest run wins.
+ *
+ * <p>Nearly all entries come from one run, that of the lowest level. So the other runs are
+ * consulted only when the current one reaches the smallest of their keys, the <em>fence</em>. Even
+ * the fence rarely needs a comparison, since the run reports each key's common prefix length with
+ * the previous one.
  *
  * <p>Owned by one cursor.
  */
 final class MergingIterator implements AutoCloseable {
-  /** No number of shared bytes lets a key pass without comparison. */
+  /** A value of {@link #common} that forces the next key to be compared with the fence. */
   private static final int ALWAYS_COMPARE = Integer.MAX_VALUE;
 
-  /** Entries to look at together, where the next fence is not known to be near. */
+  /** The initial look-ahead, when the distance to the fence is unknown. */
   private static final int FIRST_AHEAD = Threshold.of(8);
 
   private final List<? extends SortedRun> runs;
@@ -34,12 +36,12 @@ final class MergingIterator implements AutoCloseable {
   /** 0 for no fence. */
   private int fenceLength;
 
-  /** The bytes that the current key and the fence have in common. */
+  /** The length of the common prefix of the current key and the fence. */
   private int common;
 
   private int ahead = FIRST_AHEAD;
 
-  /** Entries of the last look ahead, and how many of them were taken. */
+  /** The size of the last look-ahead batch, and how many of its entries were consumed. */
   private int shown;
 
   private int used;
@@ -57,7 +59,7 @@ final class MergingIterator implements AutoCloseable {
     this.upperLength = upperBound.length;
   }
 
-  /** The run whose entry is the current one. */
+  /** The run that holds the current entry. */
   SortedRun current() {
     SortedRun run = current;
     if (run == null) {
@@ -69,7 +71,7 @@ final class MergingIterator implements AutoCloseable {
   /**
    * Moves to the next entry, or to the first.
    *
-   * @throws FallbackException when RocksDB has to go on from {@link #resumeKey()}
+   * @throws FallbackException if RocksDB's iterator must continue from {@link #resumeKey()}
    */
   boolean next() {
     SortedRun run = current;
@@ -86,7 +88,7 @@ final class MergingIterator implements AutoCloseable {
     return chooseValue();
   }
 
-  /** Shows entries that follow the current one: values of its run that lie before the fence. */
+  /** Fills a batch with the current run's following values, up to the fence. */
   int lookAhead(EntriesAhead into, int most) {
     if (used < shown) {
       // The caller is stepping one entry at a time; a step must not cost a full look-ahead.
@@ -96,7 +98,7 @@ final class MergingIterator implements AutoCloseable {
     int count = current().lookAhead(into, wanted);
     if (fenceLength > 0 && count > 0 && !isBeforeFence(into, count - 1)) {
       count = firstBehindFence(into, count - 1);
-      // What lies behind it was looked at in vain, and will be again.
+      // Entries past the fence were decoded needlessly, and will be decoded again.
       ahead = Math.clamp(2L * count, FIRST_AHEAD, EntriesAhead.MAX);
     } else if (count == ahead) {
       ahead = Math.min(EntriesAhead.MAX, 2 * ahead);
@@ -160,7 +162,7 @@ final class MergingIterator implements AutoCloseable {
         < 0;
   }
 
-  /** Finds the run with the smallest key, and where it has to be looked for again. */
+  /** Selects the run with the smallest key, and sets the fence. */
   private boolean choose() {
     SortedRun first = null;
     for (SortedRun run : runs) {
@@ -219,7 +221,7 @@ final class MergingIterator implements AutoCloseable {
     return OffHeap.compare(a.keyAddress, a.keyLength, b.keyAddress, b.keyLength);
   }
 
-  /** Where to go on: no entry that was not given out lies before it. */
+  /** The key from which to resume: every entry before it has been returned. */
   byte[] resumeKey() {
     byte[] nearest = null;
     for (SortedRun run : runs) {

@@ -12,32 +12,35 @@ import org.jspecify.annotations.Nullable;
 import org.rocksdb.AbstractRocksIterator;
 
 /**
- * Entries of a RocksDB iterator where RocksDB has them. Making, seeking and freeing go the way of
- * every other cursor; only steps and looks at entries, of which there are many, call the C API.
+ * An in-place cursor over a RocksDB iterator. Creating, seeking and freeing use the Java API, like
+ * any other cursor; only the frequent steps and entry accesses use the C API.
  *
- * <p>A scan that has taken many steps forward, or is known to be long, leaves the iterator and
- * reads the files' blocks itself, which is several times faster ({@link MergingIterator}). Where it
- * meets something that only RocksDB understands, it goes on with the iterator, and tries again
+ * <p>A scan that has taken many forward steps, or is known to be long, switches from the iterator
+ * to reading SST blocks directly, which is several times faster ({@link MergingIterator}). If it
+ * meets something that only RocksDB understands, it falls back to the iterator and tries again
  * later.
  */
 final class NativeCursor extends InPlaceCursor {
-  /** Begins a scan past the iterator. */
+  /** Starts block scans. */
   interface BlockScans {
     /**
-     * A scan of what the cursor shows from that key on, or null when it cannot be.
+     * Starts a block scan of the cursor's range at that key, or returns null if that is impossible.
      *
-     * @param skippedMax the most hidden entries in a row that it may pass. They can lie far beyond
-     *     the rows that are wanted, so the limit grows only with the work done.
+     * @param skippedMax the most consecutive hidden entries that it may skip. They can be far
+     *     beyond the wanted rows, so the limit grows only with the work done.
      */
     @Nullable MergingIterator scan(byte[] from, int skippedMax);
   }
 
   private static final int NOBODY = -1;
 
-  /** Steps in a row after which the rest is probably long enough to be worth another beginning. */
+  /**
+   * After this many consecutive steps, the scan is probably long enough for a block scan to pay
+   * off.
+   */
   private static final int STEPS_BEFORE = Threshold.of(512);
 
-  /** The most steps between two tries that were refused, each after twice as many as the last. */
+  /** Caps the steps between attempts, which double after each refusal. */
   private static final int STEPS_BEFORE_MAX = Threshold.of(1 << 20);
 
   private final GuardedIterator cursor;
@@ -46,10 +49,10 @@ final class NativeCursor extends InPlaceCursor {
   private final AbstractRocksIterator<?> iterator;
   private final OffHeapBuffer scratch = new OffHeapBuffer();
 
-  /** What the C API calls an iterator: a place that holds the address of the C++ one. */
+  /** The C API's iterator type: a struct that holds the address of the C++ iterator. */
   private final long iteratorPlace = scratch.address();
 
-  /** Where the C API puts lengths. */
+  /** The out-parameter for lengths. */
   private final long lengthPlace = iteratorPlace + Long.BYTES;
 
   private int slot = NOBODY;
@@ -60,7 +63,7 @@ final class NativeCursor extends InPlaceCursor {
   private int refusedSteps = STEPS_BEFORE;
 
   /**
-   * @param startFrom the lower bound, if a scan from there is to begin past the iterator at once
+   * @param startFrom the lower bound, if the scan should start as a block scan; otherwise null
    */
   NativeCursor(GuardedIterator cursor, BlockScans blocks, byte @Nullable [] startFrom) {
     this.cursor = cursor;

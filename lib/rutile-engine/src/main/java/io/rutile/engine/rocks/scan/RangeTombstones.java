@@ -30,7 +30,7 @@ final class RangeTombstones {
   /** Beyond this many, every range counts as covered instead of being compared with each. */
   private static final int COMPARED_MAX = Threshold.of(1024);
 
-  /** One tombstone, known from before it is written. */
+  /** A range tombstone, recorded before it is written. */
   static final class Tombstone {
     private final byte[] start;
     private final byte[] end;
@@ -64,7 +64,7 @@ final class RangeTombstones {
     this.replayed = new ReplayedMemtable(database, family);
   }
 
-  /** Records those of a batch that is about to be written; the caller marks them afterwards. */
+  /** Records a batch's range tombstones before it is written. The caller marks them afterwards. */
   List<Tombstone> record(EncodedBatch batch) {
     List<Tombstone> found = new ArrayList<>();
     batch.forEach(
@@ -108,7 +108,9 @@ final class RangeTombstones {
     return false;
   }
 
-  /** Drops the written tombstones if the memtables hold no deletion; returns whether so. */
+  /**
+   * Drops the written tombstones if the memtables hold no deletions, and returns whether it did.
+   */
   private boolean forgetFlushed() {
     Set<Tombstone> written = written();
     if (memtablesHaveDeletions()) {

@@ -3,8 +3,8 @@ package io.rutile.engine.rocks.scan;
 import io.rutile.engine.api.EntriesAhead;
 
 /**
- * Part of a family's data with each key once, in key order: what memtables hold, or the files of a
- * level. Stands on an entry while {@link #valid}. Owned by the cursor that merges it with others.
+ * A sorted run of a CF, with each key at most once: the memtables, or the files of a level. It is
+ * positioned on an entry while {@link #valid}. Owned by the cursor that merges it with others.
  */
 abstract class SortedRun implements AutoCloseable {
   long keyAddress;
@@ -12,10 +12,10 @@ abstract class SortedRun implements AutoCloseable {
   long valueAddress;
   int valueLength;
 
-  /** So many leading bytes are known to be those of this run's key before. */
+  /** How many leading bytes the key is known to share with this run's previous key. */
   int shared;
 
-  /** The number of the write that made the entry: the higher, the newer. 0 when it is not known. */
+  /** The entry's sequence number; 0 if unknown. */
   long entrySequence;
 
   boolean valid;
@@ -23,30 +23,28 @@ abstract class SortedRun implements AutoCloseable {
   /** Whether the entry is a deletion, which hides the key's entries in older runs. */
   boolean deleted;
 
-  /** Whether the entry was given out or passed over, so that a scan goes on behind it. */
+  /** Whether the entry has been returned or skipped, so that a fallback resumes after it. */
   boolean taken;
 
   /**
    * Moves to the next entry.
    *
-   * @throws FallbackException when the data has something that only RocksDB understands. Key and
-   *     marks are then those of the entry before
+   * @throws FallbackException if the data has something that only RocksDB understands. The key and
+   *     flags are then still those of the previous entry
    */
   abstract boolean next();
 
-  /**
-   * Shows values that follow this entry, as far as they need no more than a look at the same block.
-   */
+  /** Fills a batch with the following values in the same block, and returns their number. */
   int lookAhead(EntriesAhead into, int most) {
     return 0;
   }
 
-  /** Moves to the entry of this number, from 1 on, of those that were shown. */
+  /** Moves to the entry at this one-based position in the look-ahead batch. */
   void skip(EntriesAhead shown, int count) {
     throw new IllegalStateException("no entries have been exposed for reading in place");
   }
 
-  /** Whether another run may have newer and older entries than this. */
+  /** Whether this is an L0 run, whose entries may be newer or older than those of another. */
   abstract boolean isUnordered();
 
   @Override

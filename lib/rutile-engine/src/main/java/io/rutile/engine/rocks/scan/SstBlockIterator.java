@@ -13,23 +13,23 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.SstFileReaderIterator;
 
 /**
- * Entries of files that follow one another, read from the blocks that RocksDB keeps in its cache.
+ * Iterates over a sorted run of SST files by decoding the data blocks in RocksDB's block cache.
  *
- * <p>RocksDB's iterator costs some 200 ns an entry. But the value that it shows lies in a block,
- * and the block's next entries lie behind it. So an iterator of the file is moved once a block,
- * which it keeps from being freed, and all else is done here. An entry is
+ * <p>RocksDB's iterator costs about 200 ns per entry. But the value that it returns points into a
+ * block, and the block's other entries follow it in memory. So the file's iterator is moved only
+ * once per block, which it pins, and the entries are decoded here. An entry is
  *
  * <pre>
- * bytes shared with the key before | other key bytes | value bytes | rest of the key | value
+ * shared key length | unshared key length | value length | unshared key bytes | value
  * </pre>
  *
- * <p>with three varints first. The key ends with its sequence number and kind, as one number of 8
- * bytes. Behind the last entry of a block is an array that begins with four zeros, as no entry
- * does.
+ * <p>where the three lengths are varints. The key ends with an 8-byte trailer that holds its
+ * sequence number and type. A block's last entry is followed by the restart array, which begins
+ * with four zero bytes, as no entry does.
  *
- * <p>Whatever is neither a plain value nor a deletion, or newer than the snapshot, falls back. So
- * does a deletion that begins a block: the file's iterator passes over it without saying of which
- * key it was, and what it hides in another file would come back.
+ * <p>The scan falls back on an entry that is neither a put nor a deletion, or is newer than the
+ * snapshot. It also does on a deletion at the start of a block: the file's iterator skips that
+ * without reporting its key, so what it hides in another file would reappear.
  */
 final class SstBlockIterator extends SortedRun {
   private static final int DELETION = 0;
@@ -39,10 +39,10 @@ final class SstBlockIterator extends SortedRun {
   /** Longer keys are left to RocksDB. */
   private static final int KEY_MAX = Threshold.of(12 << 10);
 
-  /** Keys that are shown many at once have at most so many bytes together. */
+  /** The maximum total size of the keys in a look-ahead batch. */
   private static final int AHEAD_BYTES = Threshold.of(32 << 10);
 
-  /** Bytes behind a key that a copy by eights may write. */
+  /** Padding after a key, since copying eight bytes at a time may overrun it. */
   private static final int SLACK = 2 * Long.BYTES;
 
   private final SstFileCache cache;
@@ -59,16 +59,16 @@ final class SstBlockIterator extends SortedRun {
   private @Nullable SstFile file;
   private @Nullable SstFileReaderIterator iterator;
 
-  /** Bytes of the key with its trailer. */
+  /** The key's length, including its trailer. */
   private int storedLength;
 
   /** Where the next entry begins. */
   private long entryEnd;
 
   /**
-   * @param files in key order, none overlapping another
+   * @param files in key order and disjoint
    * @param unordered whether the files of another run may be newer or older
-   * @param sequence the snapshot's
+   * @param sequence the snapshot's sequence number
    */
   SstBlockIterator(
       SstFileCache cache, List<String> files, boolean unordered, ReadOptions reads, long sequence) {
@@ -154,13 +154,13 @@ final class SstBlockIterator extends SortedRun {
         taken = false;
         return true;
       }
-      // An older value of the same key, which a snapshot has kept.
+      // Skip an older version of the same key, which a snapshot has retained.
     }
   }
 
   /**
-   * Takes the entries that nearly all are: short, a plain value that the snapshot sees, each key
-   * once. {@link #next} does the rest, and says what is wrong with it.
+   * Decodes only the common case: short entries with a plain value that the snapshot sees, and no
+   * repeated key. {@link #next} handles the rest, and decides when to fall back.
    */
   @Override
   int lookAhead(EntriesAhead into, int most) {
@@ -190,7 +190,7 @@ final class SstBlockIterator extends SortedRun {
         break;
       }
       int stored = same + rest;
-      // The end of the block has only zeros here.
+      // At the end of the block, the header is all zeros.
       if (rest < TRAILER || same > storedBefore || key + stored > keysEnd) {
         break;
       }
@@ -214,7 +214,7 @@ final class SstBlockIterator extends SortedRun {
       }
       keys[count] = key;
       keyLengths[count] = keyBytes;
-      // What is shared beyond a key is a part of its trailer.
+      // A shared prefix longer than the key extends into its trailer.
       shared[count] = Math.min(same, Math.min(keyBytes, storedBefore - TRAILER));
       values[count] = value;
       valueLengths[count] = length;
@@ -262,7 +262,7 @@ final class SstBlockIterator extends SortedRun {
     return at + 1;
   }
 
-  /** The trailer of an entry that is as it is to readers of the snapshot. */
+  /** Falls back unless the entry is a put or a deletion that the snapshot sees. */
   private void requireKnown(long trailer) {
     byte kind = (byte) trailer;
     if ((kind != PUT && kind != DELETION) || trailer >>> Byte.SIZE > sequence) {
@@ -270,12 +270,12 @@ final class SstBlockIterator extends SortedRun {
     }
   }
 
-  /** The entry's sequence number, which says nothing in a file that was ingested. */
+  /** The entry's sequence number; 0 in an ingested file, where it is meaningless. */
   private long sequenceOf(long trailer) {
     return file != null && file.isIngested() ? 0 : trailer >>> Byte.SIZE;
   }
 
-  /** The first key behind this one: the same with a zero. */
+  /** Seeks to the current key's successor, which is the key with a zero byte appended. */
   private boolean nextBlock() {
     OffHeap.putByte(keyAddress + keyLength, (byte) 0);
     long deletions = deletions();
@@ -293,12 +293,12 @@ final class SstBlockIterator extends SortedRun {
     return false;
   }
 
-  /** Deletions passed over so far; of no interest in a file that has none. */
+  /** The tombstones skipped so far; 0 for a file that has none. */
   private long deletions() {
     return file != null && file.hasDeletions() ? SkippedDeletions.count() : 0;
   }
 
-  /** Takes over the entry that the file's iterator is on after a move. */
+  /** Loads the entry that the file's iterator has moved to. */
   private boolean load(long deletionsBefore) {
     if (deletions() != deletionsBefore) {
       throw new FallbackException("a data block starts with a tombstone");

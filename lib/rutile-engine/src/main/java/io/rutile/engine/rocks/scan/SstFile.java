@@ -11,8 +11,9 @@ import org.rocksdb.SstFileReaderIterator;
 import org.rocksdb.TableProperties;
 
 /**
- * A file of the database, open once more for {@link SstBlockIterator}, and whether that may read
- * it. Any thread; whoever uses it is counted, so that it is closed when nobody does.
+ * One of the database's SST files, opened separately for {@link SstBlockIterator}, along with
+ * whether that may read it. Thread-safe and reference-counted, so that it is closed only when
+ * unused.
  */
 final class SstFile {
   private static final String BYTEWISE = "leveldb.BytewiseComparator";
@@ -27,16 +28,16 @@ final class SstFile {
   private final boolean ingested;
   private final boolean hasDeletions;
 
-  /** Snapshots from this sequence number on see all of a file that was ingested; 0 for others. */
+  /** For an ingested file, the first sequence number that is certain to see it; otherwise 0. */
   private final long visibleFrom;
 
   private int users;
   private boolean closed;
 
   /**
-   * Opens a file that the database had a moment ago.
+   * Opens a file that the database has just listed.
    *
-   * @param latestSequence of the database, read since it had the file
+   * @param latestSequence the database's sequence number, read after the listing
    */
   SstFile(Path path, Options options, DataFiles files, long latestSequence)
       throws RocksDBException {
@@ -70,7 +71,7 @@ final class SstFile {
   }
 
   /**
-   * @throws FallbackException when a scan at that snapshot may not read the file
+   * @throws FallbackException if a scan at that sequence number may not read the file
    */
   void check(long sequence) {
     if (refusal != null) {
@@ -94,7 +95,7 @@ final class SstFile {
     return reader.newIterator(reads);
   }
 
-  /** Counts a user, who releases it; false when the file was closed. */
+  /** Adds a reference, which the caller releases. Returns false if the file is closed. */
   synchronized boolean retain() {
     if (closed) {
       return false;
@@ -107,7 +108,7 @@ final class SstFile {
     users--;
   }
 
-  /** Closes the file unless it is in use; whether it is closed now. */
+  /** Closes the file unless it is in use. Returns whether it is now closed. */
   synchronized boolean closeIfUnused() {
     if (users == 0 && !closed) {
       closed = true;

@@ -13,7 +13,7 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tells whether an SST file records its writer's session and its original file number. RocksDB
+ * Checks whether an SST file records its writer's session and its original file number. RocksDB
  * derives block cache keys from the two. Files that lack them, such as those of TiKV up to 6.1, all
  * get the same keys from an {@code SstFileReader} and would be served each other's blocks.
  *

@@ -37,7 +37,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What is read past RocksDB's iterator must be what the iterator shows, or stop in time. */
+/** A block scan must return what RocksDB's iterator returns, or fall back before it diverges. */
 class MergingIteratorTest {
   private static final int STEPS = 150;
   private static final int HISTORIES_MAX = 20;
@@ -253,7 +253,7 @@ class MergingIteratorTest {
     }
   }
 
-  /** A block has more of such entries than are shown at once. */
+  /** A block holds more of these entries than one look-ahead batch. */
   @Test
   void smallEntriesWithFewNewerOnesBetweenThemAreAllRead() {
     int entries = 50_000;
@@ -324,8 +324,8 @@ class MergingIteratorTest {
   }
 
   /**
-   * Long common beginnings, keys that begin others, and bytes as they stand in trailers; few enough
-   * that many are written or deleted more than once.
+   * Keys with long common prefixes, keys that are prefixes of others, and bytes that look like
+   * trailers. There are few enough that many are written or deleted more than once.
    */
   private static byte[] key(SplittableRandom random) {
     byte[] key = new byte[random.nextInt(6) == 0 ? random.nextInt(5, 300) : random.nextInt(5, 9)];
@@ -379,7 +379,9 @@ class MergingIteratorTest {
     }
   }
 
-  /** A cursor that begins past the iterator shows the same, whether it can or not. */
+  /**
+   * A cursor that tries to start as a block scan returns the same entries, whether or not it can.
+   */
   private void compareShortScan(
       String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
     ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
@@ -399,7 +401,7 @@ class MergingIteratorTest {
     }
   }
 
-  /** Reads some entries many at once, and moves over some of them. */
+  /** Checks a look-ahead batch, and skips some of its entries. */
   private boolean skip(
       String at,
       MergingIterator merged,
@@ -440,7 +442,7 @@ class MergingIteratorTest {
     assertThat(OffHeap.toArray(value, valueLength)).as(at).isEqualTo(expected.value());
   }
 
-  /** Null when RocksDB has to go on. */
+  /** Null if the scan falls back. */
   private static @Nullable Boolean next(MergingIterator merged) {
     try {
       return merged.next();
