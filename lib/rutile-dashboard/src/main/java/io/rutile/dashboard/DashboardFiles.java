@@ -52,16 +52,16 @@ public final class DashboardFiles {
    */
   public static void addTo(Router router, Map<String, String> links) {
     router
-        .get("/", request -> guarded(home(links)))
-        .get(ROOT, request -> guarded(file("index.html")))
+        .get("/", request -> withSecurityHeaders(home(links)))
+        .get(ROOT, request -> withSecurityHeaders(file("index.html")))
         .get(ROOT + "/{file}", DashboardFiles::named);
   }
 
   private static HttpResponse named(HttpRequest request) {
-    return guarded(file(request.pathParameter("file")));
+    return withSecurityHeaders(file(request.pathParameter("file")));
   }
 
-  private static HttpResponse guarded(HttpResponse response) {
+  private static HttpResponse withSecurityHeaders(HttpResponse response) {
     return response
         .withHeader("content-security-policy", POLICY)
         .withHeader("x-content-type-options", "nosniff")

@@ -86,10 +86,10 @@ public final class ProfilePages implements AutoCloseable {
     }
   }
 
-  private static ProfileEvent event(HttpRequest request, ProfileEvent otherwise) {
+  private static ProfileEvent event(HttpRequest request, ProfileEvent fallback) {
     String name = request.queryParameter("event", "");
     return switch (name) {
-      case "" -> otherwise;
+      case "" -> fallback;
       case "cpu" -> ProfileEvent.CPU;
       case "alloc" -> ProfileEvent.ALLOCATION;
       case "lock" -> ProfileEvent.LOCK;
@@ -101,7 +101,7 @@ public final class ProfilePages implements AutoCloseable {
   /**
    * Chooses by the format parameter, else by Content-Type (TiKV's clients) or Accept (browsers).
    */
-  private static Format format(HttpRequest request, Format otherwise) {
+  private static Format format(HttpRequest request, Format fallback) {
     String name = request.queryParameter("format", "");
     String accepted = Objects.requireNonNullElse(request.header("accept"), "");
     return switch (name) {
@@ -116,7 +116,7 @@ public final class ProfilePages implements AutoCloseable {
         if (accepted.contains("text/html")) {
           yield Format.HTML;
         }
-        yield accepted.contains("image/svg+xml") ? Format.SVG : otherwise;
+        yield accepted.contains("image/svg+xml") ? Format.SVG : fallback;
       }
       default ->
           throw new HttpException(

@@ -44,10 +44,10 @@ const THEMES = ['auto', 'light', 'dark'];
 const main = document.getElementById('main');
 const notice = document.getElementById('notice');
 let about;
-let leave = new AbortController();
+let navigation = new AbortController();
 
 /** Shows a failure in the banner, or hides the banner if it is null. */
-function tell(failure) {
+function showError(failure) {
   notice.hidden = !failure;
   notice.textContent = failure ? failure.message : '';
 }
@@ -62,9 +62,9 @@ function visit(parameters, signal) {
     async attempt(work) {
       try {
         await work();
-        if (!signal.aborted) tell(null);
+        if (!signal.aborted) showError(null);
       } catch (failure) {
-        if (!signal.aborted) tell(failure);
+        if (!signal.aborted) showError(failure);
       }
     },
   };
@@ -74,18 +74,18 @@ function open() {
   const [path, query = ''] = location.hash.replace(/^#\/?/, '').split('?');
   const sections = SECTIONS[about.kind];
   const [name, title, show] = sections.find(([known]) => known === path) || sections[0];
-  leave.abort();
-  leave = new AbortController();
-  tell(null);
+  navigation.abort();
+  navigation = new AbortController();
+  showError(null);
   document.body.dataset.section = name || 'overview';
   document.title = `${title} · Rutile`;
   update(document.getElementById('tabs'), sections.map(([known, text]) =>
     h('a', { href: `#/${known}`, 'aria-current': known === name && 'page' }, text)));
   const section = h('section', {}, h('h1', {}, title));
   main.replaceChildren(section);
-  const { signal } = leave;
+  const { signal } = navigation;
   const visited = visit(new URLSearchParams(query), signal);
-  Promise.resolve(show(section, visited)).catch((failure) => signal.aborted || tell(failure));
+  Promise.resolve(show(section, visited)).catch((failure) => signal.aborted || showError(failure));
 }
 
 function chooseTheme(theme) {
@@ -103,10 +103,10 @@ async function start() {
   try {
     about = await get('/dashboard/api/about');
   } catch (failure) {
-    tell(failure);
+    showError(failure);
     return;
   }
-  document.getElementById('whose').textContent =
+  document.getElementById('identity').textContent =
     about.kind === 'pd' ? `${about.name} · cluster ${about.cluster_id} · ${about.release}` : `store ${about.id} · ${about.address} · ${about.release}`;
   if (about.kind === 'pd') watchHealth(document.getElementById('alerts'), document.getElementById('status'));
   window.addEventListener('hashchange', () => {

@@ -5,7 +5,7 @@ import { health, serverMillis } from './health.js';
 import { get, poll } from './server.js';
 import { StoreRows } from './servers.js';
 import { Table } from './table.js';
-import { badge, MOODS, timeOfDay } from './widgets.js';
+import { badge, STYLES, timeOfDay } from './widgets.js';
 
 const SECONDS = 3;
 const LOGICAL_BITS = 18n;
@@ -26,7 +26,7 @@ function physicalMillis(timestamp) {
 function taskState(task) {
   const finding = health.findings.find(({ kind, subject }) => kind === 'log-backup' && subject === task.name);
   if (!finding) return badge('running', 'good');
-  return badge(task.paused ? 'paused' : finding.severity === 'critical' ? 'failing' : 'lagging', MOODS[finding.severity]);
+  return badge(task.paused ? 'paused' : finding.severity === 'critical' ? 'failing' : 'lagging', STYLES[finding.severity]);
 }
 
 const TASKS = [

@@ -20,9 +20,9 @@ export class Chart {
   constructor(title, format, signal, options = {}) {
     this.format = format;
     this.options = options;
-    this.place = h('div', { class: 'plot' }, h('p', { class: 'quiet' }, 'Collecting the first samples …'));
+    this.container = h('div', { class: 'plot' }, h('p', { class: 'quiet' }, 'Collecting the first samples …'));
     this.text = h('p', { class: 'hidden-text' });
-    this.element = h('figure', { class: 'chart' }, h('figcaption', {}, title), this.place, this.text);
+    this.element = h('figure', { class: 'chart' }, h('figcaption', {}, title), this.container, this.text);
     window.addEventListener('theme', () => this.draw(), { signal });
     const resized = new ResizeObserver(() => this.draw());
     resized.observe(this.element);
@@ -51,7 +51,7 @@ export class Chart {
   }
 
   draw() {
-    const width = this.place.clientWidth;
+    const width = this.container.clientWidth;
     if (!this.data || !width || this.data[0].length < 2) return; // one point makes no line
     const wanted = `${width} ${isDark()} ${this.names.join()}`;
     if (this.drawn === wanted) {
@@ -60,8 +60,8 @@ export class Chart {
     }
     this.drawn = wanted;
     this.plot?.destroy();
-    this.place.replaceChildren();
-    this.plot = new uPlot(this.layout(width), this.data, this.place);
+    this.container.replaceChildren();
+    this.plot = new uPlot(this.layout(width), this.data, this.container);
   }
 
   layout(width) {

@@ -2,7 +2,7 @@
 import { h } from './dom.js';
 import { get, poll } from './server.js';
 import { Table } from './table.js';
-import { badge, MOODS, select, timeOfDay } from './widgets.js';
+import { badge, STYLES, select, timeOfDay } from './widgets.js';
 
 const SECONDS = 5;
 const LIMIT = 2000;
@@ -17,7 +17,7 @@ const FILTERS = [
 export function eventTable() {
   const table = new Table('Events', [
     { title: 'Time', cell: ({ millis }) => timeOfDay(millis) },
-    { title: 'Type', cell: ({ type }) => badge(type, type === 'ended' ? 'good' : MOODS[type]) },
+    { title: 'Type', cell: ({ type }) => badge(type, type === 'ended' ? 'good' : STYLES[type]) },
     { title: 'Event', cell: ({ text }) => text },
   ], 'No events yet.');
   table.element.classList.add('events');

@@ -3,7 +3,7 @@ import { h, update } from './dom.js';
 import { count, plural, time } from './format.js';
 import { keyText } from './keys.js';
 import { getAtOnce, poll } from './server.js';
-import { badge, MOODS } from './widgets.js';
+import { badge, STYLES } from './widgets.js';
 
 const SECONDS = 0.5;
 /** Longer than a member waits for a frozen leader, so that its finding arrives first. */
@@ -67,7 +67,7 @@ function link(finding) {
 
 function card(finding) {
   const lines = [...finding.details.map((line) => h('li', {}, line)), ...ranges(finding)];
-  return h('article', { class: `finding ${MOODS[finding.severity] || ''}`, 'data-kind': finding.kind },
+  return h('article', { class: `finding ${STYLES[finding.severity] || ''}`, 'data-kind': finding.kind },
     h('div', { class: 'headline' },
       h('span', { class: 'severity' }, finding.severity), h('strong', {}, finding.summary),
       h('span', { class: 'since' }, `since ${time(finding.since_millis)}`), link(finding)),
@@ -89,13 +89,13 @@ function cards() {
 }
 
 /** Keeps the findings and the header's status up to date for as long as the page is open. */
-export function watchHealth(place, indicator) {
+export function watchHealth(container, indicator) {
   return poll(SECONDS, new AbortController().signal, async () => {
     const before = JSON.stringify([health.findings, health.stores, health.regions]);
     Object.assign(health, await getAtOnce('/dashboard/api/findings', TIMEOUT_MILLIS).catch(unreachable));
     document.body.classList.toggle('stale', isStale());
-    update(place, cards());
-    update(indicator, [badge(STATUS[health.status], isStale() ? 'bad' : MOODS[health.status])]);
+    update(container, cards());
+    update(indicator, [badge(STATUS[health.status], isStale() ? 'bad' : STYLES[health.status])]);
     if (before !== JSON.stringify([health.findings, health.stores, health.regions])) health.dispatchEvent(new Event('change'));
   });
 }

@@ -44,18 +44,18 @@ function colour(colours, share) {
 }
 
 /** A logarithmic scale, since traffic spans many orders of magnitude: a thousandth of the peak is still visible. */
-function share(value, most) {
-  return value <= 0 ? 0 : Math.max(0.04, 1 + Math.log10(value / most) / 3);
+function share(value, peak) {
+  return value <= 0 ? 0 : Math.max(0.04, 1 + Math.log10(value / peak) / 3);
 }
 
 export class HeatMap {
   constructor(signal) {
     this.canvas = h('canvas', { class: 'heat', tabindex: 0, role: 'img', height: HEIGHT });
     this.axis = h('div', { class: 'times quiet', 'aria-hidden': 'true' });
-    this.told = h('output', { class: 'told' });
+    this.readout = h('output', { class: 'readout' });
     this.legend = h('div', { class: 'legend quiet', 'aria-hidden': 'true' });
     this.keys = h('div', { class: 'keys quiet', role: 'group', 'aria-label': 'Start keys' });
-    this.element = h('figure', { class: 'card' }, h('div', { class: 'map' }, this.keys, this.canvas, h('span'), this.axis), h('figcaption', {}, this.told, this.legend));
+    this.element = h('figure', { class: 'card' }, h('div', { class: 'map' }, this.keys, this.canvas, h('span'), this.axis), h('figcaption', {}, this.readout, this.legend));
     this.cursor = null;
     this.canvas.addEventListener('pointermove', (event) => this.point(event));
     this.canvas.addEventListener('pointerdown', (event) => this.point(event));
@@ -70,10 +70,10 @@ export class HeatMap {
 
   show(map) {
     this.map = map;
-    this.most = map.values.flat().reduce((most, value) => Math.max(most, value), 0);
+    this.peak = map.values.flat().reduce((peak, value) => Math.max(peak, value), 0);
     this.unit = map.kind.endsWith('bytes') ? (value) => `${bytes(value)}/s` : (value) => `${short(value)} keys/s`;
     this.canvas.setAttribute('aria-label',
-      `Heat map: ${map.start_keys.length} key ranges, ${map.end_millis.length} points in time, peak ${this.unit(this.most)}. Use the arrow keys to read each cell.`);
+      `Heat map: ${map.start_keys.length} key ranges, ${map.end_millis.length} points in time, peak ${this.unit(this.peak)}. Use the arrow keys to read each cell.`);
     if (this.cursor && (this.cursor.column >= map.end_millis.length || this.cursor.range >= map.start_keys.length)) this.cursor = null;
     update(this.keys, keyLabels(map.start_keys));
     this.draw();
@@ -100,24 +100,24 @@ export class HeatMap {
     const ratio = window.devicePixelRatio || 1;
     this.canvas.width = width * ratio;
     this.canvas.height = HEIGHT * ratio;
-    const picture = this.canvas.getContext('2d');
+    const context = this.canvas.getContext('2d');
     const colours = isDark() ? DARK : LIGHT;
     const edges = this.edges().map((edge) => Math.round(edge * this.canvas.width));
     const row = (at) => Math.round((at * this.canvas.height) / keys.length);
     values.forEach((column, x) => column.forEach((value, y) => {
-      picture.fillStyle = `rgb(${colour(colours, share(value, this.most))})`;
-      picture.fillRect(edges[x], row(y), edges[x + 1] - edges[x], row(y + 1) - row(y));
+      context.fillStyle = `rgb(${colour(colours, share(value, this.peak))})`;
+      context.fillRect(edges[x], row(y), edges[x + 1] - edges[x], row(y + 1) - row(y));
     }));
     if (this.cursor) {
       const { column, range } = this.cursor;
-      picture.strokeStyle = getComputedStyle(this.canvas).color;
-      picture.lineWidth = 2 * ratio;
-      picture.strokeRect(edges[column], row(range), Math.max(edges[column + 1] - edges[column], 3), Math.max(row(range + 1) - row(range), 3));
+      context.strokeStyle = getComputedStyle(this.canvas).color;
+      context.lineWidth = 2 * ratio;
+      context.strokeRect(edges[column], row(range), Math.max(edges[column + 1] - edges[column], 3), Math.max(row(range + 1) - row(range), 3));
     }
     const [first, last] = [this.begin(), ends.at(-1)];
     update(this.axis, [first, (first + last) / 2, last].map((millis) => h('span', {}, last - first < EXACT_MILLIS ? time(millis) : time(millis).replace(/:\d\d$/, ''))));
-    update(this.legend, [h('span', {}, '0'), ...[0, 0.25, 0.5, 0.75, 1].map((at) => this.swatch(colours, at)), h('span', {}, this.unit(this.most))]);
-    this.tell();
+    update(this.legend, [h('span', {}, '0'), ...[0, 0.25, 0.5, 0.75, 1].map((at) => this.swatch(colours, at)), h('span', {}, this.unit(this.peak))]);
+    this.updateReadout();
   }
 
   swatch(colours, at) {
@@ -126,14 +126,14 @@ export class HeatMap {
     return swatch;
   }
 
-  tell() {
+  updateReadout() {
     if (!this.cursor) {
-      this.told.textContent = 'Hover over the map, or use the arrow keys, to see the traffic of a key range.';
+      this.readout.textContent = 'Hover over the map, or use the arrow keys, to see the traffic of a key range.';
       return;
     }
     const { column, range } = this.cursor;
     const { start_keys: keys, end_millis: ends, values } = this.map;
-    this.told.textContent =
+    this.readout.textContent =
       `${time(ends[column])} · ${this.unit(values[column][range])} · ${keyText(keys[range])} … ${keyText(keys[range + 1], true)}`;
   }
 

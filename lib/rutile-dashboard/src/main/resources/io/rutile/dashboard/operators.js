@@ -7,12 +7,12 @@ import { badge, timeOfDay } from './widgets.js';
 
 const SECONDS = 5;
 const RECORDS = 100;
-const MOODS = { SUCCESS: 'good', RUNNING: 'busy', TIMEOUT: 'bad' };
+const STYLES = { SUCCESS: 'good', RUNNING: 'busy', TIMEOUT: 'bad' };
 
 const COLUMNS = [
   { title: 'Region', sort: (operator) => operator.region_id, cell: (operator) => h('a', { href: `#/regions?find=${operator.region_id}` }, `${operator.region_id}`) },
   { title: 'Type', sort: (operator) => operator.desc, cell: (operator) => operator.desc },
-  { title: 'State', sort: (operator) => operator.status, cell: (operator) => badge(operator.status.toLowerCase(), MOODS[operator.status]) },
+  { title: 'State', sort: (operator) => operator.status, cell: (operator) => badge(operator.status.toLowerCase(), STYLES[operator.status]) },
   { title: 'Steps', cell: (operator) => operator.steps.join(' → ') },
   { title: 'Duration', number: true, sort: (operator) => operator.running_ms, cell: (operator) => seconds(operator.running_ms / 1000) },
 ];

@@ -20,9 +20,9 @@ const CONDITIONS = {
 
 /** The health probe's result, plus PD's own state if it is not Up: that one drives scheduling, but changes later. */
 function state({ store }) {
-  const [text, mood] = CONDITIONS[health.stores[store.id]] || ['Unknown'];
+  const [text, style] = CONDITIONS[health.stores[store.id]] || ['Unknown'];
   const differs = store.state_name !== text && store.state_name !== 'Up' && !isStale();
-  return h('span', { class: 'whole', 'data-store': store.id }, badge(text, mood),
+  return h('span', { class: 'whole', 'data-store': store.id }, badge(text, style),
     differs ? h('small', { class: 'aside' }, `for scheduling: ${store.state_name}`) : null);
 }
 
@@ -107,8 +107,8 @@ export function showOverview(section, visit) {
     table.show(stores);
   };
   const refreshStores = async () => {
-    const founded = await get('/pd/api/v1/cluster/status');
-    stores = founded.is_initialized || founded.raft_bootstrap_time ? (await get('/pd/api/v1/stores')).stores : [];
+    const cluster = await get('/pd/api/v1/cluster/status');
+    stores = cluster.is_initialized || cluster.raft_bootstrap_time ? (await get('/pd/api/v1/stores')).stores : [];
     await load.refresh(await get('/dashboard/api/events?type=start&type=election'));
     draw();
   };

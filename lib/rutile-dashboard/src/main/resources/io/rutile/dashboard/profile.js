@@ -9,21 +9,21 @@ export async function showProfile(section, visit) {
   const kind = h('select', { 'aria-label': 'Profile type' }, KINDS.map(([value, text]) => h('option', { value }, text)));
   const seconds = h('select', { 'aria-label': 'Duration' }, SECONDS.map((value) => h('option', { value }, `${value} seconds`)));
   const start = h('button', { type: 'submit' }, 'Record');
-  const told = h('p', { role: 'status', class: 'quiet' }, 'Profiling slows the server down by about one percent.');
-  const place = h('div', {});
+  const status = h('p', { role: 'status', class: 'quiet' }, 'Profiling slows the server down by about one percent.');
+  const container = h('div', {});
   let path = '';
   const record = () => {
     const address = (format) => `${path}/profile?seconds=${seconds.value}&event=${kind.value}&format=${format}`;
     const frame = h('iframe', { class: 'flame', title: 'Flame graph', sandbox: 'allow-scripts allow-modals', src: address('html') });
     start.disabled = true;
-    told.textContent = `Recording for ${seconds.value} seconds …`;
+    status.textContent = `Recording for ${seconds.value} seconds …`;
     frame.addEventListener('load', () => {
       start.disabled = false;
-      told.replaceChildren('Click a frame to zoom in. Record a new profile as a file: ',
+      status.replaceChildren('Click a frame to zoom in. Record a new profile as a file: ',
         h('a', { href: address('svg'), download: 'profile.svg' }, 'SVG'), ' · ',
         h('a', { href: address('pprof'), download: 'profile.pb' }, 'pprof'));
     });
-    place.replaceChildren(frame);
+    container.replaceChildren(frame);
   };
   const controls = h('form', {
     class: 'controls',
@@ -32,7 +32,7 @@ export async function showProfile(section, visit) {
       record();
     },
   }, kind, seconds, start);
-  section.append(controls, told, place);
+  section.append(controls, status, container);
   await chooseServer(controls, visit, (chosen) => {
     path = chosen;
   });

@@ -37,8 +37,8 @@ function replicas(region) {
   return h('span', { class: 'peers' }, region.peers.map((peer) => {
     const leads = peer.store_id === leaderOf(region);
     const note = isLost(peer.store_id) || down.includes(peer.id) ? 'down' : pending.includes(peer.id) ? 'pending' : peer.is_learner ? 'learner' : leads ? 'leader' : '';
-    const mood = note === 'down' ? 'bad' : note === 'pending' ? 'busy' : leads && !failed.length ? 'good' : 'quiet';
-    return badge(note ? `${peer.store_id} · ${note}` : `${peer.store_id}`, mood);
+    const style = note === 'down' ? 'bad' : note === 'pending' ? 'busy' : leads && !failed.length ? 'good' : 'quiet';
+    return badge(note ? `${peer.store_id} · ${note}` : `${peer.store_id}`, style);
   }));
 }
 

@@ -12,24 +12,24 @@ let running = 0;
 /** A failed request. The message names its path. */
 export class Failure extends Error {}
 
-async function ask(path, timeoutMillis) {
-  let answer;
+async function fetchText(path, timeoutMillis) {
+  let response;
   let text;
   try {
-    answer = await fetch(path, { headers: HEADERS, signal: AbortSignal.timeout(timeoutMillis) });
-    text = await answer.text();
+    response = await fetch(path, { headers: HEADERS, signal: AbortSignal.timeout(timeoutMillis) });
+    text = await response.text();
   } catch (cause) {
     throw new Failure(`No response from ${location.origin}${path.split('?')[0]}: is the server running?`, { cause });
   }
-  if (!answer.ok) {
-    throw new Failure(`${path.split('?')[0]} returned ${answer.status}: ${text.trim().slice(0, 300)}`);
+  if (!response.ok) {
+    throw new Failure(`${path.split('?')[0]} returned ${response.status}: ${text.trim().slice(0, 300)}`);
   }
   return text;
 }
 
 /** Fetches JSON without queueing. Integers too large for JavaScript, such as cluster IDs, are returned as strings. */
 export async function getAtOnce(path, timeoutMillis) {
-  return JSON.parse(await ask(path, timeoutMillis), (name, value, context) =>
+  return JSON.parse(await fetchText(path, timeoutMillis), (name, value, context) =>
     typeof value === 'number' && context && /^\d+$/.test(context.source) && !Number.isSafeInteger(value)
       ? context.source
       : value);
@@ -59,14 +59,14 @@ export async function get(path) {
  */
 export function poll(seconds, signal, work) {
   let timer;
-  const turn = async () => {
+  const tick = async () => {
     clearTimeout(timer);
     if (!document.hidden && !signal.aborted) {
       await work();
-      timer = signal.aborted ? undefined : setTimeout(turn, seconds * 1000);
+      timer = signal.aborted ? undefined : setTimeout(tick, seconds * 1000);
     }
   };
-  document.addEventListener('visibilitychange', turn, { signal });
+  document.addEventListener('visibilitychange', tick, { signal });
   signal.addEventListener('abort', () => clearTimeout(timer));
-  return turn();
+  return tick();
 }

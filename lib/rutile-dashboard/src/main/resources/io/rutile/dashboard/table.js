@@ -19,11 +19,11 @@ export class Table {
     this.element = h('div', { class: 'scroll' },
       h('table', { role: 'table', 'aria-label': caption }, h('thead', { role: 'rowgroup' }, this.head), this.body));
     this.drawHead();
-    this.body.append(this.only('Loading …'));
+    this.body.append(this.messageRow('Loading …'));
   }
 
   /** A row that spans all columns, for a status message. */
-  only(text) {
+  messageRow(text) {
     return h('tr', { role: 'row' }, h('td', { role: 'cell', class: 'empty', colspan: this.columns.length }, text));
   }
 
@@ -66,7 +66,7 @@ export class Table {
     const lines = rows.map((row) =>
       h('tr', { role: 'row' }, this.columns.map((column) =>
         h('td', { role: 'cell', class: column.number && 'number', 'data-title': column.title }, column.cell(row)))));
-    update(this.body, lines.length ? lines : [this.only(this.empty)]);
+    update(this.body, lines.length ? lines : [this.messageRow(this.empty)]);
   }
 }
 

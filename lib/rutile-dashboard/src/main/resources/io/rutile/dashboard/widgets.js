@@ -3,10 +3,10 @@ import { h } from './dom.js';
 import { time } from './format.js';
 
 /** The badge style for a finding's severity, or for the cluster's status. */
-export const MOODS = { critical: 'bad', warning: 'busy', ok: 'good' };
+export const STYLES = { critical: 'bad', warning: 'busy', ok: 'good' };
 
-export function badge(text, mood) {
-  return h('span', { class: `badge ${mood || 'quiet'}` }, text);
+export function badge(text, style) {
+  return h('span', { class: `badge ${style || 'quiet'}` }, text);
 }
 
 export function tile(title, value, note) {

@@ -26,7 +26,7 @@ class DashboardFilesTest {
 
   /** A missing file, or a stale library version in a path, would leave the page blank. */
   @Test
-  void everythingThatThePageLoadsIsThere() {
+  void everyReferencedFileIsServed() {
     Set<String> seen = new HashSet<>();
     follow("/dashboard", seen);
     assertThat(seen).contains("/dashboard/uplot.js", "/dashboard/app.js", "/dashboard/table.js");
@@ -47,7 +47,7 @@ class DashboardFilesTest {
   }
 
   @Test
-  void nothingButThesePagesRunsOrIsAsked() {
+  void theSecurityPolicyAllowsOnlySameOriginResources() {
     for (String path : List.of("/", "/dashboard", "/dashboard/app.js")) {
       HttpResponse page = get(path);
       assertThat(page.headers().get("content-security-policy"))

@@ -39,7 +39,7 @@ class LoadHistoryTest {
   }
 
   @Test
-  void aRestartedStoreMakesNoSpike() {
+  void aStoreRestartCausesNoSpike() {
     history.record(START, Map.of(1L, totals(0, 900, 10, 0)), Map.of());
     history.record(START + 5_000, Map.of(1L, totals(5_000, 2, 500, 0)), Map.of());
 

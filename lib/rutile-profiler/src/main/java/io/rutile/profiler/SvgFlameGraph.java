@@ -13,10 +13,10 @@ final class SvgFlameGraph {
   private static final int MARGIN = 10;
   private static final int TITLE = 40;
   private static final int ROW = 18;
-  private static final double LETTER = 6.6;
+  private static final double CHAR_WIDTH = 6.6;
 
   /** Narrower frames would be invisible. */
-  private static final double LEAST = 0.4;
+  private static final double MIN_WIDTH = 0.4;
 
   private final StringBuilder frames = new StringBuilder();
   private final double scale;
@@ -29,7 +29,7 @@ final class SvgFlameGraph {
   }
 
   private static final class Frame {
-    private final Map<String, Frame> called = new TreeMap<>();
+    private final Map<String, Frame> callees = new TreeMap<>();
     private long count;
   }
 
@@ -53,14 +53,14 @@ final class SvgFlameGraph {
     root.count += count;
     Frame frame = root;
     for (String name : stack.split(";")) {
-      frame = frame.called.computeIfAbsent(name, ignored -> new Frame());
+      frame = frame.callees.computeIfAbsent(name, ignored -> new Frame());
       frame.count += count;
     }
   }
 
   private void draw(String name, Frame frame, long before, int depth) {
     double width = frame.count * scale;
-    if (width < LEAST) {
+    if (width < MIN_WIDTH) {
       return;
     }
     deepest = Math.max(deepest, depth);
@@ -75,9 +75,9 @@ final class SvgFlameGraph {
         .append(
             format("<rect x=\"%.1f\" y=\"%d\" width=\"%.1f\" height=\"%d\"", x, y, width, ROW - 1))
         .append(" fill=\"")
-        .append(colour(name))
+        .append(color(name))
         .append("\" rx=\"2\"/>");
-    int letters = (int) ((width - 6) / LETTER);
+    int letters = (int) ((width - 6) / CHAR_WIDTH);
     if (letters >= 3) {
       String fitting = shown.length() <= letters ? shown : shown.replaceFirst("^(\\w+/)+", "");
       String text = fitting.length() <= letters ? fitting : fitting.substring(0, letters - 1) + "…";
@@ -88,14 +88,14 @@ final class SvgFlameGraph {
     }
     frames.append("</g>\n");
     long at = before;
-    for (Map.Entry<String, Frame> next : frame.called.entrySet()) {
+    for (Map.Entry<String, Frame> next : frame.callees.entrySet()) {
       draw(next.getKey(), next.getValue(), at, depth + 1);
       at += next.getValue().count;
     }
   }
 
   /** Java in green, the kernel in orange, other native code in yellow. */
-  private static String colour(String name) {
+  private static String color(String name) {
     if (name.endsWith("_[k]")) {
       return "#f0a35c";
     }

@@ -46,12 +46,12 @@ public final class ByteReader {
   }
 
   public byte peek() {
-    need(1);
+    require(1);
     return bytes[position];
   }
 
   public byte readByte() {
-    need(1);
+    require(1);
     return bytes[position++];
   }
 
@@ -61,7 +61,7 @@ public final class ByteReader {
 
   /** Reads a big-endian long. */
   public long readLong() {
-    need(Long.BYTES);
+    require(Long.BYTES);
     long value = Numbers.getLong(bytes, position);
     position += Long.BYTES;
     return value;
@@ -78,7 +78,7 @@ public final class ByteReader {
   }
 
   public int readInt() {
-    need(Integer.BYTES);
+    require(Integer.BYTES);
     int value = Numbers.getInt(bytes, position);
     position += Integer.BYTES;
     return value;
@@ -90,7 +90,7 @@ public final class ByteReader {
     int at = position;
     for (int shift = 0; shift < 64; shift += 7) {
       if (at >= limit) {
-        throw ended(1);
+        throw endOfInput(1);
       }
       byte b = bytes[at++];
       if (shift == 63 && (b & 0xFF) > 1) {
@@ -114,7 +114,7 @@ public final class ByteReader {
 
   public byte[] readBytes(int length) {
     if (length < 0 || length > remaining()) {
-      throw ended(length);
+      throw endOfInput(length);
     }
     byte[] out = Arrays.copyOfRange(bytes, position, position + length);
     position += length;
@@ -123,7 +123,7 @@ public final class ByteReader {
 
   public void skip(int length) {
     if (length < 0 || length > remaining()) {
-      throw ended(length);
+      throw endOfInput(length);
     }
     position += length;
   }
@@ -137,7 +137,7 @@ public final class ByteReader {
   public int readCompactLength() {
     long length = readSignedVarint();
     if (length < 0 || length > remaining()) {
-      throw ended(length);
+      throw endOfInput(length);
     }
     return (int) length;
   }
@@ -155,13 +155,13 @@ public final class ByteReader {
     position = MemComparable.encodedEnd(bytes, position, limit);
   }
 
-  private void need(int length) {
+  private void require(int length) {
     if (limit - position < length) {
-      throw ended(length);
+      throw endOfInput(length);
     }
   }
 
-  private CorruptionException ended(long wanted) {
+  private CorruptionException endOfInput(long wanted) {
     return new CorruptionException(
         ErrorCodes.CODEC_IO,
         "unexpected end of input: "

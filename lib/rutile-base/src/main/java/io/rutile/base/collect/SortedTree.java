@@ -234,22 +234,22 @@ public final class SortedTree<V> {
   }
 
   public @Nullable Node<V> atOrAfter(byte[] key) {
-    return toTheRight(key, true);
+    return findHigher(key, true);
   }
 
   public @Nullable Node<V> after(byte[] key) {
-    return toTheRight(key, false);
+    return findHigher(key, false);
   }
 
   public @Nullable Node<V> atOrBefore(byte[] key) {
-    return toTheLeft(key, true);
+    return findLower(key, true);
   }
 
   public @Nullable Node<V> before(byte[] key) {
-    return toTheLeft(key, false);
+    return findLower(key, false);
   }
 
-  private @Nullable Node<V> toTheRight(byte[] key, boolean orEqual) {
+  private @Nullable Node<V> findHigher(byte[] key, boolean orEqual) {
     Node<V> found = null;
     Node<V> node = root;
     while (node != null) {
@@ -264,7 +264,7 @@ public final class SortedTree<V> {
     return found;
   }
 
-  private @Nullable Node<V> toTheLeft(byte[] key, boolean orEqual) {
+  private @Nullable Node<V> findLower(byte[] key, boolean orEqual) {
     Node<V> found = null;
     Node<V> node = root;
     while (node != null) {

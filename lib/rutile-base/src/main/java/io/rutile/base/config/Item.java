@@ -74,7 +74,7 @@ record Item(
   }
 
   private @Nullable Object inBounds(@Nullable Object given) {
-    Object value = given instanceof String text ? asListed(text) : given;
+    Object value = given instanceof String text ? normalizeCase(text) : given;
     if (value == null || !isOneOf(value)) {
       return null;
     }
@@ -84,7 +84,7 @@ record Item(
   }
 
   /** Normalizes the case of an enumerated value: "INFO" becomes "info". */
-  private String asListed(String text) {
+  private String normalizeCase(String text) {
     return oneOf().stream().filter(text::equalsIgnoreCase).findFirst().orElse(text);
   }
 

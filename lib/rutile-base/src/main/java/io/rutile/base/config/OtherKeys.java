@@ -60,7 +60,7 @@ public final class OtherKeys {
     }
 
     /** Describes the expected type if the value is of another one; otherwise null. */
-    @Nullable String complaint(Object toml) {
+    @Nullable String typeMismatch(Object toml) {
       ValueType expected = TYPES.get(type);
       return expected == null || expected.read(toml) != null ? null : expected.description();
     }

@@ -37,7 +37,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   }
 
   /** Notified when a record's constructor rejects a combination of values. */
-  interface Refusals {
+  interface RejectionListener {
     void add(Schema of, IllegalArgumentException reason);
   }
 
@@ -45,9 +45,9 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
     return SCHEMAS.get(type);
   }
 
-  private static Schema of(String around, Class<?> type, Map<String, String> defaults) {
+  private static Schema of(String parent, Class<?> type, Map<String, String> defaults) {
     Section section = type.getAnnotation(Section.class);
-    String path = section == null ? around : section.value();
+    String path = section == null ? parent : section.value();
     RecordComponent[] components = type.getRecordComponents();
     List<Part> parts = new ArrayList<>();
     for (RecordComponent component : components) {
@@ -74,13 +74,13 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
   }
 
   private static Schema inner(
-      String around, RecordComponent component, Map<String, String> defaults) {
+      String parent, RecordComponent component, Map<String, String> defaults) {
     if (!component.getType().isRecord()) {
       throw new IllegalArgumentException(
           component + " is neither a setting nor a record of settings");
     }
     Section section = component.getAnnotation(Section.class);
-    String path = join(around, section == null ? kebab(component.getName()) : section.value());
+    String path = join(parent, section == null ? kebab(component.getName()) : section.value());
     Map<String, String> own = new HashMap<>(defaults);
     for (String line : section == null ? new String[0] : section.defaults()) {
       int equals = line.indexOf('=');
@@ -140,7 +140,7 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
    *
    * @param values by key; missing ones take their defaults
    */
-  Object create(Map<String, ? extends @Nullable Object> values, Refusals refusals) {
+  Object create(Map<String, ? extends @Nullable Object> values, RejectionListener rejections) {
     @Nullable Object[] held = new Object[parts.size()];
     for (int i = 0; i < held.length; i++) {
       Part part = parts.get(i);
@@ -148,15 +148,15 @@ record Schema(String path, Constructor<?> constructor, List<Part> parts) {
         String key = part.item.key();
         held[i] = part.item.held(values.containsKey(key) ? values.get(key) : part.item.initial());
       } else if (part.record != null) {
-        held[i] = part.record.create(values, refusals);
+        held[i] = part.record.create(values, rejections);
       }
     }
     try {
       return constructor.newInstance(held);
     } catch (InvocationTargetException e) {
       if (e.getCause() instanceof IllegalArgumentException refused && !values.isEmpty()) {
-        refusals.add(this, refused);
-        return create(Map.of(), refusals);
+        rejections.add(this, refused);
+        return create(Map.of(), rejections);
       }
       throw new IllegalStateException(e.getCause());
     } catch (ReflectiveOperationException e) {

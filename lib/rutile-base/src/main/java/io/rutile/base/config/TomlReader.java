@@ -114,7 +114,7 @@ final class TomlReader {
       // A former name. If the file also uses the current name, that one wins.
       value(Objects.requireNonNull(items.get(entry.note())), key, toml, at, renamed);
     } else {
-      String expected = entry.complaint(toml);
+      String expected = entry.typeMismatch(toml);
       if (expected != null) {
         problem(at, assignment(key, toml) + ": expected " + expected);
       } else {

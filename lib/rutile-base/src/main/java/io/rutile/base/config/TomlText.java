@@ -15,14 +15,14 @@ final class TomlText {
    */
   static Optional<TomlParseResult> parse(String text) {
     try {
-      return Optional.of(Toml.parse(withoutMark(text)));
+      return Optional.of(Toml.parse(stripBom(text)));
     } catch (RuntimeException | AssertionError | StackOverflowError e) {
       return Optional.empty();
     }
   }
 
   /** Strips a byte order mark. */
-  static String withoutMark(String text) {
+  static String stripBom(String text) {
     return text.startsWith("\uFEFF") ? text.substring(1) : text;
   }
 

@@ -133,8 +133,8 @@ public final class Logging {
     Level level = parse(name);
     BelowFatal.fatalOnly = name.equalsIgnoreCase("fatal");
     context.getLogger(Logger.ROOT_LOGGER_NAME).setLevel(level);
-    Level ofLibraries = level.isGreaterOrEqual(Level.INFO) ? level : Level.INFO;
-    LIBRARIES.forEach(library -> context.getLogger(library).setLevel(ofLibraries));
+    Level libraryLevel = level.isGreaterOrEqual(Level.INFO) ? level : Level.INFO;
+    LIBRARIES.forEach(library -> context.getLogger(library).setLevel(libraryLevel));
     SILENCED.forEach(library -> context.getLogger(library).setLevel(Level.OFF));
   }
 

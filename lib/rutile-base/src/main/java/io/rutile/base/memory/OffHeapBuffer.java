@@ -11,8 +11,8 @@ import org.jspecify.annotations.Nullable;
  * unclosed buffer is garbage collected. Owned by one thread.
  */
 public final class OffHeapBuffer implements AutoCloseable {
-  private static final int FIRST_BYTES = 512;
-  private static final int KEPT_BYTES = 64 << 10;
+  private static final int INITIAL_BYTES = 512;
+  private static final int POOLED_BYTES_MAX = 64 << 10;
   private static final AtomicReferenceArray<@Nullable MemorySegment> IDLE =
       new AtomicReferenceArray<>(64);
 
@@ -23,13 +23,13 @@ public final class OffHeapBuffer implements AutoCloseable {
   private long capacity = -1;
 
   private static MemorySegment idle() {
-    for (int place = 0; place < IDLE.length(); place++) {
-      MemorySegment waiting = IDLE.get(place) == null ? null : IDLE.getAndSet(place, null);
-      if (waiting != null) {
-        return waiting;
+    for (int slot = 0; slot < IDLE.length(); slot++) {
+      MemorySegment pooled = IDLE.get(slot) == null ? null : IDLE.getAndSet(slot, null);
+      if (pooled != null) {
+        return pooled;
       }
     }
-    return Arena.ofAuto().allocate(FIRST_BYTES, Long.BYTES);
+    return Arena.ofAuto().allocate(INITIAL_BYTES, Long.BYTES);
   }
 
   public long address() {
@@ -66,11 +66,11 @@ public final class OffHeapBuffer implements AutoCloseable {
     MemorySegment held = memory;
     memory = null;
     capacity = -1;
-    if (held == null || held.byteSize() > KEPT_BYTES) {
+    if (held == null || held.byteSize() > POOLED_BYTES_MAX) {
       return;
     }
-    for (int place = 0; place < IDLE.length(); place++) {
-      if (IDLE.get(place) == null && IDLE.compareAndSet(place, null, held)) {
+    for (int slot = 0; slot < IDLE.length(); slot++) {
+      if (IDLE.get(slot) == null && IDLE.compareAndSet(slot, null, held)) {
         return;
       }
     }

@@ -109,14 +109,14 @@ public final class MetricRegistry {
   }
 
   private <M extends MetricFamily<?>> M register(
-      String name, Class<M> kind, Supplier<M> maker, String[] labelNames) {
+      String name, Class<M> kind, Supplier<M> factory, String[] labelNames) {
     MetricFamily<?> family =
         families.computeIfAbsent(
             name,
             ignored -> {
-              M made = maker.get();
-              registry.register(made);
-              return made;
+              M created = factory.get();
+              registry.register(created);
+              return created;
             });
     if (!kind.isInstance(family) || !family.labelNames.equals(Arrays.asList(labelNames))) {
       throw new IllegalStateException(

@@ -15,20 +15,20 @@ public final class MixedCluster {
   private MixedCluster() {}
 
   /** Why a store may not join the cluster of an existing store; empty if it may. */
-  public static Optional<String> refusal(ClusterStore joining, ClusterStore there) {
-    if (joining.program() == StoreProgram.TIKV && there.program().isRutile()) {
-      return refusal(there, joining);
+  public static Optional<String> refusal(ClusterStore joining, ClusterStore existing) {
+    if (joining.program() == StoreProgram.TIKV && existing.program().isRutile()) {
+      return refusal(existing, joining);
     }
-    if (!joining.program().isRutile() || there.program() != StoreProgram.TIKV) {
+    if (!joining.program().isRutile() || existing.program() != StoreProgram.TIKV) {
       return Optional.empty();
     }
     if (joining.program() == StoreProgram.FIRST_RUTILE) {
       return Optional.of(joining + ", must be upgraded before it can share regions with TiKV");
     }
-    return isKnown(there.version())
+    return isKnown(existing.version())
         ? Optional.empty()
         : Optional.of(
-            there + ": mixed clusters are supported only with TiKV " + OLDEST + " to 9.x");
+            existing + ": mixed clusters are supported only with TiKV " + OLDEST + " to 9.x");
   }
 
   private static boolean isKnown(String version) {

@@ -29,7 +29,7 @@ public final class ManualClock implements Clock {
 
   public synchronized void advanceNanos(long nanos) {
     if (nanos < 0) {
-      throw new IllegalArgumentException("time does not go back: " + nanos);
+      throw new IllegalArgumentException("cannot advance by a negative time: " + nanos);
     }
     wallNanos += nanos;
     monotonicNanos += nanos;

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class ManualClockTest {
   @Test
-  void theWallClockMayJumpWhileTimeGoesOn() {
+  void wallClockJumpsDoNotAffectMonotonicTime() {
     ManualClock clock = new ManualClock(1_000);
     clock.advanceMillis(5);
     clock.jumpWallMillis(-3_000);

@@ -10,7 +10,7 @@ class TickerTest {
   private final Ticker ticker = new Ticker(clock, Duration.ofMillis(100));
 
   @Test
-  void oneComesEachPeriod() {
+  void ticksOncePerPeriod() {
     assertThat(ticker.take()).isFalse();
     clock.advanceMillis(99);
     assertThat(ticker.take()).isFalse();
@@ -20,7 +20,7 @@ class TickerTest {
   }
 
   @Test
-  void afterAPauseTheyAreNotMadeUpFor() {
+  void missedTicksAreDropped() {
     clock.advanceMillis(950);
     assertThat(ticker.take()).isTrue();
     assertThat(ticker.nextNanos() - clock.monotonicNanos())

@@ -25,7 +25,7 @@ class TimersTest {
   }
 
   @Test
-  void tasksOfTasksRunWhenTheyFallDueWithinTheSameMove() {
+  void nestedTasksRunWithinTheSameAdvance() {
     ManualTimers timers = new ManualTimers(0);
     List<Long> ran = new ArrayList<>();
     timers.after(5, () -> timers.after(5, () -> ran.add(timers.monotonicNanos())));

@@ -43,13 +43,13 @@ class CodecTest {
     "0102030405060708f6",
     "0000000000000000f700",
   })
-  void memComparableRefusesWhatNobodyWrote(String encoded) {
+  void memComparableRejectsMalformedInput(String encoded) {
     assertThatThrownBy(() -> MemComparable.decode(hex(encoded)))
         .isInstanceOf(CorruptionException.class);
   }
 
   @Seeds(5)
-  void memComparableKeepsOrderAndComesBack(long seed) {
+  void memComparablePreservesOrderAndRoundTrips(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       byte[] a = bytes(random);
@@ -63,7 +63,7 @@ class CodecTest {
   }
 
   @Seeds(5)
-  void anyBoundDividesStringsAsItDividesTheirCodes(long seed) {
+  void ceilingSplitsKeysAsTheBoundSplitsTheirEncodings(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       byte[] plain = bytes(random);
@@ -150,7 +150,7 @@ class CodecTest {
   }
 
   @Seeds(3)
-  void numbersKeepOrderAndComeBack(long seed) {
+  void numbersPreserveOrderAndRoundTrip(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       long a = random.nextLong() >> random.nextInt(64);
@@ -183,12 +183,12 @@ class CodecTest {
   }
 
   @Test
-  void keysOfOneUserKeySortNewestFirst() {
+  void versionsOfAKeySortNewestFirst() {
     byte[] key = "abc".getBytes(StandardCharsets.UTF_8);
     byte[] old = KeyCodec.encode(key, 5);
-    byte[] fresh = KeyCodec.encode(key, 6);
-    assertThat(Bytes.compare(fresh, old)).isNegative();
-    assertThat(Bytes.compare(KeyCodec.encode(key), fresh)).isNegative();
+    byte[] newer = KeyCodec.encode(key, 6);
+    assertThat(Bytes.compare(newer, old)).isNegative();
+    assertThat(Bytes.compare(KeyCodec.encode(key), newer)).isNegative();
     assertThat(KeyCodec.timestamp(old)).isEqualTo(5);
     assertThat(KeyCodec.truncateTimestamp(old)).isEqualTo(KeyCodec.encode(key));
     assertThat(KeyCodec.appendTimestamp(KeyCodec.encode(key), 5)).isEqualTo(old);

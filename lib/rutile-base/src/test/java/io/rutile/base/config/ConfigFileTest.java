@@ -99,7 +99,7 @@ class ConfigFileTest {
 
   /** As TOML 1.0, which is what TiKV and deployment tools read. */
   private static Map<String, Object> load(String text) {
-    TomlParseResult toml = Toml.parse(TomlText.withoutMark(text), TomlVersion.V1_0_0);
+    TomlParseResult toml = Toml.parse(TomlText.stripBom(text), TomlVersion.V1_0_0);
     assertThat(toml.errors()).as(text).isEmpty();
     Map<String, Object> values = new HashMap<>();
     for (String key : toml.dottedKeySet()) {

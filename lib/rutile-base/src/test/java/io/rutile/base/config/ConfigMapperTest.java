@@ -35,7 +35,7 @@ class ConfigMapperTest {
   private final ConfigMapper<SampleConfig> mapper = SampleConfig.mapper(OTHERS);
 
   @Test
-  void whatIsNotSetHasItsDefault() {
+  void omittedSettingsHaveTheirDefaults() {
     assertThat(mapper.parse("x.toml", "")).isEqualTo(SampleConfig.defaults());
   }
 
@@ -124,7 +124,7 @@ class ConfigMapperTest {
             + " net.extra.depth?",
         "net.limits.low = 11 | x.toml:1: [net.limits]: low = 11 must not be above high = 10"
       })
-  void refusesWithPlaceKeyValueAndWhatIsAllowed(String toml, String message) {
+  void errorsNameTheLocationKeyValueAndAllowedValues(String toml, String message) {
     assertThatThrownBy(() -> mapper.parse("x.toml", toml))
         .isInstanceOf(ConfigException.class)
         .hasMessage(message);
@@ -145,7 +145,7 @@ class ConfigMapperTest {
   }
 
   @Test
-  void aServerThatStartsPassesOverWhatNobodyKnows() {
+  void startupIgnoresUnknownKeysWithAWarning() {
     List<String> warnings = new ArrayList<>();
     SampleConfig config =
         mapper
@@ -166,12 +166,12 @@ class ConfigMapperTest {
   }
 
   @Test
-  void todaysNameHasPrecedenceOverAnOlderOne() {
+  void theCurrentNameOverridesAFormerOne() {
     assertThat(mapper.parse("x.toml", "version = 1\nversion-of-old = 2\n").version()).isEqualTo(1);
   }
 
   @Test
-  void refusesWhatIsNotToml(@TempDir Path dir) throws Exception {
+  void rejectsInvalidToml(@TempDir Path dir) throws Exception {
     Path file = Files.writeString(dir.resolve("x.toml"), "counter = 1\ncounter =\n");
     assertThatThrownBy(() -> mapper.read(file))
         .isInstanceOf(ConfigException.class)
@@ -233,7 +233,7 @@ class ConfigMapperTest {
   }
 
   @Test
-  void theCommandLineSetsWhatIsFixedAtStartToo() {
+  void theCommandLineCanSetOfflineSettings() {
     SampleConfig config =
         mapper.with(SampleConfig.defaults(), Map.of("version", "2", "net.endpoints", "a:1, b:2"));
     assertThat(config.version()).isEqualTo(2);
@@ -241,7 +241,7 @@ class ConfigMapperTest {
   }
 
   @Test
-  void codeSetsWhatItsTestsNeed() {
+  void codeCanOverrideAnySetting() {
     SampleConfig config =
         ConfigRecords.with(
             SampleConfig.defaults(),
@@ -255,7 +255,7 @@ class ConfigMapperTest {
   }
 
   @Test
-  void whatNobodySetIsDerived() {
+  void onlyUnsetSettingsAreDerived() {
     Map<String, String> derived = Map.of("net.limits.threads", "8", "counter", "9");
     SampleConfig left = mapper.draft().with(Map.of("version", "2")).complete(derived);
     assertThat(left.net().limits().threads()).isEqualTo(8);

@@ -9,15 +9,10 @@ import org.jspecify.annotations.Nullable;
 record SampleConfig(
     @Setting(about = "Where data lives.", byDefault = "./") String dataDir,
     Net net,
-    @Setting(
-            about = "Items that the tests of the mapper count.",
-            byDefault = "7",
-            min = "1",
-            max = "100",
-            online = true)
+    @Setting(about = "An arbitrary count.", byDefault = "7", min = "1", max = "100", online = true)
         int counter,
     @Setting(
-            about = "Of the format.",
+            about = "The format version.",
             byDefault = "1",
             oneOf = {"1", "2"})
         int version,
@@ -34,19 +29,20 @@ record SampleConfig(
           ReadableSize maxMessage,
       @Setting(about = "When to ping.", byDefault = "10s", max = "1h") ReadableDuration keepAlive,
       @Setting(
-              about = "Of messages.",
+              about = "Message compression.",
               byDefault = "none",
               oneOf = {"none", "gzip"})
           String compression,
       Limits limits,
-      @Setting(about = "Where it stands.") Map<String, String> labels,
-      @Setting(about = "Of others.", byDefault = "127.0.0.1:2379") List<String> endpoints) {}
+      @Setting(about = "Location labels.") Map<String, String> labels,
+      @Setting(about = "Peer addresses.", byDefault = "127.0.0.1:2379") List<String> endpoints) {}
 
   record Limits(
-      @Setting(about = "Threads that serve.", derived = true, min = "1") @Nullable Integer threads,
-      @Setting(about = "The low one.", byDefault = "5") long low,
-      @Setting(about = "The high one.", byDefault = "10", online = true) long high,
-      @Setting(about = "Of both.", byDefault = "0.5") double ratio,
+      @Setting(about = "Number of worker threads.", derived = true, min = "1")
+          @Nullable Integer threads,
+      @Setting(about = "The lower limit.", byDefault = "5") long low,
+      @Setting(about = "The upper limit.", byDefault = "10", online = true) long high,
+      @Setting(about = "A ratio.", byDefault = "0.5") double ratio,
       @Setting(about = "Only for tests.", byDefault = "false", internal = true) boolean secret) {
     Limits {
       if (low > high) {
@@ -57,8 +53,8 @@ record SampleConfig(
 
   /** Uses plain types instead of the readable units. */
   record Part(
-      @Setting(key = "size", about = "Of the part.", byDefault = "1KB", bytes = true) long bytes,
-      @Setting(about = "How long it stays.", byDefault = "1s", alsoMillis = true) Duration age) {}
+      @Setting(key = "size", about = "Maximum size.", byDefault = "1KB", bytes = true) long bytes,
+      @Setting(about = "Maximum age.", byDefault = "1s", alsoMillis = true) Duration age) {}
 
   static SampleConfig defaults() {
     return ConfigRecords.defaults(SampleConfig.class);

@@ -68,7 +68,7 @@ class LoggingTest {
   }
 
   @Test
-  void aLoggerMayHaveAFileOfItsOwn() throws Exception {
+  void aLoggerCanHaveItsOwnFile() throws Exception {
     Path file = start("info", "text");
     Path own = dir.resolve("slow.log");
     Logging.separate("slow", own.toString(), LogConfig.defaults());
@@ -129,7 +129,7 @@ class LoggingTest {
   }
 
   @Test
-  void beginsANewFileWhenOneIsFullAndKeepsAFew() throws Exception {
+  void rotatesBySizeAndKeepsMaxBackups() throws Exception {
     Path file = dir.resolve("tikv.log");
     Files.writeString(dir.resolve("tikv-notes.log"), "somebody else's");
     Logging.start(

@@ -38,7 +38,7 @@ class OffHeapTest {
   }
 
   @Test
-  void numbersLieAsInRowsAndKeys() {
+  void readsNumbersInBothByteOrders() {
     try (OffHeapBuffer buffer = new OffHeapBuffer()) {
       long address = buffer.set(new byte[] {1, 2, 3, 4, 5, 6, 7, 8});
       assertThat(OffHeap.getLong(address)).isEqualTo(0x0807060504030201L);

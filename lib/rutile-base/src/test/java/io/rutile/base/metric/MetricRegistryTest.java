@@ -27,7 +27,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void whatHasNotHappenedIsLeftOutWhereThatIsWanted() {
+  void briefModeOmitsUnusedCountersAndHistograms() {
     CompatCounter counter = registry.counter("tikv_scheduler_stage_total", "Stages", "stage");
     counter.labels("write").increment();
     counter.labels("lock_wait");
@@ -42,7 +42,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void gaugesMayAsk() {
+  void gaugesSupportSetAddAndCallbacks() {
     Gauge gauge = registry.gauge("tikv_store_size_bytes", "Sizes", "type");
     gauge.labels("capacity").set(10);
     gauge.labels("capacity").add(-3);
@@ -53,7 +53,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void histogramsCountUpToAndWithTheirBounds() {
+  void histogramBoundsAreInclusive() {
     Histogram histogram =
         registry.histogram(
             "tikv_grpc_msg_duration_seconds",
@@ -73,7 +73,7 @@ class MetricRegistryTest {
   }
 
   @Test
-  void readingsOfOneNameStandTogetherAndOneThatFailsIsLeftOut() {
+  void readingsAreGroupedByNameAndSurviveAFailingSource() {
     registry.readings(sink -> sink.put("size", Map.of("db", "kv"), 1));
     registry.readings(sink -> {
       sink.put("size", Map.of("db", "raft"), 2);

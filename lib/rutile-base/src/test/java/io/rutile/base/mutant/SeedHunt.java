@@ -44,7 +44,7 @@ public record SeedHunt(
     System.out.printf(
         "RESULT %s caught=%d/%d median_s=%.2f slowest=%.2f%n",
         name, total - survivors.size(), total, seconds.get(total / 2), seconds.getLast());
-    assertThat(survivors).as("planted faults that nothing noticed").isEmpty();
+    assertThat(survivors).as("surviving mutants").isEmpty();
   }
 
   /** Describes the first failing seed from {@code firstSeed} on; null if none fails. */
@@ -59,8 +59,8 @@ public record SeedHunt(
         assertThat(broken.getClass().getName())
             .as("%s, seed %d: %s", mutant, seed, broken)
             .isEqualTo(violation.getName());
-        String promise = String.valueOf(broken.getCause().getMessage()).replaceAll("\\s+", " ");
-        return "seed " + seed + ": " + promise;
+        String invariant = String.valueOf(broken.getCause().getMessage()).replaceAll("\\s+", " ");
+        return "seed " + seed + ": " + invariant;
       }
     }
     return null;

@@ -19,7 +19,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void aStoreIsKnownByWhatItTellsPd() {
+  void theProgramIsInferredFromGitHashAndEngineLabel() {
     assertThat(StoreProgram.of(Build.GIT_HASH, "")).isEqualTo(StoreProgram.RUTILE);
     assertThat(StoreProgram.of("", "")).isEqualTo(StoreProgram.FIRST_RUTILE);
     assertThat(StoreProgram.of(COMMIT, "")).isEqualTo(StoreProgram.TIKV);
@@ -28,7 +28,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void releasesOfTikvThatAreKnownShareAClusterWithRutile() {
+  void onlyKnownTikvReleasesCanShareAClusterWithRutile() {
     for (String version : new String[] {"6.5.0", "v7.5.3", "8.5.0", "9.0.0-beta.2"}) {
       assertThat(MixedCluster.refusal(RUTILE, tikv(version))).as(version).isEmpty();
       assertThat(MixedCluster.refusal(tikv(version), RUTILE)).as(version).isEmpty();
@@ -45,7 +45,7 @@ class MixedClusterTest {
   }
 
   @Test
-  void theFirstReleaseSharesNothingWithTikv() {
+  void theFirstReleaseCannotShareAClusterWithTikv() {
     assertThat(MixedCluster.refusal(FIRST, tikv("8.5.0")))
         .isEqualTo(MixedCluster.refusal(tikv("8.5.0"), FIRST))
         .hasValueSatisfying(why -> assertThat(why).contains("must be upgraded"));

@@ -7,7 +7,7 @@ import org.junit.jupiter.api.Test;
 
 class TextsTest {
   @Test
-  void digitsAreTheSameInEveryLanguage() {
+  void formatIgnoresTheDefaultLocale() {
     Locale before = Locale.getDefault();
     try {
       for (String language : new String[] {"fa-IR", "bn-BD", "ar-EG", "de-DE"}) {

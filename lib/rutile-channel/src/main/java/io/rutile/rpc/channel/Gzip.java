@@ -29,7 +29,7 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
     return new SimpleForwardingClientCall<>(next.newCall(method, options.withCompression(NAME))) {
       @Override
       public void sendMessage(Q message) {
-        setMessageCompression(pays(message));
+        setMessageCompression(shouldCompress(message));
         super.sendMessage(message);
       }
     };
@@ -43,7 +43,7 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
         new SimpleForwardingServerCall<>(call) {
           @Override
           public void sendMessage(R message) {
-            setMessageCompression(pays(message));
+            setMessageCompression(shouldCompress(message));
             super.sendMessage(message);
           }
         },
@@ -51,7 +51,7 @@ public record Gzip(int fromBytes) implements ClientInterceptor, ServerIntercepto
   }
 
   /** A batch of responses is not a protobuf object here, and counts as large. */
-  private boolean pays(Object message) {
+  private boolean shouldCompress(Object message) {
     return !(message instanceof MessageLite known) || known.getSerializedSize() >= fromBytes;
   }
 }

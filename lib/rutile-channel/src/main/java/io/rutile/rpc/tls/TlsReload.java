@@ -29,7 +29,7 @@ final class TlsReload {
   private final AdvancedTlsX509KeyManager key;
   private final AdvancedTlsX509TrustManager trust;
   private List<Object> loaded = List.of();
-  private String complaint = "";
+  private String lastError = "";
 
   TlsReload(TlsFiles files, AdvancedTlsX509KeyManager key, AdvancedTlsX509TrustManager trust) {
     this.files = files;
@@ -57,15 +57,15 @@ final class TlsReload {
       if (!versions().equals(loaded)) {
         load();
         listener.onLoaded();
-        complaint = "";
+        lastError = "";
         LOG.atInfo().addKeyValue("path", files.cert()).log("reloaded TLS certificates");
       }
     } catch (IOException | GeneralSecurityException | RuntimeException e) {
-      if (!String.valueOf(e.getMessage()).equals(complaint)) {
-        complaint = String.valueOf(e.getMessage());
+      if (!String.valueOf(e.getMessage()).equals(lastError)) {
+        lastError = String.valueOf(e.getMessage());
         LOG.atWarn()
             .addKeyValue("path", files.cert())
-            .log("failed to reload TLS certificates, keeping the previous ones: {}", complaint);
+            .log("failed to reload TLS certificates, keeping the previous ones: {}", lastError);
       }
     }
   }

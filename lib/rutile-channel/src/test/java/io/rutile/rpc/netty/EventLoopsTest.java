@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class EventLoopsTest {
   @Test
-  void aPassEndsOnItsOwnLoopAfterTheTasksThatItQueued() throws Exception {
+  void afterPassRunsOnTheSameLoopAfterQueuedTasks() throws Exception {
     try (EventLoops loops = EventLoops.create("pass", 2)) {
       Executor loop = loops.current();
       List<Executor> ran = new ArrayList<>();

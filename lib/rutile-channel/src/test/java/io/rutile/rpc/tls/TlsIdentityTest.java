@@ -141,7 +141,7 @@ class TlsIdentityTest {
 
   @Test
   @Timeout(60)
-  void aClientThatKeepsReconnectingShowsItsNewCertificate() throws IOException {
+  void aReconnectingClientPresentsItsNewCertificate() throws IOException {
     try (TlsIdentity server = TlsIdentity.load(files, NEVER_MILLIS);
         TlsIdentity client = TlsIdentity.load(files, 10)) {
       String seen = handshake(client.clientContext(), server);

@@ -18,7 +18,7 @@ public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames
     /** Exact match, as in PD. */
     WHOLE(String::equals),
     /** The certificate's name contains the allowed one, as in TiKV. */
-    PART((allowed, shown) -> shown.contains(allowed));
+    PART((allowed, presented) -> presented.contains(allowed));
 
     private final BiPredicate<String, String> admits;
 
@@ -44,9 +44,9 @@ public record AllowedNames(Set<String> commonNames, Set<String> alternativeNames
     return admitsOne(commonNames, Set.of(commonName)) && admitsOne(alternativeNames, alternatives);
   }
 
-  private boolean admitsOne(Set<String> allowed, Collection<String> shown) {
+  private boolean admitsOne(Set<String> allowed, Collection<String> presented) {
     return allowed.isEmpty()
-        || shown.stream()
+        || presented.stream()
             .anyMatch(name -> allowed.stream().anyMatch(one -> match.admits.test(one, name)));
   }
 }

@@ -41,7 +41,7 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
 
   @Override
   public final boolean seek(byte[] key, int prefixLength) {
-    lose();
+    invalidate();
     position = seekKey(key, prefixLength);
     return arrive(key, prefixLength);
   }
@@ -53,7 +53,7 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
         passed != null
             && Bytes.compare(key, passed) >= (passedEntry ? 1 : 0)
             && (samePrefix || !hasPrefix(key));
-    lose();
+    invalidate();
     if (!isAhead) {
       return ~0;
     }
@@ -74,7 +74,7 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   @Override
   public final boolean next() {
     byte[] left = key();
-    lose();
+    invalidate();
     position = nextKey(left, prefix);
     passed = left;
     passedEntry = true;
@@ -83,7 +83,7 @@ public abstract class AbstractPrefixCursor implements PrefixCursor {
   }
 
   /** Invalidates the cursor. Called on close, and before each move since that may throw. */
-  protected final void lose() {
+  protected final void invalidate() {
     passed = null;
     valid = false;
   }

@@ -20,9 +20,9 @@ public interface CompactionFilter {
    */
   interface Run {
     /** Whether the record's value must be examined. If not, the record is kept. */
-    boolean looksAt(byte[] key);
+    boolean needsValue(byte[] key);
 
-    /** Whether to drop the record that was just passed to {@link #looksAt}, given its value. */
+    /** Whether to drop the record that was just passed to {@link #needsValue}, given its value. */
     boolean drops(byte[] value);
 
     /**

@@ -32,7 +32,7 @@ final class IteratorPrefixCursor extends AbstractPrefixCursor {
 
   @Override
   public void close() {
-    lose();
+    invalidate();
     iterator.close();
   }
 }

@@ -39,13 +39,13 @@ public final class Conversion {
    *
    * @throws EngineException if a file cannot be read, for example behind a dangling link
    */
-  public static Map<Long, Path> keysInUse(Path directory, Predicate<String> chosen) {
+  public static Map<Long, Path> keysInUse(Path directory, Predicate<String> selected) {
     Map<Long, Path> inUse = new HashMap<>();
     try {
-      for (Path file : list(directory, chosen)) {
-        byte[] prefix = FilePrefix.read(file);
-        if (FilePrefix.is(prefix)) {
-          inUse.putIfAbsent(FilePrefix.keyId(prefix), file);
+      for (Path file : list(directory, selected)) {
+        byte[] prefix = EncryptionHeader.read(file);
+        if (EncryptionHeader.is(prefix)) {
+          inUse.putIfAbsent(EncryptionHeader.keyId(prefix), file);
         }
       }
     } catch (IOException e) {
@@ -63,15 +63,15 @@ public final class Conversion {
    * @param encrypted whether they should end up encrypted
    */
   public static void run(
-      Path directory, Predicate<String> chosen, FileKeys keys, boolean encrypted) {
+      Path directory, Predicate<String> selected, FileKeys keys, boolean encrypted) {
     DataFiles crypt = new EncryptedFiles(keys);
     int converted = 0;
     try {
-      for (Path file : list(directory, chosen)) {
+      for (Path file : list(directory, selected)) {
         AtomicFile.discardDraft(file);
         Files.deleteIfExists(file.resolveSibling(file.getFileName() + OLD_DRAFT_SUFFIX));
-        byte[] prefix = FilePrefix.read(file);
-        if (prefix.length > 0 && FilePrefix.is(prefix) != encrypted) {
+        byte[] prefix = EncryptionHeader.read(file);
+        if (prefix.length > 0 && EncryptionHeader.is(prefix) != encrypted) {
           convert(file, encrypted ? DataFiles.PLAIN : crypt, encrypted ? crypt : DataFiles.PLAIN);
           converted++;
         }
@@ -92,13 +92,13 @@ public final class Conversion {
   }
 
   /** The selected files, including dangling links; none if the directory does not exist. */
-  static List<Path> list(Path directory, Predicate<String> chosen) throws IOException {
+  static List<Path> list(Path directory, Predicate<String> selected) throws IOException {
     if (Files.notExists(directory, LinkOption.NOFOLLOW_LINKS)) {
       return List.of();
     }
     try (Stream<Path> files = Files.list(directory)) {
       return files
-          .filter(file -> chosen.test(file.getFileName().toString()) && !Files.isDirectory(file))
+          .filter(file -> selected.test(file.getFileName().toString()) && !Files.isDirectory(file))
           .sorted()
           .toList();
     }

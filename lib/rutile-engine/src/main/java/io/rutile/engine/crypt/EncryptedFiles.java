@@ -26,7 +26,7 @@ public final class EncryptedFiles implements DataFiles {
   public InputStream read(Path file) throws IOException {
     InputStream in = Files.newInputStream(file);
     try {
-      return new Decrypting(in, keys.cipher(in.readNBytes(FilePrefix.BYTES)));
+      return new Decrypting(in, keys.cipher(in.readNBytes(EncryptionHeader.BYTES)));
     } catch (RuntimeException | IOException e) {
       in.close();
       throw e;
@@ -48,7 +48,7 @@ public final class EncryptedFiles implements DataFiles {
 
   @Override
   public long size(Path file) throws IOException {
-    long size = Files.size(file) - FilePrefix.BYTES;
+    long size = Files.size(file) - EncryptionHeader.BYTES;
     if (size < 0) {
       throw new EOFException(file + " is too short for an encrypted file");
     }
@@ -57,7 +57,7 @@ public final class EncryptedFiles implements DataFiles {
 
   private static final class Decrypting extends FilterInputStream {
     private final FileCipher cipher;
-    private long position = FilePrefix.BYTES;
+    private long position = EncryptionHeader.BYTES;
 
     Decrypting(InputStream in, FileCipher cipher) {
       super(in);
@@ -95,7 +95,7 @@ public final class EncryptedFiles implements DataFiles {
 
   private static final class Encrypting extends FilterOutputStream {
     private final FileCipher cipher;
-    private long position = FilePrefix.BYTES;
+    private long position = EncryptionHeader.BYTES;
 
     Encrypting(OutputStream out, FileCipher cipher) {
       super(out);

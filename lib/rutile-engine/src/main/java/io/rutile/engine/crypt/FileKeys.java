@@ -28,7 +28,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class FileKeys {
   /** The length of an encrypted file's header. */
-  public static final int PREFIX_BYTES = FilePrefix.BYTES;
+  public static final int PREFIX_BYTES = EncryptionHeader.BYTES;
 
   private static final Logger LOG = LoggerFactory.getLogger(FileKeys.class);
   private static final String FILE = "encryption.keys";
@@ -68,7 +68,7 @@ public final class FileKeys {
 
   /** Whether the file has an encryption header. */
   public static boolean isEncrypted(Path file) throws IOException {
-    return FilePrefix.is(FilePrefix.read(file));
+    return EncryptionHeader.is(EncryptionHeader.read(file));
   }
 
   /** The key file of the store in that directory. */
@@ -250,7 +250,7 @@ public final class FileKeys {
   public byte[] newPrefix() {
     byte[] counter = new byte[FileCipher.BLOCK_BYTES];
     random.nextBytes(counter);
-    return FilePrefix.of(currentKey(), counter);
+    return EncryptionHeader.of(currentKey(), counter);
   }
 
   /**
@@ -259,16 +259,16 @@ public final class FileKeys {
    * @throws EngineException if the file is not encrypted, or its key is missing
    */
   public FileCipher cipher(byte[] prefix) {
-    if (!FilePrefix.is(prefix)) {
+    if (!EncryptionHeader.is(prefix)) {
       throw new EngineException(EngineException.Kind.CORRUPTION, "not an encrypted file");
     }
-    SecretKeySpec key = keys.get(FilePrefix.keyId(prefix));
+    SecretKeySpec key = keys.get(EncryptionHeader.keyId(prefix));
     if (key == null) {
       throw new EngineException(
           EngineException.Kind.CORRUPTION,
-          "data key " + FilePrefix.keyId(prefix) + " is not in " + file);
+          "data key " + EncryptionHeader.keyId(prefix) + " is not in " + file);
     }
-    return new FileCipher(key, FilePrefix.counter(prefix));
+    return new FileCipher(key, EncryptionHeader.counter(prefix));
   }
 
   private synchronized long currentKey() {
@@ -292,15 +292,15 @@ public final class FileKeys {
   private long addKey(long now) {
     byte[] secret = new byte[method.keyBytes()];
     random.nextBytes(secret);
-    KeyFile.Entry made =
+    KeyFile.Entry created =
         new KeyFile.Entry(
             entries.isEmpty() ? firstKeyId() : entries.getLast().id() + 1, now, secret);
     List<KeyFile.Entry> next = new ArrayList<>(entries);
-    next.add(made);
+    next.add(created);
     file.write(master, next); // persist the key before any file uses it
-    entries.add(made);
-    keep(made);
-    return made.id();
+    entries.add(created);
+    keep(created);
+    return created.id();
   }
 
   /** Random in its high bits, so that another store's key file cannot pass for this one's. */

@@ -43,10 +43,11 @@ public final class TornWrites {
     try {
       for (Path file :
           Conversion.list(directory, name -> name.matches("\\d+\\.log|MANIFEST-\\d+"))) {
-        byte[] prefix = FilePrefix.read(file);
+        byte[] prefix = EncryptionHeader.read(file);
         if (isTorn(prefix)) {
           renewPrefix(file, keys);
-        } else if (FilePrefix.is(prefix) && file.getFileName().toString().startsWith("MANIFEST")) {
+        } else if (EncryptionHeader.is(prefix)
+            && file.getFileName().toString().startsWith("MANIFEST")) {
           cutZeroTail(file, keys);
         }
       }
@@ -60,7 +61,7 @@ public final class TornWrites {
 
   private static boolean isTorn(byte[] prefix) {
     return prefix.length > 0
-        && (FilePrefix.isTruncated(prefix) || Arrays.equals(prefix, new byte[prefix.length]));
+        && (EncryptionHeader.isTruncated(prefix) || Arrays.equals(prefix, new byte[prefix.length]));
   }
 
   private static void renewPrefix(Path file, FileKeys keys) throws IOException {
@@ -78,7 +79,8 @@ public final class TornWrites {
       if (size - zeros < HEADER_BYTES) {
         return;
       }
-      long end = FilePrefix.BYTES + recordBoundary(file, keys, zeros - FilePrefix.BYTES);
+      long end =
+          EncryptionHeader.BYTES + recordBoundary(file, keys, zeros - EncryptionHeader.BYTES);
       if (size - end >= HEADER_BYTES) {
         channel.truncate(end);
         channel.force(true);
@@ -93,8 +95,9 @@ public final class TornWrites {
   /** The position from which only zeros follow, but not within the prefix. */
   private static long startOfTrailingZeros(FileChannel channel) throws IOException {
     long end = channel.size();
-    while (end > FilePrefix.BYTES) {
-      ByteBuffer chunk = ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, end - FilePrefix.BYTES));
+    while (end > EncryptionHeader.BYTES) {
+      ByteBuffer chunk =
+          ByteBuffer.allocate((int) Math.min(BLOCK_BYTES, end - EncryptionHeader.BYTES));
       long start = end - chunk.capacity();
       while (chunk.hasRemaining()) {
         if (channel.read(chunk, start + chunk.position()) < 0) {

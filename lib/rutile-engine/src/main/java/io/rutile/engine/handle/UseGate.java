@@ -27,7 +27,7 @@ public final class UseGate {
   private static final int STRIDE = 16;
 
   private final String name;
-  private final AtomicLongArray inside;
+  private final AtomicLongArray users;
   private final int mask;
   private volatile @Nullable Thread closer;
   private volatile boolean closed;
@@ -41,7 +41,7 @@ public final class UseGate {
       throw new IllegalArgumentException("stripes is not a power of two: " + stripes);
     }
     this.name = name;
-    this.inside = new AtomicLongArray(stripes == 1 ? 1 : stripes * STRIDE);
+    this.users = new AtomicLongArray(stripes == 1 ? 1 : stripes * STRIDE);
     this.mask = stripes - 1;
   }
 
@@ -61,7 +61,7 @@ public final class UseGate {
   /** Like {@link #enter}, but returns a negative number if the gate is closed. */
   public int tryEnter() {
     int slot = mask == 0 ? 0 : stripe() * STRIDE;
-    inside.getAndIncrement(slot);
+    users.getAndIncrement(slot);
     if (closed) {
       exit(slot);
       return -1;
@@ -70,7 +70,7 @@ public final class UseGate {
   }
 
   public void exit(int slot) {
-    inside.getAndDecrement(slot);
+    users.getAndDecrement(slot);
     if (closed) {
       Thread waiting = closer;
       if (waiting != null) {
@@ -95,7 +95,7 @@ public final class UseGate {
     }
     boolean interrupted = false;
     for (int stripe = 0; stripe <= mask; stripe++) {
-      while (inside.get(mask == 0 ? 0 : stripe * STRIDE) != 0) {
+      while (users.get(mask == 0 ? 0 : stripe * STRIDE) != 0) {
         LockSupport.park(this);
         interrupted |= Thread.interrupted();
       }

@@ -61,8 +61,8 @@ final class ChangeApplier implements LogChange.Visitor {
   @Override
   public void rewrite(
       long groupId, long first, long last, LogChange.Entries entries, byte[] buffer) {
-    GroupIndex.RewrittenRange said = new GroupIndex.RewrittenRange(first, last, entries);
-    group(groupId).rewrite(segmentId, base, said, buffer, live);
+    GroupIndex.RewrittenRange rewritten = new GroupIndex.RewrittenRange(first, last, entries);
+    group(groupId).rewrite(segmentId, base, rewritten, buffer, live);
   }
 
   @Override

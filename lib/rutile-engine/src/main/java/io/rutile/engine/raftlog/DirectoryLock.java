@@ -57,9 +57,9 @@ public final class DirectoryLock implements AutoCloseable {
     return new DirectoryLock(directory, file);
   }
 
-  private static EngineException inUse(Path path, String whose) {
+  private static EngineException inUse(Path path, String holder) {
     return new EngineException(
-        EngineException.Kind.LOCKED, path + ": the raft log is in use by " + whose + " process");
+        EngineException.Kind.LOCKED, path + ": the raft log is in use by " + holder + " process");
   }
 
   @Override

@@ -121,9 +121,9 @@ final class EntryReader {
         return;
       }
       try {
-        int together = together();
+        int coalesced = coalesced();
         long start = GroupIndex.offsetOf(locations[0]) - (long) LogChange.ENTRY_HEADER_BYTES;
-        long end = GroupIndex.offsetOf(locations[together - 1]) + (long) lengths[together - 1];
+        long end = GroupIndex.offsetOf(locations[coalesced - 1]) + (long) lengths[coalesced - 1];
         byte[] bytes = new byte[(int) (end - start)];
         try {
           segment.file().read(bytes, start);
@@ -132,7 +132,7 @@ final class EntryReader {
               EngineException.Kind.IO, segment.path + " at offset " + start + ": " + e, e);
         }
         CRC32C crc = new CRC32C();
-        for (int i = 0; i < together && !into.full; i++) {
+        for (int i = 0; i < coalesced && !into.full; i++) {
           into.offer(verified(segment, crc, bytes, start, i));
         }
       } finally {
@@ -141,23 +141,23 @@ final class EntryReader {
     }
 
     /** How many leading entries are in the same file and close enough for one read. */
-    private int together() {
+    private int coalesced() {
       long segmentId = GroupIndex.segmentOf(locations[0]);
       long start = GroupIndex.offsetOf(locations[0]);
-      int together = 1;
-      while (together < count) {
+      int coalesced = 1;
+      while (coalesced < count) {
         long previousEnd =
-            GroupIndex.offsetOf(locations[together - 1]) + (long) lengths[together - 1];
-        long at = GroupIndex.offsetOf(locations[together]);
-        if (GroupIndex.segmentOf(locations[together]) != segmentId
+            GroupIndex.offsetOf(locations[coalesced - 1]) + (long) lengths[coalesced - 1];
+        long at = GroupIndex.offsetOf(locations[coalesced]);
+        if (GroupIndex.segmentOf(locations[coalesced]) != segmentId
             || at < previousEnd
             || at - previousEnd > MAX_GAP_BYTES
-            || at + lengths[together] - start > MAX_RUN_BYTES) {
+            || at + lengths[coalesced] - start > MAX_RUN_BYTES) {
           break;
         }
-        together++;
+        coalesced++;
       }
-      return together;
+      return coalesced;
     }
 
     private byte[] verified(Segment segment, CRC32C crc, byte[] bytes, long start, int i) {

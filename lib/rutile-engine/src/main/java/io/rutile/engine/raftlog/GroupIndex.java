@@ -116,10 +116,10 @@ final class GroupIndex {
     if (!range.established()) {
       rangeSegment = segmentId;
     } else if (firstIndex < range.first()) {
-      forget(range.first(), range.last(), live);
+      release(range.first(), range.last(), live);
       range.set(firstIndex, firstIndex - 1);
     } else {
-      forget(firstIndex, range.last(), live);
+      release(firstIndex, range.last(), live);
     }
     range.append(groupId, firstIndex, entries.count());
     reserve(range.last() - range.first() + 1, range.first(), firstIndex - 1);
@@ -128,38 +128,38 @@ final class GroupIndex {
 
   synchronized void compact(long firstKept, LiveBytes live) {
     if (range.established() && firstKept > range.first()) {
-      forget(range.first(), Math.min(firstKept - 1, range.last()), live);
+      release(range.first(), Math.min(firstKept - 1, range.last()), live);
       range.compact(groupId, firstKept);
     }
   }
 
   synchronized void reset(long firstIndex, long segmentId, LiveBytes live) {
-    forget(range.first(), range.last(), live);
+    release(range.first(), range.last(), live);
     range.reset(groupId, firstIndex);
     rangeSegment = segmentId;
   }
 
   synchronized void remove(LiveBytes live) {
-    forget(range.first(), range.last(), live);
+    release(range.first(), range.last(), live);
     range.remove();
   }
 
   /** Applies a REWRITE: sets the range and relocates its entries. Others keep their locations. */
   synchronized void rewrite(
-      long segmentId, int base, RewrittenRange said, byte[] buffer, LiveBytes live) {
-    long keptFirst = Math.max(range.first(), said.first());
-    long keptLast = Math.min(range.last(), said.last());
-    forget(range.first(), Math.min(range.last(), keptFirst - 1), live);
-    forget(Math.max(range.first(), keptLast + 1), range.last(), live);
-    reserve(said.last() - said.first() + 1, keptFirst, keptLast);
-    range.set(said.first(), said.last());
-    for (long index = said.first(); index <= said.last(); index++) {
+      long segmentId, int base, RewrittenRange rewritten, byte[] buffer, LiveBytes live) {
+    long keptFirst = Math.max(range.first(), rewritten.first());
+    long keptLast = Math.min(range.last(), rewritten.last());
+    release(range.first(), Math.min(range.last(), keptFirst - 1), live);
+    release(Math.max(range.first(), keptLast + 1), range.last(), live);
+    reserve(rewritten.last() - rewritten.first() + 1, keptFirst, keptLast);
+    range.set(rewritten.first(), rewritten.last());
+    for (long index = rewritten.first(); index <= rewritten.last(); index++) {
       if (index < keptFirst || index > keptLast) {
         locations[slot(index)] = MISSING;
       }
     }
-    LogChange.Entries entries = said.entries();
-    forget(entries.firstIndex(), entries.firstIndex() + entries.count() - 1, live);
+    LogChange.Entries entries = rewritten.entries();
+    release(entries.firstIndex(), entries.firstIndex() + entries.count() - 1, live);
     place(segmentId, base, entries, buffer, live);
     rangeSegment = segmentId;
   }
@@ -190,7 +190,7 @@ final class GroupIndex {
    *
    * @throws CorruptionException naming the group and the index
    */
-  synchronized void requireWhole(String directory) {
+  synchronized void requireComplete(String directory) {
     for (long index = range.first(); index <= range.last(); index++) {
       if (locations[slot(index)] == MISSING) {
         throw new CorruptionException(
@@ -224,7 +224,7 @@ final class GroupIndex {
   }
 
   /** Removes entries [from, to], and subtracts them from their segments' live bytes. */
-  private void forget(long from, long to, LiveBytes live) {
+  private void release(long from, long to, LiveBytes live) {
     long segmentId = MISSING;
     long bytes = 0;
     for (long index = from; index <= to; index++) {

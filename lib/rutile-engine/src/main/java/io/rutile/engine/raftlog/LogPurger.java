@@ -57,7 +57,7 @@ final class LogPurger {
       long end = locked(() -> log.activeSegment().id);
       Segment oldest = locked(() -> freeable(end, threshold));
       while (oldest != null) {
-        moveRemains(oldest);
+        rewriteLiveData(oldest);
         Segment emptied = oldest;
         delete(locked(() -> log.dropOldest(emptied)));
         oldest = locked(() -> freeable(end, threshold));
@@ -65,7 +65,7 @@ final class LogPurger {
       while (log.directory().recycledCount() > 0 && bytesWithRecycled() > maxBytes) {
         delete(locked(log.directory()::takeRecycled));
       }
-      nameLaggards(locked(() -> lastSurplus(threshold)), laggard);
+      reportLaggards(locked(() -> lastSurplus(threshold)), laggard);
     } finally {
       purging.unlock();
     }
@@ -75,11 +75,11 @@ final class LogPurger {
     return log.sumPositions() + log.directory().recycledCount() * config.targetFileSizeBytes();
   }
 
-  private <T extends @Nullable Object> T locked(Supplier<T> look) {
+  private <T extends @Nullable Object> T locked(Supplier<T> action) {
     log.writeLock().lock();
     try {
       log.requireUsable();
-      return look.get();
+      return action.get();
     } finally {
       log.writeLock().unlock();
     }
@@ -107,12 +107,12 @@ final class LogPurger {
     long used = log.sumPositions();
     // Most of what is live in the newest closed segment is about to be truncated.
     boolean settled = oldest.id + 1 < end || used > threshold;
-    boolean worthWhile =
+    boolean worthwhile =
         live == 0
             || settled && live <= config.targetFileSizeBytes() / MOVABLE_SHARE
             || settled && log.liveBytesLocked() <= used / MOVABLE_SHARE
             || used > 2 * threshold && log.liveBytesLocked() <= used / 2;
-    return worthWhile ? oldest : null;
+    return worthwhile ? oldest : null;
   }
 
   /** The ID of the last segment that must be freed to get below the threshold; 0 for none. */
@@ -129,7 +129,7 @@ final class LogPurger {
     return last;
   }
 
-  private void nameLaggards(long lastSurplus, LongConsumer laggard) {
+  private void reportLaggards(long lastSurplus, LongConsumer laggard) {
     LongSummaryStatistics indexes =
         log.groups().values().stream().mapToLong(GroupIndex::heapBytes).summaryStatistics();
     if (lastSurplus == 0 && indexes.getSum() <= indexBytesMax) {
@@ -143,7 +143,7 @@ final class LogPurger {
     }
   }
 
-  private void moveRemains(Segment oldest) {
+  private void rewriteLiveData(Segment oldest) {
     LogBatch chunk = log.newBatch();
     for (GroupIndex group : log.groups().values()) {
       boolean more = true;
@@ -151,7 +151,7 @@ final class LogPurger {
         log.writeLock().lock();
         try {
           log.requireUsable();
-          more = moveSome(group, oldest, chunk);
+          more = rewriteChunk(group, oldest, chunk);
         } finally {
           log.writeLock().unlock();
         }
@@ -160,7 +160,7 @@ final class LogPurger {
   }
 
   /** Rewrites one chunk of a group's live data in the segment. Returns whether more remains. */
-  private boolean moveSome(GroupIndex group, Segment oldest, LogBatch chunk) {
+  private boolean rewriteChunk(GroupIndex group, Segment oldest, LogBatch chunk) {
     if (log.groups().get(group.groupId) != group) {
       return false;
     }

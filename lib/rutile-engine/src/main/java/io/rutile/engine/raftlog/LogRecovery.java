@@ -29,7 +29,7 @@ final class LogRecovery {
 
   private final Map<Long, GroupIndex> groups = new TreeMap<>();
   private final Map<Long, Segment> segments = new TreeMap<>();
-  private final ChangeApplier applier = new ChangeApplier(groups, this::book, this::needFrom);
+  private final ChangeApplier applier = new ChangeApplier(groups, this::addLiveBytes, this::onTrim);
   private final SegmentDirectory directory;
   private long lastSequence;
   private long lowestNeeded;
@@ -80,7 +80,7 @@ final class LogRecovery {
               + " is missing");
     }
     for (GroupIndex group : groups.values()) {
-      group.requireWhole(directory.path().toString());
+      group.requireComplete(directory.path().toString());
     }
   }
 
@@ -196,11 +196,11 @@ final class LogRecovery {
     }
   }
 
-  private void needFrom(long segmentId) {
+  private void onTrim(long segmentId) {
     lowestNeeded = Math.max(lowestNeeded, segmentId);
   }
 
-  private void book(long segmentId, long delta) {
+  private void addLiveBytes(long segmentId, long delta) {
     Segment segment = segments.get(segmentId);
     if (segment != null) {
       segment.addLive(delta);

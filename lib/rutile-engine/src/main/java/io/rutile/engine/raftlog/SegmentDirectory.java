@@ -32,7 +32,7 @@ import org.jspecify.annotations.Nullable;
 final class SegmentDirectory {
   private static final Pattern SEGMENT = Pattern.compile("(\\d{20})\\.raftlog");
   private static final Pattern RECYCLED = Pattern.compile("(\\d{20})\\.recycled");
-  private static final String FRESH = "fresh.tmp";
+  private static final String NEW_SEGMENT = "fresh.tmp";
 
   /** Enough for the files that a busy log frees and reuses between two purges. */
   private static final int RECYCLED_MAX = 8;
@@ -176,7 +176,7 @@ final class SegmentDirectory {
   /** Creates a segment, reusing a recycled file if there is one. */
   Segment create(Segment.Header header) throws IOException {
     Path target = path.resolve(segmentName(header.id()));
-    Path source = recycled.isEmpty() ? path.resolve(FRESH) : recycled.peekFirst();
+    Path source = recycled.isEmpty() ? path.resolve(NEW_SEGMENT) : recycled.peekFirst();
     if (recycled.isEmpty()) {
       Files.deleteIfExists(source);
     }

@@ -58,7 +58,7 @@ public final class SegmentRaftLog implements RaftLog {
   private final ReentrantLock writeLock = new ReentrantLock();
   private final ByteBuffer staging = Segment.newStaging();
   private final BatchCheck check = new BatchCheck(this::copyRange);
-  private final ChangeApplier applier = new ChangeApplier(groups, this::book, this::needFrom);
+  private final ChangeApplier applier = new ChangeApplier(groups, this::addLiveBytes, this::onTrim);
   private Segment active;
   private long lastSequence;
   private long durableSequence;
@@ -398,9 +398,9 @@ public final class SegmentRaftLog implements RaftLog {
       throw new IllegalStateException(
           oldest.path + " still holds " + oldest.liveBytes() + " live bytes");
     }
-    LogBatch note = new LogBatch();
-    note.trim(oldest.id + 1);
-    commit(note, true);
+    LogBatch batch = new LogBatch();
+    batch.trim(oldest.id + 1);
+    commit(batch, true);
     segments.remove(oldest.id);
     try {
       return directory.retire(oldest);
@@ -439,14 +439,14 @@ public final class SegmentRaftLog implements RaftLog {
     segments.put(active.id, active);
   }
 
-  private void book(long segmentId, long delta) {
+  private void addLiveBytes(long segmentId, long delta) {
     Segment segment = segmentId == active.id ? active : segments.get(segmentId);
     if (segment != null) {
       segment.addLive(delta);
     }
   }
 
-  private void needFrom(long segmentId) {
+  private void onTrim(long segmentId) {
     lowestNeeded = Math.max(lowestNeeded, segmentId);
   }
 

@@ -127,7 +127,7 @@ public record CfConfig(
     TitanConfig titan) {
 
   /** The ratio of RocksDB's write stall thresholds to those of flow control. */
-  private static final int BRAKE_FACTOR = 20;
+  private static final int STALL_FACTOR = 20;
 
   private static final int LEVELS = 7;
 
@@ -149,13 +149,13 @@ public record CfConfig(
         this,
         Map.of(
             "level0-slowdown-writes-trigger",
-            level0SlowdownTrigger * BRAKE_FACTOR,
+            level0SlowdownTrigger * STALL_FACTOR,
             "level0-stop-writes-trigger",
-            level0StopTrigger * BRAKE_FACTOR,
+            level0StopTrigger * STALL_FACTOR,
             "soft-pending-compaction-bytes-limit",
-            softPendingCompactionBytes * BRAKE_FACTOR,
+            softPendingCompactionBytes * STALL_FACTOR,
             "hard-pending-compaction-bytes-limit",
-            hardPendingCompactionBytes * BRAKE_FACTOR));
+            hardPendingCompactionBytes * STALL_FACTOR));
   }
 
   CfConfig withoutTitan() {

@@ -16,16 +16,16 @@ import org.rocksdb.RocksDB;
  */
 final class CompactionReports extends AbstractEventListener {
   /** A CF and a compaction reason, which is RocksDB's name without its {@code k} prefix. */
-  record Why(String family, String reason) {}
+  record Cause(String family, String reason) {}
 
-  private final Map<Why, LongAdder> counts = new ConcurrentHashMap<>();
+  private final Map<Cause, LongAdder> counts = new ConcurrentHashMap<>();
 
   CompactionReports() {
     super(EnabledEventCallback.ON_COMPACTION_COMPLETED);
   }
 
   /** The number of compactions so far. */
-  Map<Why, LongAdder> counts() {
+  Map<Cause, LongAdder> counts() {
     return counts;
   }
 
@@ -33,7 +33,7 @@ final class CompactionReports extends AbstractEventListener {
   public void onCompactionCompleted(RocksDB database, CompactionJobInfo job) {
     String family = new String(job.columnFamilyName(), StandardCharsets.UTF_8);
     String reason = job.compactionReason().name().replaceFirst("^k", "");
-    counts.computeIfAbsent(new Why(family, reason), ignored -> new LongAdder()).increment();
+    counts.computeIfAbsent(new Cause(family, reason), ignored -> new LongAdder()).increment();
     try (CompactionJobStats stats = job.stats()) {
       FlightEvents.compaction(
           family,

@@ -35,9 +35,10 @@ final class CursorOptions {
    * @param lower empty for no bound, like {@code upper}
    * @param snapshot null for the current state
    */
-  CursorOptions(byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot, Use use) {
+  CursorOptions(
+      byte[] lower, byte[] upper, ReadOptions options, @Nullable Snapshot snapshot, Use use) {
     parts.add(reads);
-    reads.setFillCache(how.fillCache());
+    reads.setFillCache(options.fillCache());
     boolean cacheOnly = CacheOnlyReads.isActive();
     if (cacheOnly) {
       reads.setReadTier(ReadTier.BLOCK_CACHE_TIER);
@@ -51,8 +52,8 @@ final class CursorOptions {
     if (snapshot != null) {
       reads.setSnapshot(snapshot);
     }
-    if (how.readaheadBytes() > 0) {
-      reads.setReadaheadSize(how.readaheadBytes());
+    if (options.readaheadBytes() > 0) {
+      reads.setReadaheadSize(options.readaheadBytes());
     }
     if (use == Use.POOLED_RANGE) {
       bounds = new IteratorBounds(reads);

@@ -44,10 +44,10 @@ public final class FileCheck {
    * @param directory the directory of an engine that is not open
    * @param keys the encryption keys; null for unencrypted files
    */
-  public static Map<Path, String> damaged(Path directory, @Nullable FileKeys keys) {
+  public static Map<Path, String> corruptFiles(Path directory, @Nullable FileKeys keys) {
     RocksLibrary.load();
     EncryptedEnvironment environment = keys == null ? null : EncryptedEnvironment.of(keys);
-    Map<Path, String> damaged = new TreeMap<>();
+    Map<Path, String> corruptFiles = new TreeMap<>();
     List<Path> files = sstFilesIn(directory);
     try (Options options = EncryptedEnvironment.options(environment)) {
       try {
@@ -55,16 +55,17 @@ public final class FileCheck {
             directory, keys == null ? DataFiles.PLAIN : new EncryptedFiles(keys));
         files = listedFiles(directory, environment);
       } catch (RocksDBException | IOException | EngineException e) {
-        damaged.put(directory.resolve(EngineDirectory.CURRENT), String.valueOf(e.getMessage()));
+        corruptFiles.put(
+            directory.resolve(EngineDirectory.CURRENT), String.valueOf(e.getMessage()));
       }
       for (Path file : files) {
         String reason = isSst(file) || Files.notExists(file) ? verify(file, options) : null;
         if (reason != null) {
-          damaged.put(file, reason);
+          corruptFiles.put(file, reason);
         }
       }
     }
-    return damaged;
+    return corruptFiles;
   }
 
   /**

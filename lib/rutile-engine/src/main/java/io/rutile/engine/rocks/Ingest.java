@@ -25,19 +25,20 @@ record Ingest(RocksDB database, ColumnFamilyHandle family, List<String> files, b
       if (!RocksErrors.requiresFlush(e)) {
         throw e;
       }
-      try (FlushOptions how = new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-        database.flush(how, family);
+      try (FlushOptions options =
+          new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
+        database.flush(options, family);
       }
       attempt(/* blockingFlush= */ true);
     }
   }
 
   private void attempt(boolean blockingFlush) throws RocksDBException {
-    try (IngestExternalFileOptions how = new IngestExternalFileOptions()) {
-      how.setMoveFiles(move);
-      how.setAllowBlockingFlush(blockingFlush);
-      how.setWriteGlobalSeqno(false); // the file may have other hard links
-      database.ingestExternalFile(family, files, how);
+    try (IngestExternalFileOptions options = new IngestExternalFileOptions()) {
+      options.setMoveFiles(move);
+      options.setAllowBlockingFlush(blockingFlush);
+      options.setWriteGlobalSeqno(false); // the file may have other hard links
+      database.ingestExternalFile(family, files, options);
     }
   }
 }

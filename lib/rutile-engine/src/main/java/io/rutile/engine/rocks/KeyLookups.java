@@ -26,12 +26,12 @@ final class KeyLookups {
     this.families = families;
   }
 
-  byte @Nullable [] read(Cf cf, PointReads how, byte[] key) {
+  byte @Nullable [] read(Cf cf, PointReads reads, byte[] key) {
     if (CacheOnlyReads.isActive()) {
-      return CachedLookup.get(database, families[cf.ordinal()], how.options(), key);
+      return CachedLookup.get(database, families[cf.ordinal()], reads.options(), key);
     }
     try {
-      return database.get(families[cf.ordinal()], how.options(), key);
+      return database.get(families[cf.ordinal()], reads.options(), key);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }
@@ -42,24 +42,24 @@ final class KeyLookups {
    * also for one that failed to read, or that RocksDB skipped after reaching the size limit. So
    * each key that comes back null is read again on its own.
    */
-  byte[] @Nullable [] readAll(Cf cf, PointReads how, List<byte[]> keys) {
+  byte[] @Nullable [] readAll(Cf cf, PointReads reads, List<byte[]> keys) {
     if (keys.isEmpty()) {
       return new byte[0][];
     }
     if (CacheOnlyReads.isActive()) {
       // RocksDB's MultiGet reads blocks from files even in the cache-only tier.
       return EngineReader.readMissing(
-          new byte[keys.size()] @Nullable [], i -> read(cf, how, keys.get(i)));
+          new byte[keys.size()] @Nullable [], i -> read(cf, reads, keys.get(i)));
     }
     List<byte[]> found;
     try {
       found =
           database.multiGetAsList(
-              how.options(), Collections.nCopies(keys.size(), families[cf.ordinal()]), keys);
+              reads.options(), Collections.nCopies(keys.size(), families[cf.ordinal()]), keys);
     } catch (RocksDBException e) {
       throw RocksErrors.translate(name + ": read failed", e);
     }
     return EngineReader.readMissing(
-        found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, how, keys.get(i)));
+        found.toArray(new byte[keys.size()] @Nullable []), i -> read(cf, reads, keys.get(i)));
   }
 }

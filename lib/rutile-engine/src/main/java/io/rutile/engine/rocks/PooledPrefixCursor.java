@@ -84,7 +84,7 @@ final class PooledPrefixCursor extends AbstractPrefixCursor {
 
   @Override
   public void close() {
-    lose();
+    invalidate();
     dropSubstitute();
     RocksCursor held = cursor;
     if (held != null) {

@@ -222,8 +222,8 @@ public record RocksConfig(
           case WRITE -> writeCf;
           case RAFT -> raftCf;
         };
-    CfConfig braked = flowControl ? family.withFlowControl() : family;
-    return titan ? braked : braked.withoutTitan();
+    CfConfig effective = flowControl ? family.withFlowControl() : family;
+    return titan ? effective : effective.withoutTitan();
   }
 
   /** The total size of the memtables if every CF has its maximum number. */

@@ -26,9 +26,9 @@ import org.rocksdb.RocksIteratorInterface;
 final class RocksCursor extends NativeChild implements EngineIterator, GuardedIterator {
   private static final int KEY_OFFSET = 2 * Long.BYTES;
 
-  private final RocksIteratorInterface moves;
+  private final RocksIteratorInterface iterator;
   private final AbstractRocksIterator<?> handle;
-  private final List<AutoCloseable> with;
+  private final List<AutoCloseable> resources;
   private final boolean cacheOnly = CacheOnlyReads.isActive();
   private @Nullable AutoCloseable attached;
   private @Nullable IteratorBounds bounds;
@@ -45,13 +45,14 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
 
   /**
    * @param handle an iterator over a column family or an SST file
-   * @param with the native options and bounds, freed after the iterator in this order
+   * @param resources the native options and bounds, freed after the iterator in this order
    */
-  RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, List<AutoCloseable> with) {
+  RocksCursor(
+      RocksKvEngine engine, AbstractRocksIterator<?> handle, List<AutoCloseable> resources) {
     super(engine, new UseGate("the cursor", 1));
-    this.moves = handle;
+    this.iterator = handle;
     this.handle = handle;
-    this.with = with;
+    this.resources = resources;
   }
 
   RocksCursor(RocksKvEngine engine, AbstractRocksIterator<?> handle, CursorOptions options) {
@@ -89,17 +90,17 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /** Prepares an iterator pointer for the C API, whose calls are cheaper than JNI's with arrays. */
-  private long place(int keyBytes) {
+  private long arguments(int keyBytes) {
     if (scratch == null) {
       scratch = new OffHeapBuffer();
     }
-    long place = scratch.reserve(KEY_OFFSET + keyBytes);
-    OffHeap.putLong(place, handle.getNativeHandle());
-    return place;
+    long arguments = scratch.reserve(KEY_OFFSET + keyBytes);
+    OffHeap.putLong(arguments, handle.getNativeHandle());
+    return arguments;
   }
 
-  private static byte[] copy(long address, long place) {
-    return OffHeap.toArray(address, (int) OffHeap.getLong(place + Long.BYTES));
+  private static byte[] copy(long address, long arguments) {
+    return OffHeap.toArray(address, (int) OffHeap.getLong(arguments + Long.BYTES));
   }
 
   @Override
@@ -112,10 +113,10 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   public boolean seek(byte[] key) {
     int slot = gate().enter();
     try {
-      long place = place(key.length);
-      OffHeap.copyFrom(key, place + KEY_OFFSET);
-      IteratorCalls.seek(place, place + KEY_OFFSET, key.length);
-      return settle();
+      long arguments = arguments(key.length);
+      OffHeap.copyFrom(key, arguments + KEY_OFFSET);
+      IteratorCalls.seek(arguments, arguments + KEY_OFFSET, key.length);
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -123,7 +124,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
 
   /** Requests for a hot row seek to it repeatedly, so a pooled cursor is often already in place. */
   boolean seekUnlessThere(byte[] key, int prefix) {
-    if (standsAt(key, prefix)) {
+    if (isAt(key, prefix)) {
       return true;
     }
     seek(key);
@@ -132,7 +133,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   }
 
   /** Relies on there being no entry between the last seek's target and the current key. */
-  private boolean standsAt(byte[] key, int prefix) {
+  private boolean isAt(byte[] key, int prefix) {
     byte[] last = sought;
     return valid
         && last != null
@@ -146,8 +147,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   public boolean seekForPrev(byte[] key) {
     int slot = gate().enter();
     try {
-      moves.seekForPrev(key);
-      return settle();
+      iterator.seekForPrev(key);
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -157,8 +158,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   public boolean seekToFirst() {
     int slot = gate().enter();
     try {
-      moves.seekToFirst();
-      return settle();
+      iterator.seekToFirst();
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -168,8 +169,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   public boolean seekToLast() {
     int slot = gate().enter();
     try {
-      moves.seekToLast();
-      return settle();
+      iterator.seekToLast();
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -180,8 +181,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      moves.next();
-      return settle();
+      iterator.next();
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -192,8 +193,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      moves.prev();
-      return settle();
+      iterator.prev();
+      return afterMove();
     } finally {
       gate().exit(slot);
     }
@@ -204,8 +205,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      long place = place(0);
-      return copy(IteratorCalls.key(place, place + Long.BYTES), place);
+      long arguments = arguments(0);
+      return copy(IteratorCalls.key(arguments, arguments + Long.BYTES), arguments);
     } finally {
       gate().exit(slot);
     }
@@ -216,8 +217,8 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
     int slot = gate().enter();
     try {
       requireValid();
-      long place = place(0);
-      return copy(IteratorCalls.value(place, place + Long.BYTES), place);
+      long arguments = arguments(0);
+      return copy(IteratorCalls.value(arguments, arguments + Long.BYTES), arguments);
     } finally {
       gate().exit(slot);
     }
@@ -240,16 +241,16 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   void free() {
     freeAttached();
     handle.close();
-    NativeObjects.closeAll(with);
+    NativeObjects.closeAll(resources);
     if (scratch != null) {
       scratch.close();
     }
   }
 
   /** Updates the validity after a move. An invalid iterator may have hit an error. */
-  private boolean settle() {
+  private boolean afterMove() {
     sought = null;
-    valid = moves.isValid();
+    valid = iterator.isValid();
     gaveUp = false;
     if (!valid) {
       checkStatus();
@@ -260,7 +261,7 @@ final class RocksCursor extends NativeChild implements EngineIterator, GuardedIt
   @Override
   public void checkStatus() {
     try {
-      moves.status();
+      iterator.status();
     } catch (RocksDBException e) {
       gaveUp = RocksErrors.isIncomplete(e);
       failed |= cacheOnly || !gaveUp;

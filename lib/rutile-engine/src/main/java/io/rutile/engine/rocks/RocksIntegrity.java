@@ -94,8 +94,8 @@ final class RocksIntegrity implements FileIntegrity, CorruptionReports.Listener 
   }
 
   @Override
-  public void onSuspicion(Runnable told) {
-    listener = told;
+  public void onSuspicion(Runnable newListener) {
+    listener = newListener;
   }
 
   @Override

@@ -90,7 +90,7 @@ public final class RocksKvEngine implements KvEngine {
   private final LiveOptions live;
   private final BlobGarbage blobs;
   private final BlockReader blocks;
-  private final RestingMemtables resting;
+  private final IdleMemtables idleMemtables;
   private final RocksIntegrity integrity;
   private final ReadWriteLock ingestions = new ReentrantReadWriteLock();
   private final AtomicLong changes = new AtomicLong();
@@ -123,7 +123,7 @@ public final class RocksKvEngine implements KvEngine {
     this.blobs = new BlobGarbage(database, families);
     this.writes = new WriteGuard(path, database, calls, options, live, clock);
     this.archive = new WalArchive(path);
-    this.resting = new RestingMemtables(database, families, config.maxTotalWalBytes());
+    this.idleMemtables = new IdleMemtables(database, families, config.maxTotalWalBytes());
     Map<Cf, ColumnFamilyHandle> scanned =
         Map.of(Cf.DEFAULT, family(Cf.DEFAULT), Cf.WRITE, family(Cf.WRITE));
     this.blocks =
@@ -203,13 +203,13 @@ public final class RocksKvEngine implements KvEngine {
   }
 
   @Override
-  public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions how) {
-    return open(cf, lower, upper, how, null);
+  public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions) {
+    return open(cf, lower, upper, callOptions, null);
   }
 
   @Override
-  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions how) {
-    return BlockReader.iteratorOnly(open(cf, lower, upper, how, null));
+  public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions) {
+    return BlockReader.iteratorOnly(open(cf, lower, upper, callOptions, null));
   }
 
   @Override
@@ -255,7 +255,7 @@ public final class RocksKvEngine implements KvEngine {
     }
     try {
       writes.write(batch.encoded(), sync);
-      resting.onWrite(batch.sizeBytes());
+      idleMemtables.onWrite(batch.sizeBytes());
     } finally {
       changes.incrementAndGet();
     }
@@ -277,9 +277,9 @@ public final class RocksKvEngine implements KvEngine {
     writes.flush(
         "flush failed",
         () -> {
-          try (FlushOptions how =
+          try (FlushOptions callOptions =
               new FlushOptions().setWaitForFlush(true).setAllowWriteStall(true)) {
-            database.flush(how, family(cf));
+            database.flush(callOptions, family(cf));
           }
         });
   }
@@ -289,14 +289,14 @@ public final class RocksKvEngine implements KvEngine {
     writes.flush(
         "compaction failed",
         () -> {
-          try (CompactRangeOptions how = new CompactRangeOptions()) {
-            how.setExclusiveManualCompaction(false);
+          try (CompactRangeOptions callOptions = new CompactRangeOptions()) {
+            callOptions.setExclusiveManualCompaction(false);
             if (bottommost) {
               // Files that this compaction has just written to the last level are not redone.
-              how.setBottommostLevelCompaction(
+              callOptions.setBottommostLevelCompaction(
                   CompactRangeOptions.BottommostLevelCompaction.kForceOptimized);
             }
-            database.compactRange(family(cf), start, RangeEstimates.bound(end), how);
+            database.compactRange(family(cf), start, RangeEstimates.bound(end), callOptions);
           }
           blobs.review(live.current());
         });
@@ -441,7 +441,7 @@ public final class RocksKvEngine implements KvEngine {
   @Override
   public void maintain() {
     if (writes.hasSpaceToFlush()) {
-      calls.run("failed to read memtable properties", resting::look);
+      calls.run("failed to read memtable properties", idleMemtables::check);
     }
     level0Backlogged = calls.get("failed to adjust the write stalls", integrity::adjustStalls);
     calls.run("failed to delete old WAL files", archive::empty);
@@ -534,20 +534,20 @@ public final class RocksKvEngine implements KvEngine {
 
   /** Opens a cursor on the current state or on a snapshot that the caller holds open. */
   RocksCursor open(
-      Cf cf, byte[] lower, byte[] upper, ReadOptions how, @Nullable Snapshot snapshot) {
-    return open(cf, lower, upper, how, snapshot, CursorOptions.Use.RANGE);
+      Cf cf, byte[] lower, byte[] upper, ReadOptions callOptions, @Nullable Snapshot snapshot) {
+    return open(cf, lower, upper, callOptions, snapshot, CursorOptions.Use.RANGE);
   }
 
   RocksCursor open(
       Cf cf,
       byte[] lower,
       byte[] upper,
-      ReadOptions how,
+      ReadOptions callOptions,
       @Nullable Snapshot snapshot,
       CursorOptions.Use use) {
     int slot = gate.enter();
     try {
-      CursorOptions options = new CursorOptions(lower, upper, how, snapshot, use);
+      CursorOptions options = new CursorOptions(lower, upper, callOptions, snapshot, use);
       RocksIterator iterator = database.newIterator(family(cf), options.reads());
       return adopt(new RocksCursor(this, iterator, options));
     } finally {

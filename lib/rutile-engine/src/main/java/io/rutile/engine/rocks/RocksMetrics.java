@@ -217,11 +217,11 @@ final class RocksMetrics {
         (type, count) -> reading.gauge("write_stall_reason", count, "type", type));
     options
         .compactions()
-        .forEach((why, count) ->
+        .forEach((cause, count) ->
             reading.metrics.add(
                 new EngineMetric(
                     name("compaction_reason"),
-                    labels("cf", why.family(), "reason", why.reason()),
+                    labels("cf", cause.family(), "reason", cause.reason()),
                     count.sum(),
                     true)));
     Statistics statistics = options.statistics();

@@ -132,7 +132,7 @@ final class RocksOptions implements AutoCloseable {
   }
 
   /** The number of compactions, by CF and reason. */
-  Map<CompactionReports.Why, LongAdder> compactions() {
+  Map<CompactionReports.Cause, LongAdder> compactions() {
     return reports.counts();
   }
 

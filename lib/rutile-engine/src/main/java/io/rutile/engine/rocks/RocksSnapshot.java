@@ -163,17 +163,17 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   }
 
   private @Nullable RocksCursor takeIdle(int pool) {
-    for (int place = pool * poolSize; place < (pool + 1) * poolSize; place++) {
-      RocksCursor waiting = takeIdleAt(place);
-      if (waiting != null) {
-        return waiting;
+    for (int index = pool * poolSize; index < (pool + 1) * poolSize; index++) {
+      RocksCursor pooled = takeIdleAt(index);
+      if (pooled != null) {
+        return pooled;
       }
     }
     return null;
   }
 
-  private @Nullable RocksCursor takeIdleAt(int place) {
-    return idle.get(place) == null ? null : idle.getAndSet(place, null);
+  private @Nullable RocksCursor takeIdleAt(int index) {
+    return idle.get(index) == null ? null : idle.getAndSet(index, null);
   }
 
   /** A cursor over [lower, upper) with no limit on skipped entries. */
@@ -200,10 +200,10 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
     }
     try {
       int first = pool * poolSize;
-      for (int place = first; place < first + poolSize; place++) {
-        if (idle.get(place) == null && idle.compareAndSet(place, null, cursor)) {
+      for (int index = first; index < first + poolSize; index++) {
+        if (idle.get(index) == null && idle.compareAndSet(index, null, cursor)) {
           // Checked last, so that either this thread or stopPooling finds the cursor.
-          return pooling || !idle.compareAndSet(place, cursor, null);
+          return pooling || !idle.compareAndSet(index, cursor, null);
         }
       }
       return false;
@@ -215,10 +215,10 @@ final class RocksSnapshot extends NativeChild implements EngineSnapshot {
   @Override
   public void stopPooling() {
     pooling = false;
-    for (int place = 0; place < idle.length(); place++) {
-      RocksCursor waiting = takeIdleAt(place);
-      if (waiting != null) {
-        waiting.close();
+    for (int index = 0; index < idle.length(); index++) {
+      RocksCursor pooled = takeIdleAt(index);
+      if (pooled != null) {
+        pooled.close();
       }
     }
   }

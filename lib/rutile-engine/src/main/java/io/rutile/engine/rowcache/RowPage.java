@@ -53,13 +53,13 @@ final class RowPage {
     return at;
   }
 
-  boolean isOf(int at, Cf cf, byte[] key) {
+  boolean matches(int at, Cf cf, byte[] key) {
     return bytes.get(at + FAMILY) == cf.ordinal() && Arrays.equals(key(at), key);
   }
 
   /** Copies the row and sets its reference bit. Racing readers all write the same value. */
   CachedRow read(int at) {
-    if (!isAskedFor(at)) {
+    if (!isReferenced(at)) {
       bytes.put(at, (byte) 1);
     }
     byte[] value = new byte[bytes.getChar(at + VALUE_LENGTH)];
@@ -67,7 +67,7 @@ final class RowPage {
     return new CachedRow(bytes.getLong(at + VERSION), value);
   }
 
-  boolean isAskedFor(int at) {
+  boolean isReferenced(int at) {
     return bytes.get(at) != 0;
   }
 
@@ -88,7 +88,7 @@ final class RowPage {
   /**
    * Reinserts a row from before the last {@link #rewind}, unreferenced, and returns its new offset.
    */
-  int takeBack(int from) {
+  int reinsert(int from) {
     int at = end;
     end += size(from);
     byte[] row = new byte[end - at];

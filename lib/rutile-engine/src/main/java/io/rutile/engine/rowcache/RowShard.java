@@ -25,7 +25,7 @@ import org.slf4j.LoggerFactory;
  */
 final class RowShard {
   private static final Logger LOG = LoggerFactory.getLogger(RowShard.class);
-  private static final int NOWHERE = -1;
+  private static final int ABSENT = -1;
 
   private final StampedLock lock = new StampedLock();
   private final WriteMarks marks;
@@ -33,7 +33,7 @@ final class RowShard {
   private final List<RowPage> pages = new ArrayList<>();
 
   /** Page and offset by the low half of the hash. On a collision, only one row is kept. */
-  private Int2IntHashMap places = new Int2IntHashMap(NOWHERE);
+  private Int2IntHashMap locations = new Int2IntHashMap(ABSENT);
 
   /** The value of {@link WriteMarks#markOfAll} for which the cached rows are valid. */
   private long markOfAll;
@@ -65,13 +65,13 @@ final class RowShard {
       return null;
     }
     try {
-      int place = places.get((int) hash);
-      if (place == NOWHERE || markOfAll != marks.markOfAll()) {
+      int location = locations.get((int) hash);
+      if (location == ABSENT || markOfAll != marks.markOfAll()) {
         return null;
       }
-      RowPage page = pages.get(place / RowPage.BYTES);
-      int at = place % RowPage.BYTES;
-      return page.isOf(at, cf, key) ? page.read(at) : null;
+      RowPage page = pages.get(location / RowPage.BYTES);
+      int at = location % RowPage.BYTES;
+      return page.matches(at, cf, key) ? page.read(at) : null;
     } finally {
       lock.unlockRead(stamp);
     }
@@ -97,13 +97,14 @@ final class RowShard {
         return;
       }
       if (all != markOfAll) {
-        beginAnew(all);
+        reset(all);
       }
       int size = RowPage.sizeOf(key, row);
       // Allocating direct memory can wait for a collection, so writers leave it to readers.
       if (findRoom(size, !byWriter)) {
         forget(
-            places.put((int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
+            locations.put(
+                (int) hash, filling * RowPage.BYTES + pages.get(filling).add(cf, key, row)));
         liveBytes += size;
       }
     } finally {
@@ -115,9 +116,9 @@ final class RowShard {
   boolean drop(long hash) {
     long stamp = lock.writeLock();
     try {
-      int place = places.remove((int) hash);
-      forget(place);
-      return place != NOWHERE;
+      int location = locations.remove((int) hash);
+      forget(location);
+      return location != ABSENT;
     } finally {
       lock.unlockWrite(stamp);
     }
@@ -136,7 +137,7 @@ final class RowShard {
         RowPage page = pages.get(number);
         for (int at = 0; at < page.end(); at += page.size(at)) {
           if (stale.touches(page.key(at))) {
-            forget(places.remove((int) page.hash(at)));
+            forget(locations.remove((int) page.hash(at)));
           }
         }
       } finally {
@@ -145,15 +146,15 @@ final class RowShard {
     }
   }
 
-  private void forget(int place) {
-    if (place != NOWHERE) {
-      liveBytes -= pages.get(place / RowPage.BYTES).size(place % RowPage.BYTES);
+  private void forget(int location) {
+    if (location != ABSENT) {
+      liveBytes -= pages.get(location / RowPage.BYTES).size(location % RowPage.BYTES);
     }
   }
 
-  private void beginAnew(long all) {
+  private void reset(long all) {
     markOfAll = all;
-    places = new Int2IntHashMap(NOWHERE);
+    locations = new Int2IntHashMap(ABSENT);
     pages.forEach(RowPage::rewind);
     liveBytes = 0;
   }
@@ -201,13 +202,13 @@ final class RowShard {
     for (int at = 0, size; at < end; at += size) {
       size = page.size(at);
       int hash = (int) page.hash(at);
-      if (places.get(hash) != first + at) {
+      if (locations.get(hash) != first + at) {
         continue;
       }
-      if (crowded && !page.isAskedFor(at)) {
-        forget(places.remove(hash));
+      if (crowded && !page.isReferenced(at)) {
+        forget(locations.remove(hash));
       } else {
-        places.put(hash, first + page.takeBack(at));
+        locations.put(hash, first + page.reinsert(at));
       }
     }
   }

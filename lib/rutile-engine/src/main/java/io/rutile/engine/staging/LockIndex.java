@@ -24,7 +24,7 @@ import java.util.function.UnaryOperator;
  * <p>Thread-safe. Lanes have no keys in common, so their writes run concurrently.
  */
 final class LockIndex {
-  private static final long PATIENCE_MILLIS = 20;
+  private static final long LOCK_TIMEOUT_MILLIS = 20;
 
   private final KvEngine engine;
   private final ReentrantLock scanning = new ReentrantLock();
@@ -56,7 +56,7 @@ final class LockIndex {
       engine.write(batch, false);
       return;
     }
-    holding(
+    withLock(
         lane == WriteBatch.SHARED_LANE ? writes.writeLock() : writes.readLock(),
         () -> {
           update(now -> now.during(batch));
@@ -76,7 +76,7 @@ final class LockIndex {
    */
   void deleteRanges(EncodedBatch batch, boolean sync) {
     engine.write(batch, sync);
-    holding(writes.writeLock(), () -> update(now -> now.after(batch, this::isAbsent)));
+    withLock(writes.writeLock(), () -> update(now -> now.after(batch, this::isAbsent)));
   }
 
   /** Runs a change after which the range may hold any locks. */
@@ -90,7 +90,7 @@ final class LockIndex {
   }
 
   private void forget(KeyRange range, int begun) {
-    holding(
+    withLock(
         writes.writeLock(),
         () -> {
           fileChanges += begun;
@@ -98,7 +98,7 @@ final class LockIndex {
         });
   }
 
-  private static void holding(Lock lock, Runnable work) {
+  private static void withLock(Lock lock, Runnable work) {
     lock.lock();
     try {
       work.run();
@@ -158,7 +158,7 @@ final class LockIndex {
   /** Gives up if a writer hangs, so that the caller does not. */
   private void resolve(StoredLocks.Unknown range, List<byte[]> found, long changesBefore) {
     try {
-      if (!writes.writeLock().tryLock(PATIENCE_MILLIS, TimeUnit.MILLISECONDS)) {
+      if (!writes.writeLock().tryLock(LOCK_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)) {
         return;
       }
     } catch (InterruptedException e) {

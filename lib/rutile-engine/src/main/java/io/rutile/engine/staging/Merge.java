@@ -69,7 +69,7 @@ final class Merge {
   boolean step(boolean ascends) {
     requireValid();
     if (ascends != forward) {
-      turnAround();
+      reverse();
     }
     if (stagedValue != null) {
       stepChange();
@@ -79,7 +79,7 @@ final class Merge {
     return settle();
   }
 
-  private void turnAround() {
+  private void reverse() {
     byte[] key = stagedValue != null ? nextStagedKey() : stored.key();
     if (forward) {
       descendFrom(Bytes.next(key), stored.seekForPrev(key));

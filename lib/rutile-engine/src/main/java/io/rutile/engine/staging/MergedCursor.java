@@ -19,7 +19,7 @@ final class MergedCursor extends InPlaceCursor {
 
   MergedCursor(StagedKeys changes, InPlaceCursor stored, byte[] lower, byte[] upper) {
     this.stored = stored;
-    this.merge = new Merge(changes, new Beneath(), lower, upper);
+    this.merge = new Merge(changes, new StoredCursor(), lower, upper);
   }
 
   @Override
@@ -131,7 +131,7 @@ final class MergedCursor extends InPlaceCursor {
     valueCopy.close();
   }
 
-  private final class Beneath implements Merge.Stored {
+  private final class StoredCursor implements Merge.Stored {
     @Override
     public boolean seek(byte[] key) {
       return stored.seek(key);

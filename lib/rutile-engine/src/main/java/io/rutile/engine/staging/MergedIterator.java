@@ -14,7 +14,7 @@ final class MergedIterator implements EngineIterator {
 
   MergedIterator(StagedKeys changes, EngineIterator stored, byte[] lower, byte[] upper) {
     this.stored = stored;
-    this.merge = new Merge(changes, new Beneath(), lower, upper);
+    this.merge = new Merge(changes, new StoredCursor(), lower, upper);
   }
 
   @Override
@@ -91,7 +91,7 @@ final class MergedIterator implements EngineIterator {
     stored.close();
   }
 
-  private final class Beneath implements Merge.Stored {
+  private final class StoredCursor implements Merge.Stored {
     @Override
     public boolean seek(byte[] key) {
       return moved(stored.seek(key));

@@ -27,16 +27,16 @@ final class SharedSnapshots {
       if (held != null && held.changes == changes && held.retain()) {
         return held;
       }
-      Shared fresh = new Shared(engine.snapshot(), changes);
-      if (current.compareAndSet(held, fresh)) {
+      Shared created = new Shared(engine.snapshot(), changes);
+      if (current.compareAndSet(held, created)) {
         if (held != null) {
           held.retire();
         }
-        return fresh;
+        return created;
       }
       // Only one may be used: it may have a write in flight that the other lacks, and a reader who
       // has seen that write must not be followed by one who does not.
-      fresh.snapshot.close();
+      created.snapshot.close();
     }
   }
 

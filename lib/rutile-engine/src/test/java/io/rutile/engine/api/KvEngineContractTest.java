@@ -90,7 +90,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void familiesAreApart() {
+  void columnFamiliesAreIndependent() {
     put(Cf.DEFAULT, "k", "default");
     put(Cf.LOCK, "k", "lock");
     assertThat(get(engine(), Cf.DEFAULT, "k")).isEqualTo("default");
@@ -100,7 +100,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void severalKeysAreReadTogether() {
+  void multiGetReturnsValuesInKeyOrder() {
     put(Cf.WRITE, "a", "1");
     put(Cf.WRITE, "c", "");
     put(Cf.DEFAULT, "b", "other family");
@@ -116,13 +116,13 @@ class KvEngineContractTest {
   }
 
   @Test
-  void cursorForOneLookMayBeUsedAgain() {
+  void pooledLookupCursorsCanBeReused() {
     put(Cf.WRITE, "a", "1");
     put(Cf.WRITE, "c", "3");
     PrefixCursor kept;
     try (EngineSnapshot snapshot = engine().snapshot()) {
       put(Cf.WRITE, "b", "later");
-      for (int look = 0; look < 10; look++) {
+      for (int lookup = 0; lookup < 10; lookup++) {
         try (PrefixCursor cursor = snapshot.nearby(Cf.WRITE);
             PrefixCursor other = snapshot.nearby(Cf.WRITE)) {
           assertThat(cursor.seek(bytes("b"), 1)).isFalse();
@@ -165,7 +165,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void savePointsDropWhatCameAfterThem() {
+  void rollbackToASavePointDropsLaterOperations() {
     WriteBatch batch = engine().newWriteBatch();
     batch.put(Cf.DEFAULT, bytes("a"), bytes("1"));
     batch.setSavePoint();
@@ -236,19 +236,20 @@ class KvEngineContractTest {
   }
 
   @Test
-  void whatIsDecidedOnOldDataIsNotWrittenOverIngestedFiles() throws Exception {
+  void anIngestWaitsForWorkBetweenIngestions() throws Exception {
     put(Cf.WRITE, "a", "old");
     Path file = directory.resolve("one.sst");
     try (SstWriter writer = engine().newSstWriter(Cf.WRITE, file)) {
       writer.put(bytes("a"), bytes("new"));
       writer.finish();
     }
-    Thread taking = new Thread(() -> engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false));
+    Thread ingesting =
+        new Thread(() -> engine().ingest(Cf.WRITE, KeyRange.ALL, List.of(file), false));
     engine()
         .betweenIngestions(() -> {
-          taking.start();
-          while (taking.getState() != Thread.State.BLOCKED
-              && taking.getState() != Thread.State.WAITING) {
+          ingesting.start();
+          while (ingesting.getState() != Thread.State.BLOCKED
+              && ingesting.getState() != Thread.State.WAITING) {
             Thread.onSpinWait();
           }
           assertThat(engine().get(Cf.WRITE, bytes("a"))).isEqualTo(bytes("old"));
@@ -257,12 +258,12 @@ class KvEngineContractTest {
             engine().write(batch, false);
           }
         });
-    taking.join();
+    ingesting.join();
     assertThat(engine().get(Cf.WRITE, bytes("a"))).isEqualTo(bytes("new"));
   }
 
   @Test
-  void sstFilesAreIngestedOverWhatIsThere() throws IOException {
+  void ingestedFilesOverwriteExistingKeys() throws IOException {
     put(Cf.WRITE, "a", "old");
     put(Cf.WRITE, "b", "old");
     Path file = directory.resolve("one.sst");
@@ -290,7 +291,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void everyChangeIsCountedByWhateverWayItComes() throws IOException {
+  void writesIngestsAndRangeDeletionsCountAsChanges() throws IOException {
     Path file = directory.resolve("one.sst");
     try (SstWriter writer = engine().newSstWriter(Cf.WRITE, file)) {
       writer.put(bytes("c"), bytes("new"));
@@ -326,7 +327,7 @@ class KvEngineContractTest {
   }
 
   @Test
-  void damagedSstIsRefused() throws IOException {
+  void corruptSstIsRejected() throws IOException {
     Path file = directory.resolve("bad.sst");
     try (SstWriter writer = engine().newSstWriter(Cf.DEFAULT, file)) {
       for (int i = 0; i < 1000; i++) {

@@ -80,7 +80,7 @@ class RaftLogContractTest {
   }
 
   @Test
-  void entriesAreLimitedByBytesButNeverNone() {
+  void readsAreLimitedByBytesButReturnAtLeastOneEntry() {
     write(batch -> batch.append(1, 1, entries("aaaa", "bbbb", "cccc")));
     assertThat(log().entries(1, 1, 4, 0)).hasSize(1);
     assertThat(log().entries(1, 1, 4, 8)).hasSize(2);
@@ -114,7 +114,7 @@ class RaftLogContractTest {
   }
 
   @Test
-  void whatWouldBreakTheRangeIsRefusedWhole() {
+  void aBatchThatWouldBreakTheRangeIsRejectedEntirely() {
     write(batch -> batch.append(1, 10, entries("a", "b")));
     refused(batch -> batch.append(1, 13, entries("gap")));
     refused(batch -> batch.append(1, 9, entries("below")));

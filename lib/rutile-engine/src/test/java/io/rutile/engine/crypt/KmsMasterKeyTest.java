@@ -60,7 +60,7 @@ class KmsMasterKeyTest {
   }
 
   @Test
-  void aWrongKeyIsReportedWithTheAnswerOfTheKms() throws IOException {
+  void aWrongKeyErrorIncludesTheKmsResponse() throws IOException {
     use(start(key("a"), NONE));
 
     assertThatThrownBy(() -> start(key("b"), key("c")))
@@ -195,7 +195,7 @@ class KmsMasterKeyTest {
   }
 
   private void use(FileKeys keys) {
-    inUse.put(FilePrefix.keyId(keys.newPrefix()), directory.resolve("1.sst"));
+    inUse.put(EncryptionHeader.keyId(keys.newPrefix()), directory.resolve("1.sst"));
   }
 
   private Path keyFile() {

@@ -33,12 +33,12 @@ public final class ErraticEngine extends ForwardingEngine {
     percent = List.of(0, 2, 20).get(random.nextInt(3));
   }
 
-  private boolean strikes() {
+  private boolean misbehaves() {
     return random.nextInt(100) < percent;
   }
 
   private void mayMiss() {
-    if (CacheOnlyReads.isActive() && strikes() && random.nextInt(8) == 0) {
+    if (CacheOnlyReads.isActive() && misbehaves() && random.nextInt(8) == 0) {
       throw CacheOnlyReads.abandon();
     }
   }
@@ -81,17 +81,18 @@ public final class ErraticEngine extends ForwardingEngine {
     @Override
     public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
       mayMiss();
-      boolean stops = keys.size() > 1 && strikes();
+      boolean stops = keys.size() > 1 && misbehaves();
       return super.multiGet(cf, stops ? keys.subList(0, random.nextInt(1, keys.size())) : keys);
     }
 
     @Override
     public InPlaceCursor inPlace(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
       mayMiss();
-      if (strikes()) {
+      if (misbehaves()) {
         return new CopyingCursor(iterator(cf, lower, upper, options));
       }
-      return (strikes() ? PoisoningCursor.around(plain) : plain).inPlace(cf, lower, upper, options);
+      return (misbehaves() ? PoisoningCursor.around(plain) : plain)
+          .inPlace(cf, lower, upper, options);
     }
 
     @Override
@@ -135,7 +136,9 @@ public final class ErraticEngine extends ForwardingEngine {
     @Override
     public int trySteps(byte[] key, int prefix, int maxSteps) {
       mayMiss();
-      return strikes() ? super.trySteps(Bytes.EMPTY, 0, 0) : super.trySteps(key, prefix, maxSteps);
+      return misbehaves()
+          ? super.trySteps(Bytes.EMPTY, 0, 0)
+          : super.trySteps(key, prefix, maxSteps);
     }
 
     @Override

@@ -80,8 +80,8 @@ final class MemoryFaults implements FileIntegrity {
   }
 
   @Override
-  public void onSuspicion(Runnable told) {
-    listener = told;
+  public void onSuspicion(Runnable newListener) {
+    listener = newListener;
   }
 
   @Override

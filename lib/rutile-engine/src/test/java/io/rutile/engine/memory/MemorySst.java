@@ -99,6 +99,6 @@ final class MemorySst {
 
   private static EngineException corrupt(Path file) {
     return new EngineException(
-        EngineException.Kind.CORRUPTION, file + ": not an SST file, or damaged");
+        EngineException.Kind.CORRUPTION, file + ": not an SST file, or corrupt");
   }
 }

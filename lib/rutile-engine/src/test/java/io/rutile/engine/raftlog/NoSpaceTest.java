@@ -23,7 +23,7 @@ class NoSpaceTest {
   }
 
   @Test
-  void otherErrorsAreNot() {
+  void otherErrorsAreNotNoSpace() {
     assertThat(new IOException("Input/output error")).matches(e -> !NoSpace.isCauseOf(e));
     assertThat(new IOException((String) null)).matches(e -> !NoSpace.isCauseOf(e));
   }

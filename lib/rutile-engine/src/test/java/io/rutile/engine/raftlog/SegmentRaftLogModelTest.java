@@ -113,15 +113,15 @@ class SegmentRaftLogModelTest {
     long end = log.activeSegment().position();
     Path last = log.activeSegment().path;
     log.close();
-    for (int damage = 0; damage < 10; damage++) {
-      Path damaged = temporary.resolve("damaged-" + damage);
-      copy(directory, damaged);
-      damageOne(damaged, last.getFileName().toString(), end, random);
+    for (int attempt = 0; attempt < 10; attempt++) {
+      Path corrupted = temporary.resolve("damaged-" + attempt);
+      copy(directory, corrupted);
+      corruptOneFile(corrupted, last.getFileName().toString(), end, random);
       Map<Long, String> found;
-      try (SegmentRaftLog opened = SegmentRaftLog.open(damaged, TINY)) {
+      try (SegmentRaftLog opened = SegmentRaftLog.open(corrupted, TINY)) {
         found = LogWorkload.dump(opened);
       } catch (RutileException e) {
-        assertThat(e.getMessage()).contains(damaged.toString());
+        assertThat(e.getMessage()).contains(corrupted.toString());
         continue;
       }
       assertThat(found).isEqualTo(LogWorkload.dump(model));
@@ -129,7 +129,7 @@ class SegmentRaftLogModelTest {
   }
 
   @Seeds(10)
-  void damagedEntryIsNeverRead(long seed) throws IOException {
+  void corruptEntryIsNeverReturned(long seed) throws IOException {
     SplittableRandom random = new SplittableRandom(seed);
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = SegmentRaftLog.open(directory, TINY)) {
@@ -219,7 +219,7 @@ class SegmentRaftLogModelTest {
     Files.write(file, content);
   }
 
-  private static void damageOne(
+  private static void corruptOneFile(
       Path directory, String lastName, long lastEnd, SplittableRandom random) throws IOException {
     List<Path> segments = new ArrayList<>();
     try (DirectoryStream<Path> files = Files.newDirectoryStream(directory, "*.raftlog")) {

@@ -136,7 +136,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void groupThatPinsSegmentsIsNamedAboveTheThreshold() {
+  void groupThatPinsSegmentsIsReportedAboveTheThreshold() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       for (int index = 1; index <= 10; index++) {
         append(log, 7, index, 900);
@@ -175,7 +175,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void theLongestLogsAreNamedWhenTheIndexTakesTooMuchHeap() {
+  void theLongestLogsAreReportedWhenTheIndexTakesTooMuchHeap() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       LogPurger purger = new LogPurger(log, TINY, 500);
       List<Long> laggards = new ArrayList<>();
@@ -194,7 +194,7 @@ class SegmentRaftLogTest {
 
   @Test
   @Timeout(60)
-  void aPurgeEndsAlthoughFarTooMuchIsAlive() {
+  void aPurgeTerminatesWhenLiveDataExceedsTheThreshold() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       append(log, 1, 1, 900);
       for (int index = 1; index <= 45; index++) {
@@ -205,14 +205,14 @@ class SegmentRaftLogTest {
       assertThat(used).isGreaterThan(2 * TINY.purgeThresholdBytes());
       List<Long> laggards = new ArrayList<>();
       log.purge(laggards::add);
-      assertThat(laggards).as("whose entries are the oldest").containsExactly(1L, 7L);
-      assertThat(log.usedBytes()).as("nothing is turned over").isEqualTo(used);
+      assertThat(laggards).as("the groups with the oldest entries").containsExactly(1L, 7L);
+      assertThat(log.usedBytes()).as("nothing is rewritten").isEqualTo(used);
     }
   }
 
   @Test
   @Timeout(60)
-  void entriesThatAloneKeepFarTooMuchAliveAreMoved() {
+  void entriesThatPinAMostlyDeadLogAreRewritten() {
     Path directory = temporary.resolve("log");
     try (SegmentRaftLog log = open(directory)) {
       for (int index = 1; index <= 4; index++) {
@@ -272,7 +272,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void damagedFrameBeforeAnAcknowledgedOneIsRefused() throws IOException {
+  void corruptFrameBeforeAnAcknowledgedOneIsRefused() throws IOException {
     Path directory = temporary.resolve("log");
     Path file;
     try (SegmentRaftLog log = open(directory)) {
@@ -381,7 +381,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void failedWriteClosesTheLogForGood() throws IOException {
+  void failedWriteFailsTheLogPermanently() throws IOException {
     SegmentRaftLog log = open(temporary.resolve("log"));
     append(log, 1, 1, 10);
     log.activeSegment().file().close();
@@ -400,7 +400,7 @@ class SegmentRaftLogTest {
   }
 
   @Test
-  void interruptOfOneUserHurtsNobody() {
+  void readsAndWritesSurviveAnInterrupt() {
     try (SegmentRaftLog log = open(temporary.resolve("log"))) {
       append(log, 1, 1, 500);
       Thread.currentThread().interrupt();

@@ -49,7 +49,7 @@ class CompactionFilterTest {
 
     private final class Pass implements Run {
       @Override
-      public boolean looksAt(byte[] key) {
+      public boolean needsValue(byte[] key) {
         seen.incrementAndGet();
         if (broken) {
           throw new IllegalStateException("cannot judge");
@@ -100,7 +100,7 @@ class CompactionFilterTest {
   }
 
   @Test
-  void compactionsOfTheWriteFamilyDropWhatTheFilterNames() {
+  void writeCfCompactionsDropFilteredRecords() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.small(), filter)) {
       fill(engine, Cf.WRITE);
       fill(engine, Cf.DEFAULT);
@@ -198,7 +198,7 @@ class CompactionFilterTest {
   /** RocksDB joins its threads at exit, which hangs if one is still attached to the JVM. */
   @ParameterizedTest
   @CsvSource({"on, close", "on, exit", "on, halt", "off, close", "off, exit"})
-  void theProcessEndsAfterFilteredCompactions(String filtered, String end) throws Exception {
+  void theProcessExitsAfterFilteredCompactions(String filtered, String end) throws Exception {
     Process process = start(filtered, end);
     try {
       assertThat(process.waitFor(40, TimeUnit.SECONDS)).as("ends").isTrue();
@@ -212,11 +212,11 @@ class CompactionFilterTest {
   @ParameterizedTest
   @ValueSource(ints = {0, 40, 90, 150})
   @Tag("night")
-  void aProcessThatIsToldToStopWhileItCompactsEnds(int laterMillis) throws Exception {
+  void aProcessExitsOnSigtermDuringACompaction(int laterMillis) throws Exception {
     Process process = start("on", "signal");
     try {
       while (!Files.readString(output()).contains(UNDER_LOAD)) {
-        assertThat(process.isAlive()).as("comes so far").isTrue();
+        assertThat(process.isAlive()).as("is still running").isTrue();
         Thread.onSpinWait();
       }
       process.waitFor(laterMillis, TimeUnit.MILLISECONDS);

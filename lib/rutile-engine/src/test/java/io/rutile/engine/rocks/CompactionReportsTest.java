@@ -14,7 +14,7 @@ class CompactionReportsTest {
   @TempDir Path directory;
 
   @Test
-  void aCompactionIsToldToARecording() throws Exception {
+  void aCompactionEmitsAFlightRecorderEvent() throws Exception {
     Path file = directory.resolve("engine.jfr");
     try (Recording recording = new Recording();
         RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {

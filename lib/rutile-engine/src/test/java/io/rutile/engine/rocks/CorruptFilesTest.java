@@ -55,15 +55,15 @@ class CorruptFilesTest {
   @Test
   void aFileIsDroppedOnceOlderSnapshotsAreClosedAndItsNeighborsStay() throws IOException {
     try (RocksKvEngine engine = open()) {
-      AtomicInteger told = new AtomicInteger();
-      engine.integrity().onSuspicion(told::incrementAndGet);
+      AtomicInteger suspicions = new AtomicInteger();
+      engine.integrity().onSuspicion(suspicions::incrementAndGet);
       writeCompacted(engine, "a");
       Path file = writeCompacted(engine, "b");
       writeCompacted(engine, "c");
       flipMiddle(file);
 
       assertThatThrownBy(() -> readAll(engine, "b")).matches(EngineException::isCorruption);
-      assertThat(told).hasPositiveValue();
+      assertThat(suspicions).hasPositiveValue();
       CorruptFile corrupt = onlyCorruptFile(engine);
       assertThat(corrupt.reason()).contains(file.toString(), "checksum");
       assertThat(corrupt.range().start()).isEqualTo(key("b", 0));
@@ -123,7 +123,7 @@ class CorruptFilesTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void aFileInLevel0GoesWhenTheEngineCloses(boolean encrypted) throws IOException {
+  void aFileInLevel0IsDroppedWhenTheEngineCloses(boolean encrypted) throws IOException {
     keys = encrypted ? newKeys() : null;
     Path file;
     try (RocksKvEngine engine = open()) {
@@ -145,7 +145,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aFileThatSharesAKeyWithItsNeighborGoesWhenTheEngineCloses() throws IOException {
+  void aFileThatSharesAKeyWithItsNeighborIsDroppedAtClose() throws IOException {
     config = config.with(Map.of("rocksdb.defaultcf.level0-file-num-compaction-trigger", 2));
     Path file;
     try (RocksKvEngine engine = open()) {
@@ -204,7 +204,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aCorruptFileThatWasNotGivenUpOutlivesTheEngine() throws IOException {
+  void aCorruptFileThatWasNotDroppedSurvivesARestart() throws IOException {
     Path file;
     try (RocksKvEngine engine = open()) {
       file = writeFlushed(engine, "b");
@@ -235,7 +235,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aFileThatWasOnlyUnreadableIsClearedUnlessItWasGivenUp() throws IOException {
+  void aFileThatWasOnlyUnreadableIsClearedUnlessItIsBeingDropped() throws IOException {
     try (RocksKvEngine engine = open()) {
       FileIntegrity integrity = engine.integrity();
       Path file = writeFlushed(engine, "a");
@@ -268,7 +268,7 @@ class CorruptFilesTest {
   }
 
   @Test
-  void aCompactionThatMeetsACorruptBlobSaysSoAndWritesContinue() throws IOException {
+  void aCompactionReportsACorruptBlobAndWritesContinue() throws IOException {
     config =
         config.with(
             Map.of("rocksdb.titan.enabled", true, "rocksdb.defaultcf.titan.min-blob-size", 100L));
@@ -301,12 +301,12 @@ class CorruptFilesTest {
       flipped = writeFlushed(engine, "c");
     }
     Files.writeString(db().resolve("999999.sst"), "left by an interrupted compaction");
-    assertThat(FileCheck.damaged(db(), keys)).isEmpty();
+    assertThat(FileCheck.corruptFiles(db(), keys)).isEmpty();
 
     Files.delete(lost);
     flipMiddle(flipped);
 
-    assertThat(FileCheck.damaged(db(), keys))
+    assertThat(FileCheck.corruptFiles(db(), keys))
         .containsOnlyKeys(lost, flipped)
         .containsEntry(lost, lost + " is missing");
   }

@@ -99,7 +99,7 @@ class DeletedSpaceTest {
   }
 
   @Test
-  void aWideFileWithFewTombstonesIsDismissedWithoutALookAtTheFilesBelow() {
+  void aWideFileWithFewTombstonesIsSkippedWithoutOpeningTheFilesBelow() {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (int key = 0; key < KEYS; key += 10) {
         batch.put(Cf.DEFAULT, Numbers.longBytes(key), Bytes.EMPTY);

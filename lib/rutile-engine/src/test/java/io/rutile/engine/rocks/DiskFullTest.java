@@ -51,7 +51,7 @@ class DiskFullTest {
   private static final int INODES = 200;
   private static final int BALLAST_BYTES = 16 << 20;
   private static final int VALUE_BYTES = 16 << 10;
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
 
   @TempDir Path temporary;
   private Path disk;
@@ -186,10 +186,10 @@ class DiskFullTest {
             }
           });
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> Files.readString(disk.resolve("db/LOG")).contains("Stopping writes"));
       Path filler = fill();
-      await().atMost(PATIENCE).until(writer::isDone);
+      await().atMost(TIMEOUT).until(writer::isDone);
       assertThat(writer.exceptionNow())
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
 
@@ -222,7 +222,7 @@ class DiskFullTest {
   }
 
   @Test
-  void anEngineThatCannotResumeSaysSoAndOpensAgain() throws IOException {
+  void anEngineThatCannotResumeReportsAnIoErrorAndReopens() throws IOException {
     ManualClock clock = new ManualClock(0);
     Path db = disk.resolve("db");
     try (KvEngine engine = RocksKvEngine.open(db, tinyMemtables(), Map.of(), null, clock)) {
@@ -242,7 +242,7 @@ class DiskFullTest {
           .hasFieldOrPropertyWithValue("kind", EngineException.Kind.NO_SPACE);
       // The timeout starts over while RocksDB's own attempt to recover is flushing.
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .untilAsserted(() -> {
             clock.advanceNanos(WriteGuard.RESUME_TIMEOUT.toNanos());
             assertThatThrownBy(() -> put(engine, 1))
@@ -304,7 +304,7 @@ class DiskFullTest {
   }
 
   @Test
-  void aDatabaseOpensThoughItsLogHasNoRoomInFiles() throws IOException {
+  void theEngineOpensWithoutSpaceToFlushItsWal() throws IOException {
     RocksConfig config = RocksConfig.defaults(8 << 20);
     int count = (8 << 20) / VALUE_BYTES;
     try (KvEngine engine = RocksKvEngine.open(disk.resolve("db"), config)) {
@@ -357,7 +357,7 @@ class DiskFullTest {
 
   /** A refused frame that stayed in the file would repeat the next segment's first sequence. */
   @Test
-  void raftLogTakesAFrameThatFitsWithoutTheZerosAfterIt() throws IOException {
+  void raftLogAcceptsAFrameWhenOnlyPreallocationFails() throws IOException {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
     try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
       append(log, 1, new byte[(4 << 20) - 200_000]);
@@ -373,7 +373,7 @@ class DiskFullTest {
   }
 
   @Test
-  void raftLogRefusesBatchesServesReadsAndGoesOn() throws IOException {
+  void raftLogRefusesBatchesServesReadsAndResumes() throws IOException {
     RaftLogConfig config = new RaftLogConfig(4 << 20, 1 << 30, false, 0);
     long last = 0;
     try (RaftLog log = SegmentRaftLog.open(disk.resolve("log"), config)) {
@@ -441,7 +441,7 @@ class DiskFullTest {
 
   private static int putUntilAccepted(KvEngine engine, int acknowledged)
       throws InterruptedException {
-    long deadline = System.nanoTime() + PATIENCE.toNanos();
+    long deadline = System.nanoTime() + TIMEOUT.toNanos();
     while (true) {
       try {
         put(engine, acknowledged);

@@ -124,7 +124,7 @@ class EncryptedEngineTest {
   }
 
   @Test
-  void aPlainEngineIsEncryptedAndBack() throws IOException {
+  void aPlainEngineCanBeEncryptedAndDecrypted() throws IOException {
     Path db = directory.resolve("db");
     try (RocksKvEngine engine = RocksKvEngine.open(db, RocksConfig.small())) {
       put(engine, "flushed");
@@ -144,7 +144,7 @@ class EncryptedEngineTest {
   }
 
   @Test
-  void newFilesTakeANewKeyWithTime() throws IOException {
+  void newFilesUseANewKeyAfterTheRotationPeriod() throws IOException {
     ManualClock clock = new ManualClock(0);
     FileKeys keys = keys("ab", Optional.empty(), clock);
     Path old = directory.resolve("old");

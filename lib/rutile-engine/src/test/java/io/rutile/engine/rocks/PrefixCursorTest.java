@@ -122,7 +122,7 @@ class PrefixCursorTest {
 
   private static final class DropOne implements CompactionFilter.Run {
     @Override
-    public boolean looksAt(byte[] key) {
+    public boolean needsValue(byte[] key) {
       return Arrays.equals(key, FILTERED);
     }
 

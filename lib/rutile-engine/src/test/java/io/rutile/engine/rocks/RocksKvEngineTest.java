@@ -155,14 +155,14 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void largeValuesCountIntoTheSizeOfTheirRange() {
+  void largeValuesCountTowardsTheSizeOfTheirRange() {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       assertThat(sizeOfFlushedValues(engine)).isBetween(LARGE_BYTES, LARGE_BYTES * 5 / 4);
     }
   }
 
   @Test
-  void blobsCountIntoTheSizeOfTheWholeFamily() {
+  void blobsCountTowardsTheSizeOfTheirCf() {
     try (RocksKvEngine engine = openWithBlobs(temporary.resolve("db"))) {
       assertThat(sizeOfFlushedValues(engine)).isBetween(LARGE_BYTES, LARGE_BYTES * 5 / 4);
       assertThat(engine.approximateSize(Cf.DEFAULT, key(LARGE_VALUES), Bytes.EMPTY)).isZero();
@@ -170,7 +170,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void aLookAtAKeyCostsTheSameBelowADeletedRangeOfAnySize() throws Exception {
+  void lookupCostIsIndependentOfTheSizeOfADeletedRange() throws Exception {
     int pointDeletes = RocksConfig.small().pointDeletesMax();
     for (int keys : new int[] {100, pointDeletes / 2, 3 * pointDeletes}) {
       Path path = temporary.resolve("db" + keys);
@@ -211,7 +211,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void aLookAtAKeyFindsWhatLiesBehindManyDeletedVersions() {
+  void aLookupFindsEntriesAfterManyTombstones() {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       fill(engine, 0, 1000);
       try (WriteBatch batch = engine.newWriteBatch()) {
@@ -313,7 +313,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void damagedSstIsNamedAndNeverReadAsData() throws IOException {
+  void corruptSstIsNamedAndNeverReadAsData() throws IOException {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 2000);
@@ -340,7 +340,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void missingSstRefusesTheStart() throws IOException {
+  void missingSstFailsTheOpen() throws IOException {
     Path path = temporary.resolve("db");
     try (RocksKvEngine engine = open(path)) {
       fill(engine, 0, 100);
@@ -442,12 +442,12 @@ class RocksKvEngineTest {
   void closingUnderLoadIsTypedForEveryUser() throws InterruptedException {
     RocksKvEngine engine = open(temporary.resolve("db"));
     fill(engine, 0, 1000);
-    AtomicReference<Throwable> surprise = new AtomicReference<>();
+    AtomicReference<Throwable> unexpected = new AtomicReference<>();
     CountDownLatch busy = new CountDownLatch(4);
     List<Thread> users = new ArrayList<>();
     for (int user = 0; user < 4; user++) {
       int first = user;
-      Thread thread = new Thread(() -> useUntilClosed(engine, first, busy, surprise));
+      Thread thread = new Thread(() -> useUntilClosed(engine, first, busy, unexpected));
       thread.start();
       users.add(thread);
     }
@@ -456,12 +456,12 @@ class RocksKvEngineTest {
     for (Thread thread : users) {
       thread.join();
     }
-    assertThat(surprise.get()).isNull();
+    assertThat(unexpected.get()).isNull();
     assertThat(engine.openHandles()).isZero();
   }
 
   @Test
-  void metricsHaveNamesOfTheDashboards() {
+  void metricsUseTikvsNames() {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       fill(engine, 0, 100);
       engine.get(Cf.DEFAULT, key(1));
@@ -483,7 +483,7 @@ class RocksKvEngineTest {
   }
 
   private static void useUntilClosed(
-      RocksKvEngine engine, int first, CountDownLatch busy, AtomicReference<Throwable> surprise) {
+      RocksKvEngine engine, int first, CountDownLatch busy, AtomicReference<Throwable> unexpected) {
     try {
       for (int i = first; ; i++) {
         try (EngineSnapshot snapshot = engine.snapshot();
@@ -502,10 +502,10 @@ class RocksKvEngineTest {
       }
     } catch (EngineException e) {
       if (e.kind() != EngineException.Kind.CLOSED) {
-        surprise.set(e);
+        unexpected.set(e);
       }
     } catch (Throwable e) {
-      surprise.set(e);
+      unexpected.set(e);
     }
   }
 
@@ -529,7 +529,7 @@ class RocksKvEngineTest {
   }
 
   @Test
-  void cursorInPlaceIsUsedOnlyWhileHeld() {
+  void inPlaceCursorIsUsableOnlyWhileHeld() {
     try (RocksKvEngine engine = open(temporary.resolve("db"))) {
       fill(engine, 0, 3);
       InPlaceCursor cursor =

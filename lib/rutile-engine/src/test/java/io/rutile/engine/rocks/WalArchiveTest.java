@@ -20,7 +20,7 @@ class WalArchiveTest {
   @TempDir Path directory;
 
   @Test
-  void maintenanceDeletesItAndClosingLeavesNoArchive() throws IOException {
+  void maintenanceDeletesArchivedWalsAndClosingRemovesTheArchive() throws IOException {
     Path archive = directory.resolve("archive");
     try (RocksKvEngine engine = open(directory)) {
       Path wal = write(engine, directory);
@@ -38,7 +38,7 @@ class WalArchiveTest {
   }
 
   @Test
-  void oneThatACrashLeftInTheArchiveIsDeletedWithoutBeingReplayed() throws IOException {
+  void aWalLeftInTheArchiveIsDeletedWithoutBeingReplayed() throws IOException {
     Path data = directory.resolve("db");
     Path left;
     try (RocksKvEngine engine = open(data)) {

@@ -201,7 +201,7 @@ class WalRecoveryTest {
     Path wal = wals().getLast();
     flip(wal, headers(wal).getLast() + LogFormat.TYPE_OFFSET, 4);
 
-    assertThat(FileCheck.damaged(db, keys)).as("the offline check").hasSize(1);
+    assertThat(FileCheck.corruptFiles(db, keys)).as("the offline check").hasSize(1);
     try (RocksKvEngine engine = open()) {
       assertThat(recovered(engine, Cf.LOCK, 2)).containsExactly(0);
     }
@@ -229,7 +229,7 @@ class WalRecoveryTest {
   @Test
   void aMissingWalBeforeTheNewestIsRefused() throws IOException {
     Path wal = writePartlyFlushed();
-    assertThat(FileCheck.damaged(db, keys)).as("the offline check").isEmpty();
+    assertThat(FileCheck.corruptFiles(db, keys)).as("the offline check").isEmpty();
     Files.delete(wal);
 
     assertRefused();

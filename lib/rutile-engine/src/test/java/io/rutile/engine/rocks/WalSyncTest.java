@@ -12,7 +12,7 @@ import org.rocksdb.RocksDB;
 
 class WalSyncTest {
   @Test
-  void eachSwitchNamesTheFileThatWasLeft(@TempDir Path directory) throws Exception {
+  void eachSwitchReturnsThePreviousWal(@TempDir Path directory) throws Exception {
     RocksLibrary.load();
     try (WalSync sync = new WalSync(directory);
         Options options = new Options().setCreateIfMissing(true);

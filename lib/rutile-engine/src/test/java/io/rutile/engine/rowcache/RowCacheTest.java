@@ -37,7 +37,7 @@ class RowCacheTest {
   private Runnable duringWrites = () -> {};
   private final KvEngine engine =
       IndexedEngine.over(
-          lookedAt(new MemoryKvEngine()),
+          withWriteHook(new MemoryKvEngine()),
           IndexOptions.defaults(1 << 20).only(true, true, true, false));
   private final RowCache rows = (RowCache) engine.cachedRows();
 
@@ -47,7 +47,7 @@ class RowCacheTest {
   }
 
   /** Wraps the engine to run {@link #duringWrites} just before and just after each write. */
-  private KvEngine lookedAt(KvEngine inner) {
+  private KvEngine withWriteHook(KvEngine inner) {
     return (KvEngine)
         Proxy.newProxyInstance(
             KvEngine.class.getClassLoader(),
@@ -188,7 +188,7 @@ class RowCacheTest {
   }
 
   @Test
-  void lockAndEachVersionAreWritesOfTheTransactionalRow() {
+  void aLockOrANewVersionInvalidatesATransactionalRow() {
     keepNow(Cf.WRITE, "k", "1");
     put(Cf.LOCK, bytes("k"), "lock");
     assertThat(found(Cf.WRITE, "k")).isNull();
@@ -216,7 +216,7 @@ class RowCacheTest {
   }
 
   @Test
-  void whatAnOlderSnapshotHoldsIsNotKept() {
+  void aStaleRowFromAnOlderSnapshotIsNotCached() {
     try (EngineSnapshot old = engine.snapshot()) {
       put(Cf.DEFAULT, bytes("k"), "2");
       keep(old, Cf.DEFAULT, "k", new CachedRow(0, bytes("1")));
@@ -227,7 +227,7 @@ class RowCacheTest {
   }
 
   @Test
-  void whatIsBeingWrittenIsNeitherFoundNorKept() {
+  void aRowWithAWriteInFlightIsNeitherReturnedNorCached() {
     keepNow(Cf.DEFAULT, "k", "1");
     WriteMarks marks = rows.marks();
     byte[] key = bytes("k");
@@ -266,7 +266,7 @@ class RowCacheTest {
   }
 
   @Test
-  void rowsThatAreWrittenAgainAndAgainTakeNoMoreRoomAndLeaveOthersAlone() {
+  void invalidatedRowsAreReclaimedWithoutEvictingOthers() {
     keepNow(Cf.DEFAULT, "still", "1");
     for (int i = 0; i < 20_000; i++) {
       keepNow(Cf.DEFAULT, "key" + i, "v".repeat(100));
@@ -312,7 +312,7 @@ class RowCacheTest {
   }
 
   @Test
-  void thereIsRoomForAllRowsThatTheMemoryIsFor() {
+  void aWorkingSetThatFitsIsAlmostFullyCached() {
     RowCache large = new RowCache(64 << 20);
     int keys = 150_000;
     SplittableRandom random = new SplittableRandom(1);
@@ -328,7 +328,7 @@ class RowCacheTest {
   }
 
   @Test
-  void rowsThatAreAskedForOutliveThoseThatAreNot() {
+  void evictionSparesRecentlyReadRows() {
     keepNow(Cf.DEFAULT, "hot", "1");
     for (int i = 0; i < 20_000; i++) {
       keepNow(Cf.DEFAULT, "cold" + i, "v".repeat(200));
@@ -341,10 +341,10 @@ class RowCacheTest {
    * less than an acknowledged write or an earlier read.
    */
   @Test
-  void readersNeverGoBack() throws InterruptedException {
+  void readsAreMonotonic() throws InterruptedException {
     int writers = 2;
     int keys = 4;
-    AtomicBoolean over = new AtomicBoolean();
+    AtomicBoolean done = new AtomicBoolean();
     AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
     long[][] acknowledged = new long[writers][keys];
     List<Thread> threads = new ArrayList<>();
@@ -352,13 +352,13 @@ class RowCacheTest {
       int writer = w;
       threads.add(
           Thread.ofPlatform()
-              .start(() -> guarded(failure, () -> count(writer, acknowledged[writer], over))));
+              .start(() -> guarded(failure, () -> count(writer, acknowledged[writer], done))));
     }
     for (int r = 0; r < 2; r++) {
       int seed = r;
       threads.add(
           Thread.ofPlatform()
-              .start(() -> guarded(failure, () -> check(seed, acknowledged, failure, over))));
+              .start(() -> guarded(failure, () -> check(seed, acknowledged, failure, done))));
     }
     for (Thread thread : threads) {
       thread.join();
@@ -374,7 +374,7 @@ class RowCacheTest {
     }
   }
 
-  private void count(int writer, long[] acknowledged, AtomicBoolean over) {
+  private void count(int writer, long[] acknowledged, AtomicBoolean done) {
     for (long value = 1; value <= 20_000; value++) {
       int key = (int) (value % acknowledged.length);
       put(Cf.DEFAULT, bytes("w" + writer + "-" + key), Long.toString(value));
@@ -382,16 +382,16 @@ class RowCacheTest {
         acknowledged[key] = value;
       }
     }
-    over.set(true);
+    done.set(true);
   }
 
   private void check(
       int seed,
       long[][] acknowledged,
       AtomicReference<@Nullable Throwable> failure,
-      AtomicBoolean over) {
+      AtomicBoolean done) {
     SplittableRandom random = new SplittableRandom(seed);
-    while (!over.get() && failure.get() == null) {
+    while (!done.get() && failure.get() == null) {
       int writer = random.nextInt(acknowledged.length);
       int key = random.nextInt(acknowledged[writer].length);
       String name = "w" + writer + "-" + key;

@@ -140,7 +140,7 @@ public final class VersionFilter implements CompactionFilter {
     }
 
     @Override
-    public boolean looksAt(byte[] key) {
+    public boolean needsValue(byte[] key) {
       if (++seen % VIEW_RECORDS == 0) {
         live.close();
       }

@@ -43,7 +43,7 @@ public final class TtlFilter implements CompactionFilter {
       private long bytes;
 
       @Override
-      public boolean looksAt(byte[] key) {
+      public boolean needsValue(byte[] key) {
         return key.length > 0 && key[0] == KeyCodec.DATA_PREFIX;
       }
 

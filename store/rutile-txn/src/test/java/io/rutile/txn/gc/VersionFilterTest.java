@@ -184,12 +184,15 @@ class VersionFilterTest {
     put(memory, row, 50, new Write(WriteType.PUT, 4, Bytes.EMPTY));
     CompactionFilter.Run run = filter.begin();
     byte[] put = new Write(WriteType.PUT, 4, Bytes.EMPTY).encode();
-    assertThat(run.looksAt("zraw".getBytes(StandardCharsets.UTF_8))).isFalse();
-    assertThat(run.looksAt("zraw key of some length".getBytes(StandardCharsets.UTF_8))).isFalse();
-    assertThat(run.looksAt(KeyCodec.appendTimestamp(row, 101))).isFalse();
-    assertThat(run.looksAt(KeyCodec.appendTimestamp(row, 50)) && run.drops(put)).isFalse();
-    assertThat(run.looksAt(KeyCodec.appendTimestamp(row, 50))).as("kept for a snapshot").isFalse();
-    assertThat(run.looksAt(KeyCodec.appendTimestamp(row, 40)) && run.drops(put)).isTrue();
+    assertThat(run.needsValue("zraw".getBytes(StandardCharsets.UTF_8))).isFalse();
+    assertThat(run.needsValue("zraw key of some length".getBytes(StandardCharsets.UTF_8)))
+        .isFalse();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 101))).isFalse();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 50)) && run.drops(put)).isFalse();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 50)))
+        .as("kept for a snapshot")
+        .isFalse();
+    assertThat(run.needsValue(KeyCodec.appendTimestamp(row, 40)) && run.drops(put)).isTrue();
     run.end();
     memory.close();
   }

@@ -46,7 +46,7 @@ final class IdentityVerbs {
     @Override
     public Integer call() {
       Map<Path, String> damaged =
-          FileCheck.damaged(
+          FileCheck.corruptFiles(
               ctl.loaded().engineDir(), FileEncryption.engineKeys(ctl.loaded(), Clock.system()));
       damaged.forEach((file, reason) -> ctl.print(file + ": " + reason));
       ctl.print(

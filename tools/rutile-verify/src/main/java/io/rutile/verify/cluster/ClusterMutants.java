@@ -114,7 +114,7 @@ public final class ClusterMutants {
         new Mutant(
             "compactions drop versions above the safe point",
             "io.rutile.txn.gc.VersionFilter$Pass",
-            "looksAt",
+            "needsValue",
             insteadOfCall("SafePoints", "withinRow", code -> code.pop2().ldc(Long.MAX_VALUE))),
         new Mutant(
             "compactions drop a Delete that may hide what other files hold",

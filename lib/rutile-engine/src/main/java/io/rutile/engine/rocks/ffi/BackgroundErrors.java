@@ -110,9 +110,9 @@ public final class BackgroundErrors {
 
   private static String messageOf(long status) throws Throwable {
     try (Arena arena = Arena.ofConfined()) {
-      MemorySegment place = arena.allocate(JAVA_LONG);
-      GET_ERROR.invokeExact(status, place.address());
-      long text = place.get(JAVA_LONG, 0);
+      MemorySegment errorSlot = arena.allocate(JAVA_LONG);
+      GET_ERROR.invokeExact(status, errorSlot.address());
+      long text = errorSlot.get(JAVA_LONG, 0);
       if (text == 0) {
         return "";
       }

@@ -57,9 +57,11 @@ public final class CachedLookup {
     OffHeap.putLong(at + ERROR, 0);
     OffHeap.copyFrom(key, at + KEY);
     try {
-      long how = options.getNativeHandle();
+      long readOptions = options.getNativeHandle();
       long pinned =
-          (long) GET.invokeExact(at, how, at + FAMILY, at + KEY, (long) key.length, at + ERROR);
+          (long)
+              GET.invokeExact(
+                  at, readOptions, at + FAMILY, at + KEY, (long) key.length, at + ERROR);
       long error = OffHeap.getLong(at + ERROR);
       if (error == 0) {
         return pinned == 0 ? null : copyAndUnpin(pinned, at + LENGTH);

@@ -105,7 +105,7 @@ public final class EncryptedEnvironment {
                 STREAM_ENCRYPT, statusUpcall("apply", 5),
                 STREAM_DECRYPT, statusUpcall("apply", 5)));
     try {
-      this.environment = make();
+      this.environment = createEnvironment();
     } catch (EngineException e) {
       throw e;
     } catch (Throwable e) {
@@ -150,7 +150,7 @@ public final class EncryptedEnvironment {
   }
 
   /** The environment lives as long as the process, as RocksDB's own does. */
-  private long make() throws Throwable {
+  private long createEnvironment() throws Throwable {
     MemorySegment noCipher = Arena.global().allocate(JAVA_LONG, 2);
     MemorySegment provider =
         (MemorySegment)

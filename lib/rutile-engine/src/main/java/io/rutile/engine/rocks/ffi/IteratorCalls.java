@@ -61,19 +61,19 @@ public final class IteratorCalls {
     }
   }
 
-  /** Returns the key's address, and stores its length as a long at {@code lengthPlace}. */
-  public static long key(long iterator, long lengthPlace) {
+  /** Returns the key's address, and stores its length as a long at {@code lengthAddress}. */
+  public static long key(long iterator, long lengthAddress) {
     try {
-      return (long) KEY.invokeExact(iterator, lengthPlace);
+      return (long) KEY.invokeExact(iterator, lengthAddress);
     } catch (Throwable e) {
       throw Symbols.failure(e);
     }
   }
 
-  /** Returns the value's address, and stores its length as a long at {@code lengthPlace}. */
-  public static long value(long iterator, long lengthPlace) {
+  /** Returns the value's address, and stores its length as a long at {@code lengthAddress}. */
+  public static long value(long iterator, long lengthAddress) {
     try {
-      return (long) VALUE.invokeExact(iterator, lengthPlace);
+      return (long) VALUE.invokeExact(iterator, lengthAddress);
     } catch (Throwable e) {
       throw Symbols.failure(e);
     }

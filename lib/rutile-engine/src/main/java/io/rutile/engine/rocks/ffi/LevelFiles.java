@@ -191,22 +191,23 @@ public final class LevelFiles {
     }
   }
 
-  private void addAll(long level, long lengthPlace) throws Throwable {
+  private void addAll(long level, long lengthAddress) throws Throwable {
     long count = (long) FILES.invokeExact(level);
     for (long i = 0; i < count; i++) {
       long file = (long) NEW_FILE.invokeExact(level, i);
       long name = (long) NEW_NAME.invokeExact(file);
       names.add(text(name));
       FREE.invokeExact(name);
-      smallest.add(taken((long) NEW_SMALLEST.invokeExact(file, lengthPlace), lengthPlace));
-      largest.add(taken((long) NEW_LARGEST.invokeExact(file, lengthPlace), lengthPlace));
+      smallest.add(
+          copyAndFree((long) NEW_SMALLEST.invokeExact(file, lengthAddress), lengthAddress));
+      largest.add(copyAndFree((long) NEW_LARGEST.invokeExact(file, lengthAddress), lengthAddress));
       FREE_FILE.invokeExact(file);
     }
   }
 
   /** Copies and frees what the C API has allocated. */
-  private static byte[] taken(long address, long lengthPlace) throws Throwable {
-    byte[] bytes = OffHeap.toArray(address, (int) OffHeap.getLong(lengthPlace));
+  private static byte[] copyAndFree(long address, long lengthAddress) throws Throwable {
+    byte[] bytes = OffHeap.toArray(address, (int) OffHeap.getLong(lengthAddress));
     FREE.invokeExact(address);
     return bytes;
   }

@@ -47,7 +47,7 @@ public final class NativeCompactionFilters {
   private static final Logger LOG = LoggerFactory.getLogger(NativeCompactionFilters.class);
 
   /** The maximum number of filters installed at a time. */
-  private static final int PLACES = 1024;
+  private static final int MAX_FACTORIES = 1024;
 
   private static final byte KEEP = 0;
   private static final byte DROP = 1;
@@ -57,7 +57,7 @@ public final class NativeCompactionFilters {
   private static final int DETACH_INDEX = 5;
 
   private static final AtomicReferenceArray<@Nullable CompactionFilter> FACTORIES =
-      new AtomicReferenceArray<>(PLACES);
+      new AtomicReferenceArray<>(MAX_FACTORIES);
 
   /** The calling thread's current compaction. */
   private static final ThreadLocal<CompactionFilter.@Nullable Run> CURRENT = new ThreadLocal<>();
@@ -80,7 +80,7 @@ public final class NativeCompactionFilters {
   private static final long NAME = Arena.global().allocateFrom("rutile").address();
   private static final long NAME_OF = upcall("nameOf", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG));
   private static final long FACTORY_GONE =
-      upcall("factoryGone", FunctionDescriptor.ofVoid(JAVA_LONG));
+      upcall("destroyFactory", FunctionDescriptor.ofVoid(JAVA_LONG));
   private static final long BEGIN =
       upcall("begin", FunctionDescriptor.of(JAVA_LONG, JAVA_LONG, JAVA_LONG));
   private static final long FILTER =
@@ -97,9 +97,9 @@ public final class NativeCompactionFilters {
    * these, since the C API has no type for them.
    */
   public static void install(Options options, CompactionFilter filter) {
-    int place = put(filter);
+    int index = put(filter);
     try {
-      long factory = (long) CREATE_FACTORY.invokeExact((long) place, FACTORY_GONE, BEGIN, NAME_OF);
+      long factory = (long) CREATE_FACTORY.invokeExact((long) index, FACTORY_GONE, BEGIN, NAME_OF);
       SET_FACTORY.invokeExact(options.getNativeHandle(), factory);
     } catch (Throwable e) {
       throw new IllegalStateException("failed to install the compaction filter", e);
@@ -107,12 +107,13 @@ public final class NativeCompactionFilters {
   }
 
   private static int put(CompactionFilter filter) {
-    for (int place = 0; place < PLACES; place++) {
-      if (FACTORIES.compareAndSet(place, null, filter)) {
-        return place;
+    for (int index = 0; index < MAX_FACTORIES; index++) {
+      if (FACTORIES.compareAndSet(index, null, filter)) {
+        return index;
       }
     }
-    throw new IllegalStateException("more than " + PLACES + " engines with a compaction filter");
+    throw new IllegalStateException(
+        "more than " + MAX_FACTORIES + " engines with a compaction filter");
   }
 
   // The functions below are called by RocksDB, through the handles above.
@@ -121,13 +122,13 @@ public final class NativeCompactionFilters {
     return NAME;
   }
 
-  private static void factoryGone(long place) {
-    FACTORIES.set((int) place, null);
+  private static void destroyFactory(long index) {
+    FACTORIES.set((int) index, null);
   }
 
-  private static long begin(long place, long context) {
+  private static long begin(long index, long context) {
     try {
-      CompactionFilter filter = FACTORIES.get((int) place);
+      CompactionFilter filter = FACTORIES.get((int) index);
       CompactionFilter.Run run = filter == null ? null : filter.begin();
       CURRENT.set(run);
       if (run != null) {
@@ -173,7 +174,7 @@ public final class NativeCompactionFilters {
       long valueChanged) {
     try {
       CompactionFilter.Run run = CURRENT.get();
-      if (run == null || !run.looksAt(copy(key, keyLength))) {
+      if (run == null || !run.needsValue(copy(key, keyLength))) {
         return KEEP;
       }
       return run.drops(copy(value, valueLength)) ? DROP : KEEP;

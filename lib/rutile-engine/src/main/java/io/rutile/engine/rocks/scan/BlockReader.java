@@ -133,7 +133,7 @@ public final class BlockReader implements AutoCloseable {
       Cf cf,
       byte[] lower,
       byte[] upper,
-      ReadOptions how) {
+      ReadOptions readOptions) {
     if (!families.containsKey(cf)) {
       return iteratorOnly(iterator);
     }
@@ -144,12 +144,13 @@ public final class BlockReader implements AutoCloseable {
             return null;
           }
           try {
-            return scan(cf, from, upper, how, at.snapshot, skippedMax);
+            return scan(cf, from, upper, readOptions, at.snapshot, skippedMax);
           } finally {
             at.gate.exit(slot);
           }
         };
-    return new NativeCursor(iterator, blocks, how.entries() > SHORT_SCAN_ENTRIES ? lower : null);
+    return new NativeCursor(
+        iterator, blocks, readOptions.entries() > SHORT_SCAN_ENTRIES ? lower : null);
   }
 
   /**
@@ -179,25 +180,31 @@ public final class BlockReader implements AutoCloseable {
    * @param skippedMax the most hidden entries in a row; the scan falls back at more
    */
   @Nullable MergingIterator scan(
-      Cf cf, byte[] lower, byte[] upper, ReadOptions how, Snapshot snapshot, int skippedMax) {
+      Cf cf,
+      byte[] lower,
+      byte[] upper,
+      ReadOptions readOptions,
+      Snapshot snapshot,
+      int skippedMax) {
     Family family = families.get(cf);
     if (family == null || !usable.join() || family.tombstones.mayCover(lower, upper)) {
       return null;
     }
     List<SortedRun> runs = new ArrayList<>();
-    List<AutoCloseable> with = new ArrayList<>();
+    List<AutoCloseable> resources = new ArrayList<>();
     try {
       MemtableIterator memtables =
-          memtables(family.handle, lower, upper, snapshot, skippedMax, with);
+          memtables(family.handle, lower, upper, snapshot, skippedMax, resources);
       runs.add(memtables);
       memtables.seekToFirst();
-      org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions().setFillCache(how.fillCache());
-      with.add(reads);
+      org.rocksdb.ReadOptions reads =
+          new org.rocksdb.ReadOptions().setFillCache(readOptions.fillCache());
+      resources.add(reads);
       reads.setMaxSkippableInternalKeys(skippedMax);
       long sequence = snapshot.getSequenceNumber();
       for (LevelFiles level : catalog.levels(family.handle, lower, upper)) {
         for (List<String> overlapping : level.runs(lower, upper)) {
-          List<String> names = timestamps.newerThan(how.afterTs(), overlapping);
+          List<String> names = timestamps.newerThan(readOptions.afterTs(), overlapping);
           if (names.isEmpty()) {
             continue;
           }
@@ -210,10 +217,10 @@ public final class BlockReader implements AutoCloseable {
           run.seek(lower);
         }
       }
-      return new MergingIterator(runs, upper, with);
+      return new MergingIterator(runs, upper, resources);
     } catch (RuntimeException e) {
       NativeObjects.closeAll(runs);
-      NativeObjects.closeAll(with);
+      NativeObjects.closeAll(resources);
       if (e instanceof FallbackException) {
         return null;
       }
@@ -227,17 +234,17 @@ public final class BlockReader implements AutoCloseable {
       byte[] upper,
       Snapshot snapshot,
       int skippedMax,
-      List<AutoCloseable> with) {
+      List<AutoCloseable> resources) {
     org.rocksdb.ReadOptions reads = new org.rocksdb.ReadOptions();
-    with.add(reads);
+    resources.add(reads);
     reads.setReadTier(ReadTier.MEMTABLE_TIER).setTotalOrderSeek(true).setSnapshot(snapshot);
     reads.setMaxSkippableInternalKeys(skippedMax);
     Slice from = new Slice(lower);
-    with.add(from);
+    resources.add(from);
     reads.setIterateLowerBound(from);
     if (upper.length > 0) {
       Slice to = new Slice(upper);
-      with.add(to);
+      resources.add(to);
       reads.setIterateUpperBound(to);
     }
     return new MemtableIterator(database.newIterator(family, reads));

@@ -14,15 +14,15 @@ import org.rocksdb.RocksIterator;
 final class MemtableIterator extends SortedRun {
   private final RocksIterator iterator;
   private final OffHeapBuffer calls = new OffHeapBuffer();
-  private final long iteratorPlace = calls.address();
-  private final long lengthPlace = iteratorPlace + Long.BYTES;
+  private final long iteratorAddress = calls.address();
+  private final long lengthAddress = iteratorAddress + Long.BYTES;
 
   /** A copy of the key, since RocksDB may reuse its buffer for the next one. */
   private final OffHeapBuffer key = new OffHeapBuffer();
 
   MemtableIterator(RocksIterator iterator) {
     this.iterator = iterator;
-    OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
+    OffHeap.putLong(iteratorAddress, iterator.getNativeHandle());
   }
 
   void seekToFirst() {
@@ -39,7 +39,7 @@ final class MemtableIterator extends SortedRun {
   @Override
   boolean next() {
     long deletions = SkippedDeletions.count();
-    IteratorCalls.next(iteratorPlace);
+    IteratorCalls.next(iteratorAddress);
     return load(deletions);
   }
 
@@ -47,14 +47,14 @@ final class MemtableIterator extends SortedRun {
     if (SkippedDeletions.count() != deletionsBefore) {
       throw new FallbackException("a memtable contains a tombstone");
     }
-    boolean isOnEntry = IteratorCalls.valid(iteratorPlace);
+    boolean isOnEntry = IteratorCalls.valid(iteratorAddress);
     if (isOnEntry) {
-      long found = IteratorCalls.key(iteratorPlace, lengthPlace);
-      keyLength = (int) OffHeap.getLong(lengthPlace);
+      long found = IteratorCalls.key(iteratorAddress, lengthAddress);
+      keyLength = (int) OffHeap.getLong(lengthAddress);
       keyAddress = key.reserve(keyLength);
       OffHeap.copy(found, keyAddress, keyLength);
-      valueAddress = IteratorCalls.value(iteratorPlace, lengthPlace);
-      valueLength = (int) OffHeap.getLong(lengthPlace);
+      valueAddress = IteratorCalls.value(iteratorAddress, lengthAddress);
+      valueLength = (int) OffHeap.getLong(lengthAddress);
       taken = false;
     } else {
       try {

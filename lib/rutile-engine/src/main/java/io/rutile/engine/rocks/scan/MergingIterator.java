@@ -27,7 +27,7 @@ final class MergingIterator implements AutoCloseable {
   private static final int FIRST_AHEAD = Threshold.of(8);
 
   private final List<? extends SortedRun> runs;
-  private final List<? extends AutoCloseable> with;
+  private final List<? extends AutoCloseable> resources;
   private final OffHeapBuffer upper = new OffHeapBuffer();
   private final int upperLength;
   private @Nullable SortedRun current;
@@ -42,19 +42,19 @@ final class MergingIterator implements AutoCloseable {
   private int ahead = FIRST_AHEAD;
 
   /** The size of the last look-ahead batch, and how many of its entries were consumed. */
-  private int shown;
+  private int exposed;
 
   private int used;
 
   /**
    * @param runs newest first, each on its first entry
    * @param upperBound exclusive, empty for none
-   * @param with closed after the runs
+   * @param resources closed after the runs
    */
   MergingIterator(
-      List<? extends SortedRun> runs, byte[] upperBound, List<? extends AutoCloseable> with) {
+      List<? extends SortedRun> runs, byte[] upperBound, List<? extends AutoCloseable> resources) {
     this.runs = runs;
-    this.with = with;
+    this.resources = resources;
     upper.set(upperBound);
     this.upperLength = upperBound.length;
   }
@@ -90,28 +90,28 @@ final class MergingIterator implements AutoCloseable {
 
   /** Fills a batch with the current run's following values, up to the fence. */
   int lookAhead(EntriesAhead into, int most) {
-    if (used < shown) {
+    if (used < exposed) {
       // The caller is stepping one entry at a time; a step must not cost a full look-ahead.
       ahead = Math.min(ahead, 2 * used + 1);
     }
     int wanted = Math.min(most, ahead);
     int count = current().lookAhead(into, wanted);
     if (fenceLength > 0 && count > 0 && !isBeforeFence(into, count - 1)) {
-      count = firstBehindFence(into, count - 1);
+      count = firstPastFence(into, count - 1);
       // Entries past the fence were decoded needlessly, and will be decoded again.
       ahead = Math.clamp(2L * count, FIRST_AHEAD, EntriesAhead.MAX);
     } else if (count == ahead) {
       ahead = Math.min(EntriesAhead.MAX, 2 * ahead);
     }
-    shown = count;
+    exposed = count;
     used = 0;
     into.show(count);
     return count;
   }
 
-  private int firstBehindFence(EntriesAhead entries, int behind) {
+  private int firstPastFence(EntriesAhead entries, int past) {
     int low = 0;
-    int high = behind;
+    int high = past;
     while (low < high) {
       int middle = (low + high) >>> 1;
       if (isBeforeFence(entries, middle)) {
@@ -243,7 +243,7 @@ final class MergingIterator implements AutoCloseable {
   public void close() {
     current = null;
     NativeObjects.closeAll(runs);
-    NativeObjects.closeAll(with);
+    NativeObjects.closeAll(resources);
     upper.close();
   }
 }

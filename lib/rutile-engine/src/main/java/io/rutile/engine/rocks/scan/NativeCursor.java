@@ -32,16 +32,16 @@ final class NativeCursor extends InPlaceCursor {
     @Nullable MergingIterator scan(byte[] from, int skippedMax);
   }
 
-  private static final int NOBODY = -1;
+  private static final int NOT_HELD = -1;
 
   /**
    * After this many consecutive steps, the scan is probably long enough for a block scan to pay
    * off.
    */
-  private static final int STEPS_BEFORE = Threshold.of(512);
+  private static final int STEPS_BEFORE_BLOCK_SCAN = Threshold.of(512);
 
   /** Caps the steps between attempts, which double after each refusal. */
-  private static final int STEPS_BEFORE_MAX = Threshold.of(1 << 20);
+  private static final int MAX_STEPS_BEFORE_BLOCK_SCAN = Threshold.of(1 << 20);
 
   private final GuardedIterator cursor;
   private final BlockScans blocks;
@@ -50,17 +50,17 @@ final class NativeCursor extends InPlaceCursor {
   private final OffHeapBuffer scratch = new OffHeapBuffer();
 
   /** The C API's iterator type: a struct that holds the address of the C++ iterator. */
-  private final long iteratorPlace = scratch.address();
+  private final long iteratorAddress = scratch.address();
 
   /** The out-parameter for lengths. */
-  private final long lengthPlace = iteratorPlace + Long.BYTES;
+  private final long lengthAddress = iteratorAddress + Long.BYTES;
 
-  private int slot = NOBODY;
+  private int slot = NOT_HELD;
   private boolean valid;
   private @Nullable MergingIterator runs;
   private @Nullable EntriesAhead ahead;
-  private int stepsBefore = STEPS_BEFORE;
-  private int refusedSteps = STEPS_BEFORE;
+  private int stepsLeft = STEPS_BEFORE_BLOCK_SCAN;
+  private int backoffSteps = STEPS_BEFORE_BLOCK_SCAN;
 
   /**
    * @param startFrom the lower bound, if the scan should start as a block scan; otherwise null
@@ -70,12 +70,12 @@ final class NativeCursor extends InPlaceCursor {
     this.blocks = blocks;
     this.startFrom = startFrom;
     this.iterator = cursor.handle();
-    OffHeap.putLong(iteratorPlace, iterator.getNativeHandle());
+    OffHeap.putLong(iteratorAddress, iterator.getNativeHandle());
   }
 
   @Override
   protected void enter() {
-    if (slot != NOBODY) {
+    if (slot != NOT_HELD) {
       throw new IllegalStateException("the cursor is held");
     }
     slot = cursor.gate().enter();
@@ -84,8 +84,8 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   protected void exit() {
     int held = slot;
-    slot = NOBODY;
-    if (held != NOBODY) {
+    slot = NOT_HELD;
+    if (held != NOT_HELD) {
       cursor.gate().exit(held);
     }
   }
@@ -94,32 +94,32 @@ final class NativeCursor extends InPlaceCursor {
   public boolean seek(byte[] key) {
     beginMove();
     iterator.seek(key);
-    return settle();
+    return afterMove();
   }
 
   @Override
   public boolean seekForPrev(byte[] key) {
     beginMove();
     iterator.seekForPrev(key);
-    return settle();
+    return afterMove();
   }
 
   @Override
   public boolean seekToFirst() {
     beginMove();
-    MergingIterator begun = startFrom == null ? null : blocks.scan(startFrom, refusedSteps);
-    if (begun != null) {
-      return begin(begun);
+    MergingIterator blockScan = startFrom == null ? null : blocks.scan(startFrom, backoffSteps);
+    if (blockScan != null) {
+      return begin(blockScan);
     }
     iterator.seekToFirst();
-    return settle();
+    return afterMove();
   }
 
   @Override
   public boolean seekToLast() {
     beginMove();
     iterator.seekToLast();
-    return settle();
+    return afterMove();
   }
 
   @Override
@@ -129,17 +129,17 @@ final class NativeCursor extends InPlaceCursor {
     if (merged != null) {
       return nextOf(merged);
     }
-    if (--stepsBefore <= 0) {
+    if (--stepsLeft <= 0) {
       byte[] from = Arrays.copyOf(key(), keyLength + 1);
-      MergingIterator begun = blocks.scan(from, refusedSteps);
-      if (begun != null) {
-        return begin(begun);
+      MergingIterator blockScan = blocks.scan(from, backoffSteps);
+      if (blockScan != null) {
+        return begin(blockScan);
       }
-      refusedSteps = Math.min(2 * refusedSteps, STEPS_BEFORE_MAX);
-      stepsBefore = refusedSteps;
+      backoffSteps = Math.min(2 * backoffSteps, MAX_STEPS_BEFORE_BLOCK_SCAN);
+      stepsLeft = backoffSteps;
     }
-    IteratorCalls.next(iteratorPlace);
-    return settle();
+    IteratorCalls.next(iteratorAddress);
+    return afterMove();
   }
 
   /** The block reader's view from that key on, or null if it declines. For tests. */
@@ -147,10 +147,10 @@ final class NativeCursor extends InPlaceCursor {
     return blocks.scan(from, skippedMax);
   }
 
-  private boolean begin(MergingIterator begun) {
-    runs = begun;
-    cursor.attach(begun);
-    return nextOf(begun);
+  private boolean begin(MergingIterator blockScan) {
+    runs = blockScan;
+    cursor.attach(blockScan);
+    return nextOf(blockScan);
   }
 
   private boolean nextOf(MergingIterator merged) {
@@ -159,9 +159,9 @@ final class NativeCursor extends InPlaceCursor {
     } catch (FallbackException e) {
       byte[] from = merged.resumeKey();
       endRuns();
-      stepsBefore = refusedSteps;
+      stepsLeft = backoffSteps;
       iterator.seek(from);
-      return settle();
+      return afterMove();
     }
     if (valid) {
       show(merged.current());
@@ -196,7 +196,7 @@ final class NativeCursor extends InPlaceCursor {
     MergingIterator merged = runs;
     EntriesAhead entries = ahead;
     if (merged == null || entries == null || count > entries.size()) {
-      throw new IllegalStateException("no such entries were shown");
+      throw new IllegalStateException("cannot skip past the look-ahead batch");
     }
     merged.skip(entries, count);
     show(merged.current());
@@ -209,19 +209,19 @@ final class NativeCursor extends InPlaceCursor {
       byte[] key = key();
       endRuns();
       iterator.seek(key);
-      if (!settle()) {
+      if (!afterMove()) {
         return seekToLast(); // Only the newer files had the key.
       }
     }
-    IteratorCalls.prev(iteratorPlace);
-    stepsBefore = refusedSteps;
-    return settle();
+    IteratorCalls.prev(iteratorAddress);
+    stepsLeft = backoffSteps;
+    return afterMove();
   }
 
   private void beginMove() {
     requireHeld();
     endRuns();
-    stepsBefore = refusedSteps;
+    stepsLeft = backoffSteps;
   }
 
   private void endRuns() {
@@ -233,14 +233,14 @@ final class NativeCursor extends InPlaceCursor {
     }
   }
 
-  private boolean settle() {
-    valid = IteratorCalls.valid(iteratorPlace);
+  private boolean afterMove() {
+    valid = IteratorCalls.valid(iteratorAddress);
     if (!valid) {
       cursor.checkStatus();
       return false;
     }
-    keyAddress = IteratorCalls.key(iteratorPlace, lengthPlace);
-    keyLength = (int) OffHeap.getLong(lengthPlace);
+    keyAddress = IteratorCalls.key(iteratorAddress, lengthAddress);
+    keyLength = (int) OffHeap.getLong(lengthAddress);
     valueAddress = NOT_FETCHED;
     return true;
   }
@@ -248,12 +248,12 @@ final class NativeCursor extends InPlaceCursor {
   @Override
   protected void fetchValue() {
     requireEntry();
-    valueAddress = IteratorCalls.value(iteratorPlace, lengthPlace);
-    valueLength = (int) OffHeap.getLong(lengthPlace);
+    valueAddress = IteratorCalls.value(iteratorAddress, lengthAddress);
+    valueLength = (int) OffHeap.getLong(lengthAddress);
   }
 
   private void requireHeld() {
-    if (slot == NOBODY) {
+    if (slot == NOT_HELD) {
       throw new IllegalStateException("the cursor is not held");
     }
   }

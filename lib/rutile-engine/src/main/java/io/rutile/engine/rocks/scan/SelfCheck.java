@@ -217,9 +217,9 @@ final class SelfCheck {
     return length == bytes.length && Arrays.equals(OffHeap.toArray(address, length), bytes);
   }
 
-  private static void require(boolean condition, String otherwise) {
+  private static void require(boolean condition, String message) {
     if (!condition) {
-      throw new IllegalStateException(otherwise);
+      throw new IllegalStateException(message);
     }
   }
 }

@@ -52,8 +52,8 @@ final class SstBlockIterator extends SortedRun {
   private final long sequence;
   private final OffHeapBuffer calls = new OffHeapBuffer();
   private final OffHeapBuffer keyBuffer = new OffHeapBuffer();
-  private final long iteratorPlace = calls.address();
-  private final long lengthPlace = iteratorPlace + Long.BYTES;
+  private final long iteratorAddress = calls.address();
+  private final long lengthAddress = iteratorAddress + Long.BYTES;
 
   private int nextFile;
   private @Nullable SstFile file;
@@ -116,11 +116,11 @@ final class SstBlockIterator extends SortedRun {
         at += 4;
       } else {
         same = varint(at);
-        at = behindVarint(at);
+        at = skipVarint(at);
         rest = varint(at);
-        at = behindVarint(at);
+        at = skipVarint(at);
         length = varint(at);
-        at = behindVarint(at);
+        at = skipVarint(at);
       }
       if ((same | rest) == 0) {
         return nextBlock();
@@ -228,14 +228,14 @@ final class SstBlockIterator extends SortedRun {
   }
 
   @Override
-  void skip(EntriesAhead shown, int count) {
+  void skip(EntriesAhead batch, int count) {
     int last = count - 1;
-    keyLength = shown.keyLengths()[last] + shown.cutBytes();
+    keyLength = batch.keyLengths()[last] + batch.cutBytes();
     storedLength = keyLength + TRAILER;
-    OffHeap.copy(shown.keys()[last] - shown.cutBytes(), keyAddress, storedLength);
+    OffHeap.copy(batch.keys()[last] - batch.cutBytes(), keyAddress, storedLength);
     shared = 0;
-    valueAddress = shown.values()[last];
-    valueLength = shown.valueLengths()[last];
+    valueAddress = batch.values()[last];
+    valueLength = batch.valueLengths()[last];
     entryEnd = valueAddress + valueLength;
     deleted = false;
     taken = false;
@@ -254,7 +254,7 @@ final class SstBlockIterator extends SortedRun {
     }
   }
 
-  private static long behindVarint(long from) {
+  private static long skipVarint(long from) {
     long at = from;
     while (OffHeap.getByte(at) < 0) {
       at++;
@@ -279,7 +279,7 @@ final class SstBlockIterator extends SortedRun {
   private boolean nextBlock() {
     OffHeap.putByte(keyAddress + keyLength, (byte) 0);
     long deletions = deletions();
-    IteratorCalls.seek(iteratorPlace, keyAddress, keyLength + 1);
+    IteratorCalls.seek(iteratorAddress, keyAddress, keyLength + 1);
     if (load(deletions)) {
       return true;
     }
@@ -303,13 +303,13 @@ final class SstBlockIterator extends SortedRun {
     if (deletions() != deletionsBefore) {
       throw new FallbackException("a data block starts with a tombstone");
     }
-    if (!IteratorCalls.valid(iteratorPlace)) {
+    if (!IteratorCalls.valid(iteratorAddress)) {
       checkStatus();
       return false;
     }
-    long found = IteratorCalls.key(iteratorPlace, lengthPlace);
-    int length = (int) OffHeap.getLong(lengthPlace);
-    long value = IteratorCalls.value(iteratorPlace, lengthPlace);
+    long found = IteratorCalls.key(iteratorAddress, lengthAddress);
+    int length = (int) OffHeap.getLong(lengthAddress);
+    long value = IteratorCalls.value(iteratorAddress, lengthAddress);
     if (length == 0 || length > KEY_MAX) {
       throw new FallbackException("a key is too long");
     }
@@ -325,7 +325,7 @@ final class SstBlockIterator extends SortedRun {
     keyLength = length;
     storedLength = length + TRAILER;
     valueAddress = value;
-    valueLength = (int) OffHeap.getLong(lengthPlace);
+    valueLength = (int) OffHeap.getLong(lengthAddress);
     entryEnd = value + valueLength;
     shared = 0;
     valid = true;
@@ -342,9 +342,9 @@ final class SstBlockIterator extends SortedRun {
     closeFile();
     nextFile++;
     file = opened;
-    SstFileReaderIterator made = opened.iterator(reads);
-    iterator = made;
-    OffHeap.putLong(iteratorPlace, made.getNativeHandle());
+    SstFileReaderIterator created = opened.iterator(reads);
+    iterator = created;
+    OffHeap.putLong(iteratorAddress, created.getNativeHandle());
     return true;
   }
 

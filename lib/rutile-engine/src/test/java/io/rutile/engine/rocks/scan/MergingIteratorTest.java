@@ -46,7 +46,7 @@ class MergingIteratorTest {
 
   private int wholeScans;
   private int skippedEntries;
-  private int shortScansPastIterators;
+  private int shortScanBlockSteps;
 
   @Seeds(4)
   void agreesWithTheIterator(long seed) {
@@ -54,11 +54,11 @@ class MergingIteratorTest {
     boolean deletes = random.nextBoolean();
     // Some histories fall back to the iterator almost throughout, and so prove little.
     int history = 0;
-    while (wholeScans <= 5 || skippedEntries <= 100 || shortScansPastIterators <= 100) {
+    while (wholeScans <= 5 || skippedEntries <= 100 || shortScanBlockSteps <= 100) {
       assertThat(history)
           .as(
               "histories for %d whole scans, %d skipped entries and %d short-scan steps",
-              wholeScans, skippedEntries, shortScansPastIterators)
+              wholeScans, skippedEntries, shortScanBlockSteps)
           .isLessThan(HISTORIES_MAX);
       runHistory(history++, random, deletes);
     }
@@ -142,7 +142,7 @@ class MergingIteratorTest {
       }
       await().until(() -> engine.basicStatistics().level0Files() == 0);
 
-      assertThat(isScannedPastIterators(engine)).isTrue();
+      assertThat(usesBlockReader(engine)).isTrue();
       try (EngineSnapshot snapshot = engine.snapshot()) {
         for (byte from = 0; from < 9; from++) {
           for (byte to = 9; to > from; to--) {
@@ -204,7 +204,7 @@ class MergingIteratorTest {
   /** Rows below {@code flushed} and the last one are in a file, and the others in the memtable. */
   @ParameterizedTest
   @CsvSource({"0, false", "0, true", "5, true", "1000, true"})
-  void rowsBehindALongRunOfNewerEntriesAreNotLost(int flushed, boolean hasFile) {
+  void rowsAfterALongRunOfNewerEntriesAreNotLost(int flushed, boolean hasFile) {
     int rows = 2000;
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.concat(IntStream.range(0, flushed), IntStream.of(rows - 1)));
@@ -222,9 +222,10 @@ class MergingIteratorTest {
   }
 
   private static void assertLongScanReads(RocksKvEngine engine, int rows, Runnable afterSnapshot) {
-    ReadOptions how = ReadOptions.DEFAULT.withEntries(rows);
+    ReadOptions options = ReadOptions.DEFAULT.withEntries(rows);
     try (EngineSnapshot snapshot = engine.snapshot();
-        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, Numbers.longBytes(0), Bytes.EMPTY, how)) {
+        InPlaceCursor cursor =
+            snapshot.inPlace(Cf.WRITE, Numbers.longBytes(0), Bytes.EMPTY, options)) {
       afterSnapshot.run();
       cursor.hold();
       for (int row = 0; row < rows; row++) {
@@ -236,7 +237,7 @@ class MergingIteratorTest {
   }
 
   @Test
-  void aReaderWhoTakesNothingIsShownLittle() {
+  void lookAheadShrinksWhenItIsNotConsumed() {
     int entries = 5000;
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       writeSmall(engine, IntStream.range(0, entries));
@@ -384,9 +385,9 @@ class MergingIteratorTest {
    */
   private void compareShortScan(
       String at, EngineSnapshot snapshot, byte[] lower, byte[] upper, int entries) {
-    ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
+    ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
     try (EngineIterator expected = snapshot.iterator(Cf.WRITE, lower, upper, ReadOptions.DEFAULT);
-        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, how)) {
+        InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, lower, upper, options)) {
       cursor.hold();
       boolean valid = cursor.seekToFirst();
       assertThat(valid).as(at).isEqualTo(expected.seekToFirst());
@@ -395,7 +396,7 @@ class MergingIteratorTest {
         assertThat(cursor.value()).as(at).isEqualTo(expected.value());
         valid = cursor.next();
         assertThat(valid).as(at).isEqualTo(expected.next());
-        shortScansPastIterators += !valid || cursor.lookAhead(1) == null ? 0 : 1;
+        shortScanBlockSteps += !valid || cursor.lookAhead(1) == null ? 0 : 1;
       }
       cursor.release();
     }
@@ -452,19 +453,19 @@ class MergingIteratorTest {
   }
 
   @Test
-  void whatIsDeletedInMemoryDoesNotComeBackFromFiles() {
+  void aRangeDeletionDisablesBlockScansUntilItIsCompacted() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       fill(engine, 1);
       engine.flush();
-      assertThat(isScannedPastIterators(engine)).isTrue();
+      assertThat(usesBlockReader(engine)).isTrue();
       WriteBatch batch = engine.newWriteBatch();
       batch.deleteRange(Cf.WRITE, new byte[] {1, 0, 5}, new byte[] {2});
       engine.write(batch, false);
-      assertThat(isScannedPastIterators(engine)).as("a range deletion in a memtable").isFalse();
+      assertThat(usesBlockReader(engine)).as("a range deletion in a memtable").isFalse();
       engine.flush();
-      assertThat(isScannedPastIterators(engine)).as("a range deletion in a file").isFalse();
+      assertThat(usesBlockReader(engine)).as("a range deletion in a file").isFalse();
       engine.compactRange(Cf.WRITE, Bytes.EMPTY, Bytes.EMPTY, true);
-      assertThat(isScannedPastIterators(engine)).isTrue();
+      assertThat(usesBlockReader(engine)).isTrue();
     }
   }
 
@@ -474,11 +475,11 @@ class MergingIteratorTest {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), off)) {
       fill(engine, 1);
       engine.flush();
-      assertThat(isScannedPastIterators(engine)).isFalse();
+      assertThat(usesBlockReader(engine)).isFalse();
       engine.configure(RocksConfig.small());
-      assertThat(isScannedPastIterators(engine)).isTrue();
+      assertThat(usesBlockReader(engine)).isTrue();
       engine.configure(off);
-      assertThat(isScannedPastIterators(engine)).isFalse();
+      assertThat(usesBlockReader(engine)).isFalse();
     }
   }
 
@@ -489,10 +490,10 @@ class MergingIteratorTest {
       writeSmall(engine, IntStream.range(0, 1000));
       engine.flush();
       writeSmall(engine, IntStream.of(100, 200));
-      assertThat(virtual.submit(() -> isScannedPastIterators(engine)).get()).isFalse();
-      ReadOptions how = ReadOptions.DEFAULT.withEntries(1000);
+      assertThat(virtual.submit(() -> usesBlockReader(engine)).get()).isFalse();
+      ReadOptions options = ReadOptions.DEFAULT.withEntries(1000);
       try (EngineSnapshot snapshot = engine.snapshot();
-          InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, how)) {
+          InPlaceCursor cursor = snapshot.inPlace(Cf.WRITE, new byte[] {0}, Bytes.EMPTY, options)) {
         cursor.hold();
         assertThat(cursor.seekToFirst() && cursor.next()).isTrue();
         assertThat(cursor.lookAhead(1)).as("read from blocks").isNotNull();
@@ -511,7 +512,7 @@ class MergingIteratorTest {
     }
   }
 
-  private static boolean isScannedPastIterators(RocksKvEngine engine) {
+  private static boolean usesBlockReader(RocksKvEngine engine) {
     try (EngineSnapshot snapshot = engine.snapshot();
         MergingIterator merged = scanBlocks(snapshot, new byte[] {0}, Bytes.EMPTY)) {
       return merged != null;
@@ -519,7 +520,7 @@ class MergingIteratorTest {
   }
 
   @Test
-  void longScansStayRightUnderWritesAndCompactions() throws InterruptedException {
+  void longScansStayConsistentUnderWritesAndCompactions() throws InterruptedException {
     try (RocksKvEngine engine = RocksKvEngine.open(directory.resolve("db"), RocksConfig.small())) {
       fill(engine, 0);
       AtomicBoolean stop = new AtomicBoolean();

@@ -14,7 +14,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-class RestingMemtablesTest {
+class IdleMemtablesTest {
   private static final int VALUE_BYTES = 1 << 20;
 
   @TempDir Path directory;
@@ -22,7 +22,7 @@ class RestingMemtablesTest {
   @Test
   void aLargeMemtableIsFlushedOnceItsWritesHaveEnded() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
-      long writes = RestingMemtables.BYTES_MIN / VALUE_BYTES + 3 * RestingMemtables.LOOKS;
+      long writes = IdleMemtables.BYTES_MIN / VALUE_BYTES + 3 * IdleMemtables.IDLE_CHECKS;
       for (int i = 0; i < writes; i++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
@@ -32,20 +32,20 @@ class RestingMemtablesTest {
       }
       assertThat(engine.diskUse().unflushedBytes()).isGreaterThan(writes * VALUE_BYTES);
 
-      for (int i = 0; i < RestingMemtables.LOOKS; i++) {
+      for (int i = 0; i < IdleMemtables.IDLE_CHECKS; i++) {
         engine.maintain();
       }
       await()
           .atMost(Duration.ofMinutes(1))
-          .until(() -> engine.diskUse().unflushedBytes() < RestingMemtables.BYTES_MIN);
+          .until(() -> engine.diskUse().unflushedBytes() < IdleMemtables.BYTES_MIN);
       assertThat(engine.get(Cf.DEFAULT, Numbers.longBytes(0))).hasSize(VALUE_BYTES);
     }
   }
 
   @Test
-  void aTinyMemtableDoesNotKeepTheWalOfARestingEngine() {
+  void aTinyMemtableDoesNotPinTheWalOfAnIdleEngine() {
     try (RocksKvEngine engine = RocksKvEngine.open(directory, RocksConfig.defaults(8 << 20))) {
-      for (int i = 0; i < RestingMemtables.WAL_BYTES_MIN / VALUE_BYTES; i++) {
+      for (int i = 0; i < IdleMemtables.WAL_BYTES_MIN / VALUE_BYTES; i++) {
         try (WriteBatch batch = engine.newWriteBatch()) {
           batch.put(Cf.DEFAULT, Numbers.longBytes(i), new byte[VALUE_BYTES]);
           batch.put(Cf.RAFT, Numbers.longBytes(0), Numbers.longBytes(i));
@@ -53,7 +53,7 @@ class RestingMemtablesTest {
         }
       }
 
-      for (int i = 0; i < 2 * RestingMemtables.LOOKS; i++) {
+      for (int i = 0; i < 2 * IdleMemtables.IDLE_CHECKS; i++) {
         engine.maintain();
       }
 

@@ -11,13 +11,13 @@ import java.util.Arrays;
  * The plaintext header of an encrypted file: a magic number, the key ID and the initial counter. It
  * is padded to a page, so that the contents stay aligned.
  */
-final class FilePrefix {
+final class EncryptionHeader {
   static final int BYTES = 4096;
 
   private static final long MAGIC = 0x52_55_54_49_4C_45_45_01L; // "RUTILEE", version 1
   private static final int COUNTER_OFFSET = 16;
 
-  private FilePrefix() {}
+  private EncryptionHeader() {}
 
   static byte[] of(long keyId, byte[] counter) {
     return ByteBuffer.allocate(BYTES).putLong(MAGIC).putLong(keyId).put(counter).array();

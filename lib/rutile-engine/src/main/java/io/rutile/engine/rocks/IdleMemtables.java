@@ -14,36 +14,36 @@ import org.slf4j.LoggerFactory;
  * its entries. Even a tiny one pins every WAL file since its first write, so all are flushed once
  * the whole engine is idle. Called within the engine's gate.
  */
-final class RestingMemtables {
-  private static final Logger LOG = LoggerFactory.getLogger(RestingMemtables.class);
+final class IdleMemtables {
+  private static final Logger LOG = LoggerFactory.getLogger(IdleMemtables.class);
 
   /** A smaller memtable is not worth a file. */
   static final long BYTES_MIN = 16L << 20;
 
   /** A memtable is idle if it changes by at most 1% over this many checks. */
-  static final int LOOKS = 10;
+  static final int IDLE_CHECKS = 10;
 
   /** Less WAL than this is not worth a file in every column family. */
   static final long WAL_BYTES_MIN = 64L << 20;
 
-  /** The engine is idle if a period of {@link #LOOKS} adds at most 1/20 of the WAL's size. */
-  private static final int WAL_REST_SHARE = 20;
+  /** The engine is idle if a period of {@link #IDLE_CHECKS} adds at most 1/20 of the WAL's size. */
+  private static final int WAL_IDLE_SHARE = 20;
 
   private final RocksDB database;
   private final ColumnFamilyHandle[] families;
   private final long[] entriesBefore;
-  private final int[] quietLooks;
+  private final int[] quietChecks;
   private final LongAdder writtenBytes = new LongAdder();
   private final long maxWalBytes;
   private long walBytes;
-  private long looks;
+  private long checks;
 
-  RestingMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
+  IdleMemtables(RocksDB database, ColumnFamilyHandle[] families, long maxWalBytes) {
     this.maxWalBytes = maxWalBytes;
     this.database = database;
     this.families = families;
     this.entriesBefore = new long[families.length];
-    this.quietLooks = new int[families.length];
+    this.quietChecks = new int[families.length];
   }
 
   /** Counts a write; any thread may call. */
@@ -51,9 +51,9 @@ final class RestingMemtables {
     writtenBytes.add(bytes);
   }
 
-  synchronized void look() throws RocksDBException {
-    flushRestingFamilies();
-    if (++looks % LOOKS == 0) {
+  synchronized void check() throws RocksDBException {
+    flushIdleFamilies();
+    if (++checks % IDLE_CHECKS == 0) {
       releaseWal();
     }
   }
@@ -61,7 +61,7 @@ final class RestingMemtables {
   private void releaseWal() {
     long recent = writtenBytes.sumThenReset();
     walBytes = Math.min(walBytes + recent, maxWalBytes);
-    if (walBytes >= WAL_BYTES_MIN && recent <= walBytes / WAL_REST_SHARE) {
+    if (walBytes >= WAL_BYTES_MIN && recent <= walBytes / WAL_IDLE_SHARE) {
       walBytes = 0;
       for (ColumnFamilyHandle family : families) {
         beginFlush(family);
@@ -69,13 +69,13 @@ final class RestingMemtables {
     }
   }
 
-  private void flushRestingFamilies() throws RocksDBException {
+  private void flushIdleFamilies() throws RocksDBException {
     for (int i = 0; i < families.length; i++) {
       long entries = database.getLongProperty(families[i], "rocksdb.num-entries-active-mem-table");
       if (Math.abs(entries - entriesBefore[i]) > entries / 100) {
         entriesBefore[i] = entries;
-        quietLooks[i] = 0;
-      } else if (++quietLooks[i] == LOOKS
+        quietChecks[i] = 0;
+      } else if (++quietChecks[i] == IDLE_CHECKS
           && entries > 0
           && bytesAtStake(families[i]) >= BYTES_MIN) {
         beginFlush(families[i]);
@@ -93,8 +93,9 @@ final class RestingMemtables {
   }
 
   private void beginFlush(ColumnFamilyHandle family) {
-    try (FlushOptions how = new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
-      database.flush(how, family);
+    try (FlushOptions options =
+        new FlushOptions().setWaitForFlush(false).setAllowWriteStall(true)) {
+      database.flush(options, family);
     } catch (RocksDBException e) {
       LOG.atInfo().addKeyValue("err", e.getMessage()).log("failed to flush an idle memtable");
     }

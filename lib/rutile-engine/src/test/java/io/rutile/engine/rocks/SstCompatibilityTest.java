@@ -13,7 +13,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** SST files in snapshots and backups must be readable by TiKV, whose RocksDB is older. */
-class SstFormTest {
+class SstCompatibilityTest {
   /** The end of the table property's name. Its value follows in the file. */
   private static final String UNIFORM_BLOCKS = "uniform.blocks";
 
@@ -22,7 +22,7 @@ class SstFormTest {
   @TempDir Path directory;
 
   @Test
-  void anIndexOfEvenlySpreadKeysBearsNoMark() throws IOException {
+  void anIndexOfEvenlySpreadKeysIsNotFlaggedUniform() throws IOException {
     Path file = directory.resolve("even.sst");
     try (RocksKvEngine engine =
             RocksKvEngine.open(directory.resolve("engine"), RocksConfig.small());
