@@ -33,10 +33,9 @@ public record WriteBatchData(
    *
    * @param onePc a one-phase commit: observers see committed rows without a lock before them
    * @param flashback written by flashback, so allowed while the region is in that state
-   * @param lazyFlush hint that the write may wait for company
    */
-  public record Flags(boolean onePc, boolean flashback, boolean lazyFlush) {
-    public static final Flags NONE = new Flags(false, false, false);
+  public record Flags(boolean onePc, boolean flashback) {
+    public static final Flags NONE = new Flags(false, false);
   }
 
   public static WriteBatchData of(List<Modify> modifies) {

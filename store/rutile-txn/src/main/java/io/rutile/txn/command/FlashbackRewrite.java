@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> {
   /** The versions are committed without a prewrite, so CDC must treat them as a 1PC commit. */
-  private static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(true, true, false);
+  private static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(true, true);
 
   private static final int BATCH_KEYS = Threshold.of(256);
   private static final int BATCH_READ_KEYS = Threshold.of(4096);

@@ -25,7 +25,7 @@ import java.util.List;
  */
 public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVersionResponse> {
   /** Properties of every entry that a flashback writes. */
-  static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true, false);
+  static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true);
 
   private final PrepareFlashbackToVersionRequest request;
   private final byte[] from;

@@ -104,7 +104,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         if (request.getUseAsyncCommit()) {
           response.setMinCommitTs(outcome.minCommitTs());
         }
-        result.flags(new WriteBatchData.Flags(true, false, false));
+        result.flags(new WriteBatchData.Flags(true, false));
         result.status(request.getStartVersion(), outcome.minCommitTs());
       }
     }
