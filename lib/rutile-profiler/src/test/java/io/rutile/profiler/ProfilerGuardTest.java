@@ -26,7 +26,7 @@ class ProfilerGuardTest {
   }
 
   @Test
-  void aPictureBeginsAtTheThreadAndNamesItsSubjectAsText() {
+  void svgStartsAtTheRootAndEscapesItsTitle() {
     try (ProfilerGuard guard = ProfilerGuard.start(1000)) {
       spinRecognizably();
       String svg = new String(guard.stop().svg("a < b & c"), StandardCharsets.UTF_8);
@@ -36,7 +36,7 @@ class ProfilerGuardTest {
   }
 
   @Test
-  void allocationsAreNamedByWhoMadeThem() {
+  void allocationsAreAttributedToTheAllocatingMethod() {
     try (ProfilerGuard guard = ProfilerGuard.start(ProfileEvent.ALLOCATION, 100)) {
       int size = 0;
       for (int i = 0; i < 200; i++) {
@@ -52,7 +52,7 @@ class ProfilerGuardTest {
   }
 
   @Test
-  void waitsAreNamedByWhoWaited() throws Exception {
+  void lockWaitsAreAttributedToTheWaitingMethod() throws Exception {
     CountDownLatch held = new CountDownLatch(1);
     Object lock = new Object();
     try (ProfilerGuard guard = ProfilerGuard.start(ProfileEvent.LOCK, 100)) {
@@ -98,7 +98,7 @@ class ProfilerGuardTest {
   }
 
   @Test
-  void onlyOneProfileRunsAtATimeAndAClosedOneMakesRoom() {
+  void onlyOneProfileRunsAtATime() {
     try (ProfilerGuard first = ProfilerGuard.start(100)) {
       assertThatThrownBy(() -> ProfilerGuard.start(100))
           .isInstanceOf(ProfilerException.class)
