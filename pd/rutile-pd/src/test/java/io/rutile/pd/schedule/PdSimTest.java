@@ -8,15 +8,20 @@ import io.rutile.pd.schedule.operator.OperatorKind;
 import io.rutile.pd.schedule.placement.RuleRole;
 import io.rutile.pd.schedule.placement.RuleSet;
 import io.rutile.pd.schedule.placement.SimRules;
+import io.rutile.pd.schedule.scatter.RegionScatterer;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.PeerRole;
 import io.rutile.proto.metapb.Region;
 import io.rutile.proto.pdpb.OperatorStatus;
+import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import java.util.Map;
+import java.util.Optional;
 import java.util.Set;
 import java.util.TreeSet;
+import java.util.function.UnaryOperator;
 import java.util.stream.Collectors;
 import java.util.stream.LongStream;
+import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /** Small clusters: what must not happen, and what the checkers do. */
@@ -314,6 +319,36 @@ class PdSimTest {
     PdSim sim = simInThreeZones(SimRules.votersAndOneInZone(2, RuleRole.VOTER, "c"), 1, 3);
 
     assertFullyReplicated(sim, 3);
+  }
+
+  @Test
+  void scatteringWaitsOnlyBrieflyForAStoreThatLags() {
+    PdSim sim = new PdSim(config(Map.of("schedule", Map.of("region-schedule-limit", 0))), SEED);
+    for (long id = 1; id <= 3; id++) {
+      sim.addStore(id);
+    }
+    sim.heartbeatSeconds = 1;
+    UnaryOperator<RegionHeartbeatRequest> lag =
+        report -> report.toBuilder().addPendingPeers(report.getRegion().getPeers(2)).build();
+    sim.delivery = report -> Optional.of(lag.apply(report));
+    sim.addRegions(3, 1, 1, 2, 3);
+    sim.runSeconds(3);
+    assertThat(scatter(sim, 1)).matches(RegionScatterer::isTransient);
+
+    sim.runSeconds(15);
+    assertThat(scatter(sim, 1)).endsWith("is not healthy");
+    assertThat(scatter(sim, 2)).endsWith("is not healthy");
+
+    sim.delivery = Optional::of;
+    sim.runSeconds(3);
+    assertThat(scatter(sim, 1)).isNull();
+    sim.delivery = report -> Optional.of(lag.apply(report));
+    sim.runSeconds(3);
+    assertThat(scatter(sim, 3)).matches(RegionScatterer::isTransient);
+  }
+
+  private static @Nullable String scatter(PdSim sim, long regionId) {
+    return sim.scheduling.scatter(sim.image(), regionId, "g", false);
   }
 
   @Test

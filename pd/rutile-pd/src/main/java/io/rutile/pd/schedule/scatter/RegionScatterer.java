@@ -31,6 +31,7 @@ import org.jspecify.annotations.Nullable;
  */
 public final class RegionScatterer {
   private static final long GROUP_NANOS = 180_000_000_000L;
+  private static final long CATCH_UP_NANOS = 10_000_000_000L;
   private static final int GROUPS_MAX = 4096;
   private static final String DESCRIPTION = "scatter-region";
   private static final String NO_LEADER = " has no leader";
@@ -51,6 +52,9 @@ public final class RegionScatterer {
 
   /** By the hash of the name, which may be long; the least recently used comes first. */
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
+
+  /** By store: since when it has had a pending peer in each of its regions that was to scatter. */
+  private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**
    * Plans the scattering of one region; an empty proposal without a reason means that it is fine
@@ -110,13 +114,24 @@ public final class RegionScatterer {
         || refusal.endsWith(" not found");
   }
 
-  /** A peer on a store that is gone will stay pending. */
-  private static boolean isCatchingUp(ClusterImage image, RegionInfo region) {
-    return !region.pendingPeers().isEmpty()
-        && region.downPeers().isEmpty()
-        && region.pendingPeers().stream()
-            .map(peer -> image.store(peer.getStoreId()))
-            .allMatch(store -> store != null && !store.isDisconnected(image.nowNanos()));
+  /**
+   * A peer on a store that is gone or overloaded stays pending, and a client that retries would
+   * hold up its statement for minutes.
+   */
+  private boolean isCatchingUp(ClusterImage image, RegionInfo region) {
+    long now = image.nowNanos();
+    laggingSinceNanos.values().removeIf(since -> now - since > GROUP_NANOS);
+    boolean soon = !region.pendingPeers().isEmpty() && region.downPeers().isEmpty();
+    for (Peer peer : region.meta().getPeersList()) {
+      if (region.isPending(peer.getId())) {
+        long since = laggingSinceNanos.computeIfAbsent(peer.getStoreId(), _ -> now);
+        StoreInfo store = image.store(peer.getStoreId());
+        soon &= store != null && !store.isDisconnected(now) && now - since < CATCH_UP_NANOS;
+      } else {
+        laggingSinceNanos.remove(peer.getStoreId());
+      }
+    }
+    return soon;
   }
 
   private static Set<Long> choosePeers(
