@@ -65,6 +65,7 @@ public final class EncryptionFunctions {
               if (length < 1 || length > MOST_RANDOM_BYTES) {
                 throw EvalException.outOfRange("length", "random_bytes");
               }
+              context.markNondeterministic();
               byte[] bytes = new byte[(int) length];
               RANDOM.nextBytes(bytes);
               result.appendBytes(bytes);

@@ -2,6 +2,7 @@ package io.rutile.coprocessor.exec;
 
 import static org.assertj.core.api.Assertions.assertThat;
 
+import com.google.protobuf.ByteString;
 import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.proto.tipb.ColumnInfo;
 import io.rutile.proto.tipb.DAGRequest;
@@ -23,9 +24,16 @@ class ResultCacheTest {
     assertThat(isReused(ScalarFuncSig.Rand, MysqlType.DOUBLE)).isFalse();
     assertThat(isReused(ScalarFuncSig.UUID, MysqlType.VARCHAR)).isFalse();
     assertThat(isReused(ScalarFuncSig.SysDateWithoutFsp, MysqlType.DATETIME)).isFalse();
+    Expr length =
+        Expr.newBuilder()
+            .setTp(ExprType.Uint64)
+            .setVal(ByteString.copyFrom(new byte[] {0, 0, 0, 0, 0, 0, 0, 8}))
+            .setFieldType(FieldType.newBuilder().setTp(MysqlType.LONG_LONG))
+            .build();
+    assertThat(isReused(ScalarFuncSig.RandomBytes, MysqlType.VARCHAR, length)).isFalse();
   }
 
-  private static boolean isReused(ScalarFuncSig function, int type) {
+  private static boolean isReused(ScalarFuncSig function, int type, Expr... arguments) {
     DAGRequest.Builder plan = DAGRequest.newBuilder().addOutputOffsets(0);
     plan.addExecutorsBuilder()
         .setTp(ExecType.TypeTableScan)
@@ -41,6 +49,7 @@ class ResultCacheTest {
                     Expr.newBuilder()
                         .setTp(ExprType.ScalarFunc)
                         .setSig(function)
+                        .addAllChildren(List.of(arguments))
                         .setFieldType(FieldType.newBuilder().setTp(type))));
     try (VersionedTable table = new VersionedTable()) {
       table.commit(List.<Long[]>of(new Long[] {1L, 1L}));
