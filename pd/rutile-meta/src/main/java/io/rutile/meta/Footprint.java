@@ -1,6 +1,7 @@
 package io.rutile.meta;
 
 import com.google.protobuf.ByteString;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.proto.etcdserverpb.PutRequest;
 import io.rutile.proto.etcdserverpb.RequestOp;
 import io.rutile.proto.etcdserverpb.TxnRequest;
@@ -13,8 +14,8 @@ import org.jspecify.annotations.Nullable;
  *
  * @param totalBytes heap, including history
  * @param liveBytes heap without history, which no compaction frees
- * @param essentialBytes the part of that which running servers depend on: leases, their keys, and
- *     the keys through which TiDB and its tools coordinate
+ * @param essentialBytes the part of that which running servers depend on: leases, their keys, the
+ *     keys through which TiDB and its tools coordinate, and the bounded history of gaps
  * @param dataBytes the length of the live keys and values
  * @param parsedBytes an allowance for the objects that the leader parses from live values, which
  *     the other figures leave out
@@ -27,6 +28,7 @@ public record Footprint(
 
   private static final ByteString TIDB = ByteString.copyFromUtf8("/tidb/");
   private static final ByteString TOPOLOGY = ByteString.copyFromUtf8("/topology/");
+  private static final ByteString GAPS = ByteString.copyFromUtf8(GapRecord.HISTORY);
 
   /** The footprint of a key, given its newest version and its size including history. */
   public static Footprint of(@Nullable KeyValue newest, long totalBytes) {
@@ -35,7 +37,11 @@ public record Footprint(
     }
     ByteString key = newest.getKey();
     long live = KeyHistory.KEY_BYTES + KeyHistory.weight(newest);
-    boolean essential = newest.getLease() != 0 || key.startsWith(TIDB) || key.startsWith(TOPOLOGY);
+    boolean essential =
+        newest.getLease() != 0
+            || key.startsWith(TIDB)
+            || key.startsWith(TOPOLOGY)
+            || key.startsWith(GAPS);
     long data = (long) key.size() + newest.getValue().size();
     return new Footprint(totalBytes, live, essential ? live : 0, data, ParsedCopies.bytes(newest));
   }

@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.clock.Clock;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.base.testing.Seeds;
 import io.rutile.engine.memory.MemoryRaftLog;
 import io.rutile.pd.meta.MetaPaths;
@@ -114,6 +115,7 @@ class SpaceQuotaTest {
     write(put("/app/0", 4_000));
     write(put("/tidb/ddl/global_schema_version", 2));
     write(put("/tidb/ddl/global_schema_version", 3));
+    write(put(GapRecord.HISTORY + 1, 200)); // every ingest and range deletion writes one first
     MetaKv.await(quota.grantLease(LeaseGrantRequest.newBuilder().setID(7).setTTL(600).build()));
     RequestOp.Builder election = put("/app/leader", 10).toBuilder();
     election.getRequestPutBuilder().setLease(7);
