@@ -34,6 +34,12 @@ public record LogGap(Kind kind, long beginTs, long endTs, KeyRange range) {
     }
   }
 
+  /** Whether a user key belongs to a table of TiDB, with or without a keyspace prefix. */
+  public static boolean isTableKey(byte[] key) {
+    int at = key.length > 4 && key[0] == 'x' ? 4 : 0;
+    return key.length > at + 1 && key[at] == 't' && key[at + 1] == (byte) 0x80;
+  }
+
   /** Whether it touched any of the encoded keys [start, end). */
   public boolean overlaps(byte[] start, byte[] end) {
     return Bytes.overlap(range.start(), range.end(), start, end);

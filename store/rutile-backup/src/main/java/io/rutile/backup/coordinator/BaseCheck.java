@@ -1,5 +1,6 @@
 package io.rutile.backup.coordinator;
 
+import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.gap.LogGap;
 import java.util.List;
 
@@ -12,6 +13,9 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
    * An ingest may add versions that are older than the base, which neither the base nor the
    * increment would contain. Only a full base has the checksums to rule that out. Keys that GC has
    * removed do no harm, but could hide ingested ones.
+   *
+   * <p>GC is held at the base, so it removes no key of a full one. If such a key is missing, it was
+   * erased without a record: by an older store, or before PD lost its data.
    */
   void beforeExport(long backupTs) {
     long now = cluster.timestamp();
@@ -29,8 +33,10 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
                 + "; name the full backup in --since, or take a new one");
       }
     }
-    for (RangeInspector.Difference difference :
-        new RangeInspector(cluster, context).differences(base)) {
+    List<RangeInspector.Difference> differences =
+        new RangeInspector(cluster, context).differences(base);
+    List<LogGap> gaps = cluster.gapsSince(base.backupTs()); // a table may just have been destroyed
+    for (RangeInspector.Difference difference : differences) {
       if (!difference.lacksKeys()
           || ingests.stream()
               .anyMatch(ingest -> Backup.touches(ingest, difference.group().span()))) {
@@ -41,7 +47,22 @@ record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base)
                 + " which an incremental backup would miss; take a full backup: "
                 + difference);
       }
+      if (!base.isIncremental() && !mayHoldDroppedTable(difference.group().span(), gaps)) {
+        throw Backup.incompatible(
+            "keys of "
+                + base
+                + " have been erased since (a range deletion or an unsafe recovery),"
+                + " which an incremental backup would miss; take a full backup: "
+                + difference);
+      }
     }
+  }
+
+  /** Older stores destroy dropped tables without a record. */
+  private static boolean mayHoldDroppedTable(KeyRange span, List<LogGap> gaps) {
+    return LogGap.isTableKey(span.start())
+        || gaps.stream()
+            .anyMatch(gap -> gap.kind() == LogGap.Kind.DROPPED_TABLE && Backup.touches(gap, span));
   }
 
   /** A deletion during the export may have erased versions that it had yet to read. */

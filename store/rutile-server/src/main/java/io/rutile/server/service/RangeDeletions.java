@@ -22,9 +22,6 @@ import java.util.function.Supplier;
  * would bring their keys back. Safe for use by any thread.
  */
 public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
-  /** How the keys of TiDB's tables start: a letter and the top byte of an encoded id. */
-  private static final ByteString TABLE_PREFIX = ByteString.copyFrom(new byte[] {'t', (byte) 0x80});
-
   public CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     if (request.getNotifyOnly()) {
       return txn.deleteRange(request);
@@ -43,7 +40,9 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
    */
   public CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(
       UnsafeDestroyRangeRequest request) {
-    boolean table = isOfTable(request.getStartKey()) && isOfTable(request.getEndKey());
+    boolean table =
+        LogGap.isTableKey(request.getStartKey().toByteArray())
+            && LogGap.isTableKey(request.getEndKey().toByteArray());
     return recorded(
         table ? LogGap.Kind.DROPPED_TABLE : LogGap.Kind.DELETE_RANGE,
         request.getStartKey(),
@@ -55,11 +54,6 @@ public record RangeDeletions(TxnKv txn, UnloggedWrites unlogged) {
                 .setRegionError(refusal.error())
                 .setError(refusal.error().getMessage())
                 .build());
-  }
-
-  private static boolean isOfTable(ByteString key) {
-    int keyspacePrefix = key.size() > 4 && key.byteAt(0) == 'x' ? 4 : 0;
-    return key.substring(keyspacePrefix).startsWith(TABLE_PREFIX);
   }
 
   private <T> CompletionStage<T> recorded(

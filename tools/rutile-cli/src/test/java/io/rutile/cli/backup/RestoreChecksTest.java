@@ -5,9 +5,12 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.backup.log.LogArchive;
+import io.rutile.backup.log.PdTaskBoard;
+import io.rutile.backup.log.TaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
 import io.rutile.backup.storage.StorageUrl;
 import io.rutile.backup.storage.Storages;
+import io.rutile.base.gap.GapRecord;
 import io.rutile.cli.CommandRun;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
@@ -222,6 +225,14 @@ class RestoreChecksTest {
         .contains("may lack rows");
     backup("uncut-next", "uncut", "--since", beside);
     backup("cut-later-next", "cut", "--since", backup("cut-later", "cut"));
+
+    // Older stores record nothing, and PD may lose its data.
+    new PdTaskBoard(source.pdClient())
+        .commit(List.of(), List.of(new TaskBoard.DeletePrefix(GapRecord.HISTORY)));
+    assertFails(
+        tryBackup(source, directory.resolve("cut-unrecorded"), "cut", "--since", base),
+        "have been erased",
+        "take a full backup");
   }
 
   @Test
