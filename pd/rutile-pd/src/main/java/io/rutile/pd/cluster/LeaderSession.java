@@ -176,9 +176,9 @@ public final class LeaderSession implements AutoCloseable {
   }
 
   /**
-   * * The keyspace of that name, once regions end at its bounds: a client that began to write
-   * before would write into a region that has other keyspaces' keys. A fresh keyspace is waited for
-   * a moment; the caller is a virtual thread.
+   * The keyspace of that name, once regions end at its bounds: a client that began to write before
+   * would write into a region that has other keyspaces' keys. A fresh keyspace is waited for a
+   * moment; the caller is a virtual thread.
    *
    * @throws ClusterException when there is none, or its bounds do not exist yet
    */

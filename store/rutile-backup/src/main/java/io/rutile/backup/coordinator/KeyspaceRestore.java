@@ -2,6 +2,7 @@ package io.rutile.backup.coordinator;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.codec.KeyspacePrefix;
+import io.rutile.base.error.RutileException;
 import io.rutile.base.text.Texts;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
@@ -18,12 +19,15 @@ import java.util.SortedSet;
 import java.util.TreeMap;
 import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
+import org.slf4j.Logger;
+import org.slf4j.LoggerFactory;
 
 /**
  * Gives restored keys their keyspaces back. Keys carry only the ID, so a name with another ID would
  * lead to another application's data. Used once, by one thread.
  */
 final class KeyspaceRestore {
+  private static final Logger LOG = LoggerFactory.getLogger(KeyspaceRestore.class);
   private static final int PREFIX_BYTES = 4;
   private static final int ID_MAX = 0xFFFFFF;
 
@@ -88,30 +92,60 @@ final class KeyspaceRestore {
 
   /** The highest ID goes first, so that PD gives none of the others away in the meantime. */
   void create(List<KeyspaceMeta> missing) {
-    missing.reversed().forEach(cluster::createKeyspace);
+    for (KeyspaceMeta keyspace : missing.reversed()) {
+      try {
+        cluster.createKeyspace(keyspace);
+      } catch (RutileException e) {
+        throw new BackupException(
+            BackupException.Kind.FAILED,
+            Texts.format(
+                "failed to create keyspace %s with ID %d: %s; if PD is 0.5.0 or older, upgrade it first",
+                keyspace.getName(), keyspace.getId(), String.valueOf(e.getMessage())));
+      }
+    }
   }
 
   /**
    * Finds the restored keyspaces whose names were not recorded, and keeps PD from giving their IDs
    * to new ones.
    *
-   * @return the name that the cluster has for each of these IDs, if any
+   * @return a warning for each
    */
-  SortedMap<Integer, Optional<String>> reserveUnrecorded() {
-    SortedMap<Integer, Optional<String>> found = new TreeMap<>();
-    if (plan.first().meta().getApiVersion() != APIVersion.V2) {
-      return found;
+  List<String> reserveUnrecorded() {
+    SortedSet<Integer> ids =
+        plan.first().meta().getApiVersion() == APIVersion.V2 ? unrecordedIds() : new TreeSet<>();
+    if (ids.isEmpty()) {
+      return List.of();
     }
-    unrecordedIds().forEach(id -> found.put(id, Optional.empty()));
-    if (!found.isEmpty()) {
-      cluster
-          .keyspaces()
-          .forEach(present -> found.replace(present.getId(), Optional.of(present.getName())));
-      if (found.lastEntry().getValue().isEmpty()) {
-        cluster.reserveKeyspaceIds(found.lastKey());
-      }
+    Map<Integer, String> names = new HashMap<>();
+    cluster.keyspaces().forEach(present -> names.put(present.getId(), present.getName()));
+    boolean reserved = names.containsKey(ids.getLast()) || tryReserve(ids.getLast());
+    return ids.stream().map(id -> warning(id, names.get(id), reserved)).toList();
+  }
+
+  /** TiKV's PD and releases up to 0.5.0 cannot. The data is in by now, so the restore goes on. */
+  private boolean tryReserve(int lastId) {
+    try {
+      cluster.reserveKeyspaceIds(lastId);
+      return true;
+    } catch (RutileException e) {
+      LOG.warn("failed to reserve keyspace IDs: {}", e.getMessage());
+      return false;
     }
-    return found;
+  }
+
+  private static String warning(int id, @Nullable String name, boolean reserved) {
+    String unknown = "the backup does not record the name of keyspace " + id;
+    if (name != null) {
+      return unknown + "; check that its data belongs to " + name;
+    }
+    return reserved
+        ? Texts.format(
+            "%s; its ID is reserved, and `rutile pd-ctl keyspace create NAME --id=%d` names it",
+            unknown, id)
+        : unknown
+            + ", and PD did not reserve its ID; whichever new keyspace gets that ID gets its data,"
+            + " so create the source's keyspaces first, in the order of their IDs";
   }
 
   /** A file may span keyspaces, so this skips from each to the next key that the cluster has. */

@@ -8,9 +8,7 @@ import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.ArrayList;
 import java.util.List;
-import java.util.Optional;
 import java.util.OptionalLong;
-import java.util.SortedMap;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -42,15 +40,10 @@ public final class RestoreCoordinator {
    * @param keys the live keys in the restored range, as counted by the cluster
    * @param logKeys the keys that the log has changed or deleted
    * @param expiredKeys raw keys of the backup that are gone from a cluster with TTL
-   * @param unrecordedKeyspaces the restored IDs whose names the backup lacks, each with the name
-   *     that it has in the cluster, if any
+   * @param warnings one for each restored keyspace whose name the backup lacks
    */
   public record Result(
-      long restoreTs,
-      long keys,
-      long logKeys,
-      long expiredKeys,
-      SortedMap<Integer, Optional<String>> unrecordedKeyspaces) {}
+      long restoreTs, long keys, long logKeys, long expiredKeys, List<String> warnings) {}
 
   /** A backup and those of its file groups that the cluster lacks. */
   private record Step(Backup backup, List<FileGroup> groups) {}
@@ -173,10 +166,7 @@ public final class RestoreCoordinator {
         () -> cluster.resumeScheduling(leaseId));
   }
 
-  private Result verify(
-      RestorePlan plan,
-      Checksum logChecksum,
-      SortedMap<Integer, Optional<String>> unrecordedKeyspaces) {
+  private Result verify(RestorePlan plan, Checksum logChecksum, List<String> warnings) {
     long expired = plan.backups().stream().mapToLong(this::verify).sum();
     Backup last = plan.backups().getLast();
     if (plan.log().orElse(null) instanceof LogPlan log) {
@@ -192,11 +182,7 @@ public final class RestoreCoordinator {
                 .mapToLong(backup -> Checksum.of(backup.meta().getFilesList()).keys())
                 .sum();
     return new Result(
-        last.isRaw() ? 0 : plan.restoreTs(),
-        keys - expired,
-        logChecksum.keys(),
-        expired,
-        unrecordedKeyspaces);
+        last.isRaw() ? 0 : plan.restoreTs(), keys - expired, logChecksum.keys(), expired, warnings);
   }
 
   /** Returns the number of keys that a compaction has dropped because their TTL is over. */

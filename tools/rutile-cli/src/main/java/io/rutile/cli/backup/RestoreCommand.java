@@ -117,16 +117,6 @@ public final class RestoreCommand implements Runnable {
       out.println(
           result.keys() + " keys are restored, up to " + Timestamps.format(result.restoreTs()));
     }
-    result
-        .unrecordedKeyspaces()
-        .forEach((id, name) ->
-            out.println(
-                "warning: the backup does not record the name of keyspace "
-                    + id
-                    + name.map(known -> "; check that its data belongs to " + known)
-                        .orElse(
-                            "; its ID is reserved, and `rutile pd-ctl keyspace create NAME --id="
-                                + id
-                                + "` names it")));
+    result.warnings().forEach(warning -> out.println("warning: " + warning));
   }
 }

@@ -4,6 +4,10 @@ import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
+import io.rutile.backup.coordinator.BackupException;
+import io.rutile.backup.coordinator.GrpcClusterClient;
+import io.rutile.backup.coordinator.RestoreCoordinator;
+import io.rutile.backup.coordinator.RestoreSpec;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.storage.ObjectStorage;
@@ -16,12 +20,16 @@ import io.rutile.client.ClientOptions;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;
 import io.rutile.client.pd.PdClient;
+import io.rutile.proto.backup.CipherInfo;
+import io.rutile.rpc.channel.ChannelOptions;
+import io.rutile.rpc.channel.ChannelPool;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.List;
 import java.util.Map;
+import java.util.Optional;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
@@ -92,21 +100,44 @@ class KeyspaceRestoreTest {
         .toList();
   }
 
+  /** Like TiKV's PD and releases up to 0.5.0, this one has no path to reserve an ID. */
+  private static List<String> restoreWithoutReserving(OneNode cluster, Path backup) {
+    RestoreSpec spec =
+        new RestoreSpec(
+            List.of(StorageUrl.parse(backup.toString(), Map.of())),
+            CipherInfo.getDefaultInstance(),
+            Optional.empty(),
+            1,
+            true);
+    GrpcClusterClient.PdHttpApi http =
+        (_, path, _) -> {
+          if (path.endsWith("/reserve")) {
+            throw new BackupException("[404] not found");
+          }
+        };
+    try (ChannelPool channels = new ChannelPool(ChannelOptions.of(null))) {
+      GrpcClusterClient client = new GrpcClusterClient(channels, cluster.pdClient(), http);
+      return new RestoreCoordinator(client, ProgressBars.newContext()).run(spec).warnings();
+    }
+  }
+
   @Test
   void namesComeBackWithTheirIds() throws IOException {
     Path log = directory.resolve("log");
     Path shop = directory.resolve("shop");
     Path billing = directory.resolve("billing");
     Path clashing = directory.resolve("clashing");
+    Path old = directory.resolve("old");
     Path rest = directory.resolve("rest");
     try (OneNode source = OneNode.start(directory.resolve("source"), V2)) {
-      populate(source, "shop", "billing", "mail");
+      populate(source, "shop", "billing", "mail", "old");
       succeeds(source, "log-backup", "start", log);
       assertThat(succeeds(source, "backup", shop, "--keyspace", "shop"))
           .contains("1 keys", "--raw");
       succeeds(source, "backup", billing, "--keyspace", "billing");
       succeeds(source, "backup", clashing, "--keyspace", "mail");
-      succeeds(source, "backup", rest, "--start", "78000004");
+      succeeds(source, "backup", old, "--keyspace", "old");
+      succeeds(source, "backup", rest, "--start", "78000005");
       assertThat(run(source, "backup", directory.resolve("no"), "--keyspace", "no").err())
           .contains("does not exist");
       assertThat(create(source, "late", "--id=9").exitCode()).isZero();
@@ -119,8 +150,13 @@ class KeyspaceRestoreTest {
       }
     }
     Files.delete(billing.resolve("rutile/keyspaces")); // as releases up to 0.5.0 wrote it
+    Files.delete(old.resolve("rutile/keyspaces"));
 
     try (OneNode target = OneNode.start(directory.resolve("target"), V2)) {
+      assertThat(restoreWithoutReserving(target, old))
+          .singleElement()
+          .asString()
+          .contains("keyspace 4", "did not reserve");
       assertThat(succeeds(target, "restore", billing)).contains("keyspace create NAME --id=2");
       assertThat(create(target, "new").exitCode()).isZero();
       assertThat(create(target, "billing", "--id=3").exitCode()).isOne();
