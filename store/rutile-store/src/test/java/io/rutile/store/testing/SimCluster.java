@@ -51,6 +51,10 @@ public final class SimCluster implements AutoCloseable {
     /** A store with nothing on it. */
     Upper NONE = new Upper() {};
 
+    default APIVersion api() {
+      return APIVersion.V1;
+    }
+
     default TxnHooks hooks() {
       return TxnHooks.NONE;
     }
@@ -360,7 +364,7 @@ public final class SimCluster implements AutoCloseable {
                 .setAddress("sim-" + index)
                 .setVersion(VERSION)
                 .build(),
-            APIVersion.V1,
+            upper.api(),
             directory.resolve("snap-" + index),
             random.nextLong(),
             node.disk,

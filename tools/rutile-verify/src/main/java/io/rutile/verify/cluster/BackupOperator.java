@@ -16,8 +16,15 @@ import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.CipherInfo;
 import io.rutile.proto.backup.CompressionType;
 import io.rutile.proto.backup.StorageBackend;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
+import java.util.HashMap;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
@@ -30,37 +37,53 @@ import java.util.SplittableRandom;
 final class BackupOperator {
   static final StorageBackend LOG = SimBucket.backend("log");
 
-  private static final long INTERVAL_NANOS_MAX = 40 * SimWorld.SECOND;
+  private static final long INTERVAL_NANOS_MAX = 20 * SimWorld.SECOND;
+  private static final long BACKUP_NANOS = 30 * SimWorld.SECOND;
   private static final long OUTAGE_NANOS = 30 * SimWorld.SECOND;
   private static final long CATCH_UP_NANOS = 120 * SimWorld.SECOND;
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
 
   /**
-   * A full backup and the incremental ones on top of it.
+   * A complete backup.
    *
-   * @param backupTs of the last one
+   * @param sight when it was taken
    */
-  record Chain(List<StorageBackend> backups, long backupTs) {}
+  record Taken(StorageBackend location, Sight sight) {}
+
+  /** A full backup and the incremental ones on top of it. */
+  record Chain(List<Taken> backups) {
+    long backupTs() {
+      return backups.getLast().sight().readTs();
+    }
+  }
 
   private final MovementCluster source;
   private final SimWorld world;
-  private final TableImport imports;
+  private final Judge judge;
   private final SplittableRandom random;
   private final LogAudit audit;
   private final LogAdmin admin;
   private final List<Chain> chains = new ArrayList<>();
+  private final Map<Table, Taken> rawBackups = new HashMap<>();
+
+  /** Whether GC waits for the next incremental backup. */
+  private final boolean holdsBase;
+
+  private long heldTs;
   private int locations;
   private long startTs;
   private long truncatedTs;
   private boolean stopped;
   private boolean holdsExpired;
+  private boolean failedAfterGc;
 
-  BackupOperator(MovementCluster source, TableImport imports, SplittableRandom random) {
+  BackupOperator(MovementCluster source, Judge judge, SplittableRandom random) {
     this.source = source;
     this.world = source.world;
-    this.imports = imports;
+    this.judge = judge;
+    this.holdsBase = random.nextInt(4) > 0;
     this.random = random;
-    this.audit = new LogAudit(source.bucket, LOG.getLocal().getPath());
+    this.audit = new LogAudit(source, LOG.getLocal().getPath());
     this.admin =
         new LogAdmin(
             source.pd,
@@ -76,7 +99,9 @@ final class BackupOperator {
     startTs =
         admin.start(new SimClusterClient(source).clusterId(), LOG, CipherInfo.getDefaultInstance());
     backUp(false);
-    require(!chains.isEmpty(), "a healthy cluster cannot be backed up");
+    require(
+        !chains.isEmpty() || !source.layout.hasTransactions(),
+        "a healthy cluster cannot be backed up");
   }
 
   void start(long untilNanos) {
@@ -84,9 +109,13 @@ final class BackupOperator {
         "backups",
         self -> {
           while (self.sleepBefore(random.nextLong(INTERVAL_NANOS_MAX), untilNanos)) {
-            backUp(random.nextBoolean());
+            backUp(random.nextInt(3) > 0);
+            backUpRawKeys();
           }
         });
+    if (!source.layout.hasTransactions()) {
+      return;
+    }
     Runnable chore =
         switch (random.nextInt(8)) {
           case 0, 1 -> this::truncate;
@@ -115,30 +144,114 @@ final class BackupOperator {
     }
   }
 
-  private void backUp(boolean incremental) {
-    List<StorageBackend> backups =
-        new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
-    String folder = "backup-" + locations++;
-    StorageBackend location = SimBucket.backend(folder);
-    Optional<StorageBackend> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
+  /** Backs up all transactional keys, unless the cluster refuses or has too much trouble. */
+  void backUp(boolean incremental) {
+    if (!source.layout.hasTransactions()) {
+      return;
+    }
+    List<Taken> backups = new ArrayList<>(incremental ? chains.getLast().backups() : List.of());
+    Optional<Taken> base = incremental ? Optional.of(backups.getLast()) : Optional.empty();
+    View view = incremental ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
+    long baseTs = base.map(taken -> taken.sight().readTs()).orElseGet(world.placement::timestamp);
+    try {
+      take(spec(KeyRange.ALL, false, OptionalLong.empty(), base))
+          .ifPresent(taken -> {
+            backups.add(taken);
+            add(new Chain(backups));
+          });
+    } catch (BackupException e) {
+      if (e.kind() == BackupException.Kind.GC_SAFE_POINT_EXCEEDED) {
+        // GC has no life time here, so it overtakes a base backup, or one that waits to be resumed.
+        require(source.safePoints.announced() > baseTs, "backup refused before GC: " + e);
+        judge.refused(Change.GC_PAST_READER, view);
+      } else {
+        require(
+            incremental && e.kind() == BackupException.Kind.INCOMPATIBLE, "backup refused: " + e);
+        long now = world.placement.timestamp();
+        judge.refusedAcrossBulkChange(view, source.layout.keys(), baseTs, now, now, e.toString());
+      }
+    }
+  }
+
+  private void add(Chain chain) {
+    chains.add(chain);
+    if (holdsBase && !holdsExpired) {
+      source.garbage.end(heldTs);
+      heldTs = chain.backupTs();
+      source.garbage.begin(heldTs);
+    }
+  }
+
+  void backUpRawKeys() {
+    for (Table table : source.layout.rawTables()) {
+      take(spec(table.range(), true, OptionalLong.empty(), Optional.empty()))
+          .ifPresent(taken -> rawBackups.put(table, taken));
+    }
+  }
+
+  /** Empty if there is too much trouble. The caller must have the table for itself. */
+  Optional<Taken> backUp(Table table) {
+    long backupTs = world.placement.timestamp();
+    source.garbage.begin(backupTs);
+    Optional<Taken> taken =
+        take(spec(table.range(), false, OptionalLong.of(backupTs), Optional.empty()));
+    source.garbage.end(backupTs);
+    return taken;
+  }
+
+  /** Asks for backups that cannot be taken. The cluster must be healthy. */
+  void askTooMuch() {
+    rawBackups.forEach((table, base) -> {
+      requireRefusal(
+          "raw data has no history",
+          () -> spec(table.range(), true, OptionalLong.empty(), Optional.of(base)));
+      judge.refusedRawKeys(View.INCREMENTAL_BACKUP, table.keys());
+    });
+    if (source.layout.hasTransactions() && source.garbage.safePoint() > startTs) {
+      requireRefusal(
+          "GC safe point",
+          () -> take(spec(KeyRange.ALL, false, OptionalLong.of(startTs - 1), Optional.empty())));
+      judge.refused(Change.GC_PAST_READER, View.FULL_BACKUP);
+    }
+  }
+
+  private static void requireRefusal(String reason, Runnable backup) {
+    try {
+      backup.run();
+    } catch (BackupException e) {
+      require(String.valueOf(e.getMessage()).contains(reason), "backup refused: " + e);
+      return;
+    }
+    throw new ClusterViolation("a backup was not refused with: " + reason);
+  }
+
+  private BackupSpec spec(KeyRange span, boolean raw, OptionalLong at, Optional<Taken> base) {
     var files =
         new BackupSpec.FileOptions(CompressionType.ZSTD, CipherInfo.getDefaultInstance(), 0);
-    var spec = new BackupSpec(location, KeyRange.ALL, false, OptionalLong.empty(), base, files);
-    backups.add(location);
+    StorageBackend location = SimBucket.backend("backup-" + locations++);
+    return new BackupSpec(location, span, raw, at, base.map(Taken::location), files);
+  }
+
+  /** Empty if trouble makes it fail for too long. */
+  private Optional<Taken> take(BackupSpec spec) {
     SimClusterClient client = new SimClusterClient(source);
     BackupCoordinator coordinator =
         new BackupCoordinator(client, client.context(random.nextLong()));
-    try {
-      long backupTs = persistently(() -> runOrFind(coordinator, spec, folder));
-      if (!imports.ranBetween(backupTs, backupTs)) {
-        chains.add(new Chain(backups, backupTs));
-        world.probes.hit(incremental ? "incremental backup" : "full backup");
-      }
-    } catch (BackupException e) {
-      // GC has no life time here, so it overtakes a base backup, or one that waits to be resumed.
-      require(e.kind() == BackupException.Kind.GC_SAFE_POINT_EXCEEDED, "backup refused: " + e);
-      world.probes.hit("backup refused after GC");
-    }
+    long deadline = world.now() + BACKUP_NANOS;
+    long fromTs = world.placement.timestamp();
+    long fromMillis = world.wallMillis();
+    String folder = spec.storage().getLocal().getPath();
+    Optional<Long> backupTs =
+        persistently(() ->
+            world.now() < deadline
+                ? Optional.of(runOrFind(coordinator, spec, folder))
+                : Optional.empty());
+    View view = spec.base().isPresent() ? View.INCREMENTAL_BACKUP : View.FULL_BACKUP;
+    long doneTs = world.placement.timestamp();
+    return backupTs.map(ts ->
+        new Taken(
+            spec.storage(),
+            new Sight(view, spec.raw() ? fromTs : ts, doneTs, fromMillis, world.wallMillis())));
   }
 
   /** Drops the part of the log that only the older backups need. */
@@ -163,6 +276,7 @@ final class BackupOperator {
   /** The end of a storage outage that has outlasted the TTL of the service safe points. */
   private void expireHolds() {
     holdsExpired = true;
+    source.garbage.end(heldTs);
     source.safePoints.expireHolds();
     source.bucket.failFor(OUTAGE_NANOS);
   }
@@ -195,16 +309,27 @@ final class BackupOperator {
         holdsExpired && source.garbage.safePoint() > task.resumeTs(),
         "log backup has stopped without a reason: " + task.currentErrors());
     world.probes.hit("log backup failed after GC");
+    failedAfterGc = true;
     return true;
   }
 
   /** Judges all checkpoints; the history must be complete. */
-  void verify(CommitHistory history) {
+  void verify(History history) {
     audit.verify(history, startTs);
   }
 
   List<Chain> chains() {
     return chains;
+  }
+
+  /** The last one of a raw table. */
+  Optional<Taken> rawBackup(Table table) {
+    return Optional.ofNullable(rawBackups.get(table));
+  }
+
+  /** Whether the log ends early, because GC has passed its checkpoint. */
+  boolean hasFailedAfterGc() {
+    return failedAfterGc;
   }
 
   /** Up to when the log claims to be complete; 0 for not at all. */

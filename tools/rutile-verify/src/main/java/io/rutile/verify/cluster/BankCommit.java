@@ -12,6 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.SplittableRandom;
+import java.util.function.Consumer;
 
 /**
  * Commits one transaction as clients do: in two phases, async, or in one phase while all keys are
@@ -74,12 +75,28 @@ final class BankCommit {
   private final long floorTs;
 
   private final long maxCommitTs;
+  private final Consumer<PrewriteRequest.Builder> amend;
+  private final Kind plannedKind;
   private Kind kind;
   private long minCommitTs;
   private boolean maybeCommitted;
   private boolean triedOnePhase;
 
   BankCommit(SimWorld world, Fiber self, SplittableRandom random, Plan plan) {
+    this(world, self, random, plan, _ -> {});
+  }
+
+  /**
+   * @param amend changes each prewrite before it is sent
+   */
+  BankCommit(
+      SimWorld world,
+      Fiber self,
+      SplittableRandom random,
+      Plan plan,
+      Consumer<PrewriteRequest.Builder> amend) {
+    this.amend = amend;
+    this.plannedKind = plan.kind();
     this.world = world;
     this.self = self;
     this.random = random;
@@ -99,6 +116,11 @@ final class BankCommit {
   /** After a failure: whether the transaction may be committed, now or later. */
   boolean maybeCommitted() {
     return maybeCommitted;
+  }
+
+  /** Whether it has fallen back to another kind of commit. */
+  boolean hasChangedKind() {
+    return kind != plannedKind;
   }
 
   String primary() {
@@ -179,7 +201,7 @@ final class BankCommit {
         continue;
       }
       if (response.getErrorsCount() > 0) {
-        getPast(response.getErrors(0));
+        calls.getPast(response.getErrors(0), untilNanos);
         continue;
       }
       if (response.getOnePcCommitTs() == 0) {
@@ -199,11 +221,11 @@ final class BankCommit {
       if (kind == Kind.ASYNC && key.equals(primary)) {
         writes.keySet().stream()
             .filter(other -> !other.equals(primary))
-            .forEach(other -> request.addSecondaries(ByteString.copyFromUtf8(other)));
+            .forEach(other -> request.addSecondaries(Latin1.wire(other)));
       }
       PrewriteResponse response = calls.prewrite(request.build(), untilNanos);
       if (response.getErrorsCount() > 0) {
-        getPast(response.getErrors(0));
+        calls.getPast(response.getErrors(0), untilNanos);
         continue;
       }
       if (kind == Kind.ASYNC && response.getMinCommitTs() == 0) {
@@ -217,7 +239,7 @@ final class BankCommit {
   private PrewriteRequest.Builder request(Iterable<String> keys) {
     PrewriteRequest.Builder request =
         PrewriteRequest.newBuilder()
-            .setPrimaryLock(ByteString.copyFromUtf8(primary))
+            .setPrimaryLock(Latin1.wire(primary))
             .setStartVersion(startTs)
             .setLockTtl(LOCK_TTL_MILLIS)
             .setTxnSize(writes.size());
@@ -226,8 +248,8 @@ final class BankCommit {
       request.addMutations(
           Mutation.newBuilder()
               .setOp(value.isEmpty() ? Op.Del : Op.Put)
-              .setKey(ByteString.copyFromUtf8(key))
-              .setValue(value.map(ByteString::copyFromUtf8).orElse(ByteString.EMPTY)));
+              .setKey(Latin1.wire(key))
+              .setValue(value.map(Latin1::wire).orElse(ByteString.EMPTY)));
     }
     if (kind != Kind.TWO_PHASES) {
       request
@@ -235,24 +257,15 @@ final class BankCommit {
           .setMinCommitTs(floorTs)
           .setMaxCommitTs(maxCommitTs);
     }
+    amend.accept(request);
     return request;
-  }
-
-  private void getPast(KeyError error) {
-    if (!error.hasLocked()) {
-      if (error.hasConflict()) {
-        world.probes.hit("write conflict");
-      }
-      throw new TxnCalls.Refused(error.toString());
-    }
-    calls.resolve(error.getLocked(), untilNanos);
   }
 
   /**
    * The moment of decision in two phases. A one-phase commit that was tried before may have
    * succeeded: repeated prewrites do not tell, the primary does.
    */
-  private long commitPrimary() {
+  long commitPrimary() {
     pauseOrDie();
     if (triedOnePhase) {
       long committed = calls.commitOf(primary, startTs, untilNanos);

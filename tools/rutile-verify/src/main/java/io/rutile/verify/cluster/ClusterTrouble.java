@@ -353,7 +353,7 @@ final class ClusterTrouble {
     return regions.isEmpty() ? null : regions.get(random.nextInt(regions.size()));
   }
 
-  private void split() {
+  void split() {
     if (placement.regions().size() >= MAX_REGIONS) {
       return;
     }

@@ -43,13 +43,16 @@ public final class DataMovementMutants {
     return List.of(
         new Fault(cancelledScanIsDone(), "passed a change", 38),
         new Fault(overflowIsDropped(), "passed a change", 6),
-        new Fault(gcIsNotHeld(), "stopped without a reason", 3),
+        new Fault(gcIsNotHeld(), "stopped without a reason", 2),
         new Fault(scanIgnoresGc(), "passed a change", 4),
         new Fault(storeCheckpointIsGlobal(), "passed a change", 1),
-        new Fault(abandonedLockStays(), "does not catch up", 3),
-        new Fault(ingestIsNotRecorded(), "the restored cluster has", 1),
+        new Fault(abandonedLockStays(), "does not catch up", 1),
+        new Fault(ingestIsNotRecorded(), "LOG_RESTORE", 1),
         new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
         new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
+        new Fault(watchPassesFlashback(), "arrived after resolved ts", 6),
+        new Fault(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
+        new Fault(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
         new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
   }
 
@@ -117,6 +120,39 @@ public final class DataMovementMutants {
 
   private static Mutant ingestIsNotRecorded() {
     return new Mutant("ingests are not recorded in the log", LOG + "GapBoard", "put", doNothing());
+  }
+
+  private static Mutant watchPassesFlashback() {
+    return new Mutant(
+        "a watch ignores a flashback's lock outside its range",
+        "io.rutile.server.resolvedts.LedRegion",
+        "resolveRanges",
+        insteadOfCall("Region", "getIsInFlashback", code -> code.pop().iconst_0()));
+  }
+
+  private static Mutant pipelinedValuesAreLoggedEarly() {
+    return new Mutant(
+        "a pipelined transaction's values are logged as they are flushed",
+        LOG + "ObservedRegions",
+        "pipelinedTransactions",
+        insteadOfCall("Lock", "generation", code -> code.pop().lconst_0()));
+  }
+
+  private static Mutant recoveryIsNotInTheLog() {
+    ClassDesc gap = ClassDesc.of("io.rutile.base.gap.LogGap");
+    ClassDesc kind = gap.nested("Kind");
+    return new Mutant(
+        "a log restore does not know of unsafe recovery",
+        "io.rutile.backup.coordinator.LogPlan",
+        "requireNoGap",
+        insteadOfCall(
+            "Backup",
+            "touches",
+            code ->
+                code.pop()
+                    .invokevirtual(gap, "kind", MethodTypeDesc.of(kind))
+                    .getstatic(kind, "UNSAFE_RECOVERY", kind)
+                    .ifThenElse(Opcode.IF_ACMPEQ, CodeBuilder::iconst_0, CodeBuilder::iconst_1)));
   }
 
   private static Mutant flashbackIsNotOnePhase() {

@@ -2,76 +2,79 @@ package io.rutile.verify.cluster;
 
 import static io.rutile.verify.cluster.ClusterViolation.require;
 
+import io.rutile.proto.cdcpb.ChangeDataRequest.KvAPI;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.PairCounts;
+import io.rutile.verify.pairs.View;
 import java.nio.file.Path;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One simulated life of a cluster whose data is on the move. The production classes of log backup,
- * backup and restore, CDC, import, flashback and GC run together with transactions of every kind,
- * under the trouble of {@link ClusterSim}, with object storage that is slow or fails, and with
- * memory quotas as small as a few values. Blocking code runs on {@link Fibers}.
+ * One simulated life of a cluster in which every way to change data meets every way to see it. The
+ * production classes run under the trouble of {@link ClusterSim}, with object storage that is slow
+ * or fails, and with memory quotas as small as a few values. Blocking code runs on {@link Fibers}.
  *
- * <p>All checks compare against the {@link CommitHistory}, which only clients write:
+ * <p>Writers keep the {@link History}. Readers, feeds, watches and restores report what they see to
+ * the {@link Judge}, which holds it to the {@link PairTable}. Beside that:
  *
  * <ul>
- *   <li>no log backup checkpoint ever passes a change that is not durably in the log ({@link
- *       LogAudit}), and after the trouble the checkpoint catches up, past an abandoned lock too,
- *       unless the task was stopped or has failed for a true reason;
- *   <li>a restore into a second cluster equals the source at the restore point, or is refused for a
- *       true reason ({@link RestoreCheck});
- *   <li>a change feed read by TiCDC's rules equals the source ({@link FeedConsumer});
+ *   <li>no log backup checkpoint passes a change that is not durably in the log ({@link LogAudit}),
+ *       and after the trouble the checkpoint catches up, past an abandoned lock too, unless the
+ *       task was stopped or has failed for a true reason;
+ *   <li>change feeds follow the protocol as TiCDC reads it ({@link FeedConsumer});
  *   <li>accounted memory stays within its quota and returns to zero;
  *   <li>PD never gives two ranges for one epoch ({@link EpochRangeChecker}), and a region never has
  *       two leases.
  * </ul>
  */
 public final class DataMovementSim {
-  /** Places that nearly every life reaches. Without them it would test less than it claims. */
-  public static final List<String> COMMON_PROBES =
+  /** Places that a long run must reach. Without them it would test less than it claims. */
+  public static final List<String> PROBES =
       List.of(
           "rollback",
           "overlapped rollback",
+          "key repeated in a prewrite",
+          "key flushed again",
+          "lock pushed by a reader",
+          "query served from the cache",
           "flashback",
+          "flashback over a lock",
+          "SST sent to a replica",
           "feed stream lost",
+          "feed congested",
           "feed resubscribed after a split or merge",
           "feed resubscribed at another leader",
           "storage failed",
-          "lock resolved by log backup",
-          "full backup",
-          "backup met a lock",
-          "restore with the log");
-
-  /** Places that take some dozens of lives to reach. */
-  public static final List<String> RARE_PROBES =
-      List.of(
-          "flashback over a lock",
-          "import",
-          "SST sent to a replica",
-          "feed congested",
           "storage slow",
+          "lock resolved by log backup",
           "log memory full",
           "log truncated",
           "log backup stopped",
           "log backup failed after GC",
-          "incremental backup",
-          "backup refused after GC",
-          "restore with the log after an import",
+          "backup met a lock",
+          "restore with the log",
           "restore of backups alone",
           "restore refused: BEYOND_CHECKPOINT",
           "restore refused: LOG_TRUNCATED",
           "restore refused: LOG_GAP");
 
   private static final int STORES = 4;
+  private static final int TARGET_STORES = 3;
+  private static final int WRITERS = 4;
+  private static final int SPLITS_MAX = 4;
 
   /** Trouble comes in bursts, with lulls in which checkpoints, GC and backups make progress. */
-  private static final long BURST_NANOS_MAX = 40 * SimWorld.SECOND;
+  private static final long BURST_NANOS_MAX = 30 * SimWorld.SECOND;
 
-  private static final long LULL_NANOS_MAX = 20 * SimWorld.SECOND;
-  private static final int WRITERS = 5;
+  private static final long LULL_NANOS_MAX = 15 * SimWorld.SECOND;
   private static final long WARM_UP_NANOS_MAX = 5 * SimWorld.SECOND;
-  private static final long RESTORE_TROUBLE_NANOS = 30 * SimWorld.SECOND;
-  private static final long DDL_INTERVAL_NANOS_MAX = 40 * SimWorld.SECOND;
+  private static final long LAST_WRITES_NANOS = 5 * SimWorld.SECOND;
+  private static final long RESTORE_TROUBLE_NANOS = 15 * SimWorld.SECOND;
 
   /**
    * What a run did.
@@ -79,29 +82,50 @@ public final class DataMovementSim {
    * @param traceHash of every message, feed event and stored object
    */
   public record Outcome(
-      long seed, long virtualNanos, int versions, long traceHash, Probes probes) {}
+      long seed,
+      long virtualNanos,
+      int versions,
+      long traceHash,
+      Probes probes,
+      PairCounts pairs) {}
 
   private final SplittableRandom random;
-  private final Probes probes = new Probes().declare(COMMON_PROBES).declare(RARE_PROBES);
-  private final CommitHistory history = new CommitHistory();
+  private final Probes probes = new Probes().declare(PROBES);
+  private final History history = new History();
+  private final Judge judge = new Judge(history);
+  private final List<FeedConsumer> feeds = new ArrayList<>();
   private final Path directory;
+  private final Layout layout;
   private final SimBucket bucket;
   private final MovementCluster source;
   private final SimWorld world;
   private final TableWriters writers;
-  private final TableImport imports;
+  private final List<RawWriter> rawWriters;
+  private final TableReader reader;
+  private final TableWatchers watchers;
   private final BackupOperator backups;
+  private final TableAdmin admin;
 
   private DataMovementSim(long seed, Path directory) {
     random = new SplittableRandom(seed);
     this.directory = directory;
+    layout = Layout.draw(random.split());
     bucket = new SimBucket(random.split(), probes);
     source =
-        new MovementCluster(STORES, random.split(), directory.resolve("source"), bucket, probes);
+        new MovementCluster(
+            STORES, layout, random.split(), directory.resolve("source"), bucket, probes);
     world = source.world;
-    writers = new TableWriters(world, source.garbage, history);
-    imports = new TableImport(source, history);
-    backups = new BackupOperator(source, imports, random.split());
+    writers = new TableWriters(source, history);
+    rawWriters =
+        layout.rawTables().stream()
+            .map(table -> new RawWriter(source, history, table, random.split()))
+            .toList();
+    reader = new TableReader(source, history, judge, random.split());
+    watchers = new TableWatchers(source, judge, random.split());
+    backups = new BackupOperator(source, judge, random.split());
+    admin = new TableAdmin(source, history, writers, reader, backups, random.split());
+    source.garbage.onDropped(
+        () -> history.addGcRun(source.garbage.safePoint(), world.placement.timestamp()));
   }
 
   /**
@@ -116,34 +140,54 @@ public final class DataMovementSim {
   }
 
   private Outcome live(long seed, int troubleSeconds) {
-    FeedConsumer feed;
     long lastTs;
     try (source) {
       source.runUntilWhole();
-      feed = new FeedConsumer(source, random.split());
-      runWorkload(feed, world.now() + troubleSeconds * SimWorld.SECOND);
-      lastTs = judgeSource(feed);
+      if (layout.api() == APIVersion.V2) {
+        source.run("creating a keyspace", _ -> source.pd.createKeyspace(Layout.KEYSPACE));
+      }
+      long firstTs = world.placement.timestamp();
+      runWorkload(world.now() + troubleSeconds * SimWorld.SECOND);
+      switch (random.nextInt(4)) {
+        case 0 -> destroyTable();
+        case 1 -> loseStores();
+        default -> {}
+      }
+      askTooMuch(firstTs);
+      catchUp();
+      lastTs = world.placement.timestamp();
     }
-    long trace = 31 * world.cluster.network().traceHash() + feed.traceHash();
-    trace = 31 * trace + restore("troubled-target", lastTs, RESTORE_TROUBLE_NANOS);
-    trace = 31 * trace + restore("calm-target", lastTs, 0);
+    judge.judge();
+    backups.verify(history);
+    long trace = 31 * world.cluster.network().traceHash() + restore(lastTs);
+    judge.judge();
+    for (FeedConsumer feed : feeds) {
+      trace = 31 * trace + feed.traceHash();
+    }
+    int versions = (int) history.versions().count();
     return new Outcome(
-        seed,
-        world.now(),
-        history.changes(0, lastTs).size(),
-        31 * trace + bucket.traceHash(),
-        probes);
+        seed, world.now(), versions, 31 * trace + bucket.traceHash(), probes, judge.counts());
   }
 
-  private void runWorkload(FeedConsumer feed, long end) {
-    feed.start(end);
-    for (int i = 0; i < WRITERS; i++) {
-      writers.start(i, random.split(), end);
+  private void runWorkload(long end) {
+    if (layout.hasTransactions()) {
+      feeds.add(startFeed(KvAPI.TiDB, world.placement.timestamp(), end));
     }
-    world.run(world.now() + random.nextLong(WARM_UP_NANOS_MAX));
-    source.run("the first backup", self -> backups.begin());
+    if (layout.api() == APIVersion.V2) {
+      feeds.add(startFeed(KvAPI.RawKV, world.placement.timestamp(), end));
+    }
+    watchers.start();
+    startWriters(end);
+    reader.start(end);
+    for (int i = random.nextInt(SPLITS_MAX); i >= 0; i--) {
+      source.trouble.split();
+      world.run(world.now() + random.nextLong(WARM_UP_NANOS_MAX / SPLITS_MAX));
+    }
+    source.run("the first backup", _ -> backups.begin());
     backups.start(end);
-    startDdl(random.split(), end);
+    if (layout.hasTransactions()) {
+      admin.start(end);
+    }
     source.garbage.startKeeper(world, writers, random.split(), end);
     bucket.startTrouble(world, end);
     while (world.now() < end) {
@@ -151,67 +195,127 @@ public final class DataMovementSim {
       world.run(Math.min(end, world.now() + random.nextLong(LULL_NANOS_MAX)));
     }
     source.runUntilWhole();
+    awaitClients();
+  }
+
+  private FeedConsumer startFeed(KvAPI kind, long startTs, long troubleUntilNanos) {
+    FeedConsumer feed = new FeedConsumer(source, judge, kind, startTs, random.split());
+    feed.start(troubleUntilNanos);
+    return feed;
+  }
+
+  private void startWriters(long untilNanos) {
+    for (int i = 0; i < WRITERS && layout.hasTransactions(); i++) {
+      writers.start(i, random.split(), untilNanos);
+    }
+    rawWriters.forEach(writer -> writer.start(untilNanos));
+  }
+
+  private void awaitClients() {
     require(world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "clients get no answers");
   }
 
-  /** Returns a timestamp above all commits and checkpoints. */
-  private long judgeSource(FeedConsumer feed) {
-    // No client or GC runs any more, so only log backup itself can get past this lock.
+  private void drain() {
+    source.run("settling", _ -> writers.drainAll());
+  }
+
+  private void destroyTable() {
+    if (layout.hasTransactions()) {
+      drain();
+      backups.awaitCheckpoint(world.placement.timestamp()); // as TiDB's GC does
+      source.runUntil(source.checker::replicasEqual, source.checker::firstDifference);
+      source.run("destroying a table", _ -> admin.destroyTable());
+    }
+  }
+
+  /** The loss comes right after some writes, which a survivor may have missed. */
+  private void loseStores() {
+    int survivor = random.nextInt(STORES);
+    if (random.nextBoolean()) {
+      source.trouble.crash(survivor);
+    }
+    startWriters(world.now() + LAST_WRITES_NANOS);
+    awaitClients();
+    drain();
+    source.run("the last queries", _ -> layout.txnTables().forEach(reader::fillCache));
+    feeds.forEach(FeedConsumer::onLoss);
+    StoreLoss loss = new StoreLoss(source, history);
+    loss.loseAndRecover(survivor, random);
+    drain();
     source.run(
-        "the last client",
-        self -> {
-          while (!writers.abandonLock(self, random, Table.any(random))) {
-            self.sleep(SimWorld.SECOND);
-          }
+        "reading after the recovery",
+        _ -> {
+          loss.record(reader);
+          layout.tables().forEach(reader::readEveryWay);
+          backups.backUp(true);
+          backups.backUp(false);
         });
-    backups.awaitCheckpoint(world.placement.timestamp());
-    for (Table table : Table.values()) {
-      source.run("settling", self -> writers.exclusively(self, table, () -> {}));
+  }
+
+  /** Asks for the views that the cluster must refuse. */
+  private void askTooMuch(long firstTs) {
+    source.run(
+        "the last backups",
+        _ -> {
+          if (layout.rawTables().stream().anyMatch(table -> backups.rawBackup(table).isEmpty())) {
+            backups.backUpRawKeys();
+          }
+          backups.askTooMuch();
+        });
+    if (layout.api() != APIVersion.V2 && !layout.rawTables().isEmpty()) {
+      requireRefusedFeed(KvAPI.RawKV, world.placement.timestamp());
+      judge.refusedRawKeys(View.CHANGEFEED, layout.rawKeys());
+    }
+    if (source.garbage.safePoint() > firstTs) {
+      requireRefusedFeed(KvAPI.TiDB, firstTs - 1);
+      judge.refused(Change.GC_PAST_READER, View.CHANGEFEED);
+      if (layout.hasTransactions()) {
+        watchers.watchFrom(firstTs - 1);
+      }
+      if (layout.hasTransactions() && source.garbage.hasRetention() && !source.hasLostStores) {
+        source.run(
+            "a late reader", _ -> reader.readTooLate(layout.txnTables().getFirst(), firstTs));
+      }
+    }
+  }
+
+  private void requireRefusedFeed(KvAPI kind, long startTs) {
+    FeedConsumer feed = startFeed(kind, startTs, 0);
+    source.runUntil(() -> feed.refusal().isPresent(), () -> "a change feed is not refused");
+    feed.close();
+  }
+
+  /** Waits until the log, the feeds and the watches have everything. */
+  private void catchUp() {
+    if (layout.hasTransactions()) {
+      // No client or GC runs any more, so only log backup itself can get past this lock.
+      source.run(
+          "the last client",
+          self -> {
+            while (!writers.abandonLock(random, Draws.oneOf(random, layout.txnTables()))) {
+              self.sleep(SimWorld.SECOND);
+            }
+          });
+      backups.awaitCheckpoint(world.placement.timestamp());
+      drain();
     }
     long settledTs = world.placement.timestamp();
-    source.verify("the source", settledTs, history, settledTs);
-    source.runUntil(
-        () -> feed.resolvedTs() >= settledTs, () -> "the change feed does not catch up");
-    feed.verify(history);
-    feed.close();
+    source.run("the last reads", _ -> layout.tables().forEach(reader::verify));
+    feeds.forEach(feed -> feed.catchUp(settledTs));
+    source.runUntil(() -> watchers.havePassed(settledTs), () -> "a watch does not catch up");
+    feeds.forEach(FeedConsumer::close);
+    watchers.close();
     source.awaitMemoryReleased();
-    backups.verify(history);
-    return world.placement.timestamp();
   }
 
   /** Returns the trace hash of the target cluster. */
-  private long restore(String name, long sourceTs, long troubleNanos) {
+  private long restore(long sourceTs) {
     try (MovementCluster target =
-        new MovementCluster(STORES, random.split(), directory.resolve(name), bucket, probes)) {
-      new RestoreCheck(target, backups, imports, history, random.split())
-          .run(sourceTs, troubleNanos);
+        new MovementCluster(
+            TARGET_STORES, layout, random.split(), directory.resolve("target"), bucket, probes)) {
+      new RestoreCheck(target, backups, history, judge, random.split(), sourceTs)
+          .run(random.nextInt(3) == 0 ? RESTORE_TROUBLE_NANOS : 0);
       return target.world.cluster.network().traceHash();
     }
-  }
-
-  /** Flashbacks and, in some lives, imports, each on a table that it has for itself. */
-  private void startDdl(SplittableRandom own, long untilNanos) {
-    TableFlashback flashback = new TableFlashback(source, history);
-    boolean importing = own.nextBoolean();
-    world.start(
-        "ddl",
-        self -> {
-          while (self.sleepBefore(own.nextLong(DDL_INTERVAL_NANOS_MAX), untilNanos)) {
-            Table table = Table.any(own);
-            writers.exclusively(
-                self,
-                table,
-                () -> {
-                  if (importing && own.nextBoolean()) {
-                    imports.run(table, own);
-                    return;
-                  }
-                  if (own.nextBoolean() && writers.abandonLock(self, own, table)) {
-                    probes.hit("flashback over a lock");
-                  }
-                  flashback.run(table, own);
-                });
-          }
-        });
   }
 }

@@ -1,21 +1,25 @@
 package io.rutile.verify.cluster;
 
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
 import com.google.protobuf.ByteString;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.cdc.Connection;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.cdcpb.ChangeDataEvent;
 import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.cdcpb.ChangeDataRequest.KvAPI;
 import io.rutile.proto.cdcpb.Error;
 import io.rutile.proto.cdcpb.Event;
+import io.rutile.proto.cdcpb.Event.LogType;
 import io.rutile.proto.cdcpb.Event.Row;
 import io.rutile.proto.kvrpcpb.ExtraOp;
 import io.rutile.verify.check.FeedMatcher;
-import io.rutile.verify.cluster.CommitHistory.Origin;
-import io.rutile.verify.cluster.CommitHistory.Version;
+import io.rutile.verify.pairs.Delivery;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.View;
 import java.util.ArrayList;
 import java.util.Arrays;
-import java.util.HashSet;
 import java.util.LinkedHashSet;
 import java.util.List;
 import java.util.Map;
@@ -25,13 +29,13 @@ import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /**
  * Follows all keys as TiCDC does: one stream for each store, one subscription for each region, a
  * new subscription from the last resolved ts after any error, and a hold on GC at its checkpoint.
- * The first store serves it as a watch, with a resolved ts on demand, until an ingest ends that.
- * Now and then it stops reading or drops a stream. {@link FeedMatcher} judges the protocol, {@link
- * #verify} the content.
+ * Now and then it stops reading or drops a stream. {@link FeedMatcher} judges the protocol, and the
+ * {@link Judge} the content.
  */
 final class FeedConsumer {
   private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
@@ -41,6 +45,8 @@ final class FeedConsumer {
 
   /** Encoded keys whose changes are known up to a timestamp. */
   private record Span(byte[] start, byte[] end, long resolvedTs) {}
+
+  private record OldValue(Delivery change, Optional<String> value, long receivedTs) {}
 
   private record Subscription(byte[] start, byte[] end, FeedMatcher matcher) {
     Span span() {
@@ -52,10 +58,7 @@ final class FeedConsumer {
    * @param subscriptions by request id
    */
   private record FeedStream(
-      MovementStore store,
-      Connection.Kind kind,
-      Connection client,
-      Map<Long, Subscription> subscriptions) {}
+      MovementStore store, Connection client, Map<Long, Subscription> subscriptions) {}
 
   private final MovementCluster cluster;
   private final SimWorld world;
@@ -63,17 +66,27 @@ final class FeedConsumer {
   private final long startTs;
   private final Map<Integer, FeedStream> streams = new TreeMap<>();
   private final List<Span> unsubscribed = new ArrayList<>();
-  private final Set<Row> received = new LinkedHashSet<>();
+  private final Set<Delivery> received = new LinkedHashSet<>();
+  private final List<OldValue> oldValues = new ArrayList<>();
+  private final Judge judge;
+  private final KvAPI kind;
+  private @Nullable String refusal;
+  private long lossTs;
   private long heldTs;
   private long nextRequestId = 1;
-  private boolean watching = true;
   private boolean closed;
 
-  FeedConsumer(MovementCluster cluster, SplittableRandom random) {
+  /**
+   * @param kind of the keys that it follows
+   */
+  FeedConsumer(
+      MovementCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
+    this.judge = judge;
+    this.kind = kind;
     this.cluster = cluster;
     this.world = cluster.world;
     this.random = random;
-    this.startTs = world.placement.timestamp();
+    this.startTs = startTs;
     this.heldTs = startTs;
   }
 
@@ -86,7 +99,7 @@ final class FeedConsumer {
     world.startDaemon(
         "feed-consumer",
         self -> {
-          while (!closed) {
+          while (!closed && refusal == null) {
             boolean trouble = world.now() < troubleUntilNanos;
             for (int index : List.copyOf(streams.keySet())) {
               poll(index, trouble && random.nextInt(DISCONNECTS_ONE_IN) == 0);
@@ -98,6 +111,7 @@ final class FeedConsumer {
             boolean stall = trouble && random.nextInt(STALLS_ONE_IN) == 0;
             self.sleep(random.nextLong(stall ? STALL_NANOS_MAX : POLL_NANOS_MAX));
           }
+          cluster.garbage.end(heldTs);
         });
   }
 
@@ -107,14 +121,10 @@ final class FeedConsumer {
     cluster.garbage.begin(heldTs);
   }
 
-  private boolean reachable(int index) {
-    return world.cluster.isUp(index) && !world.cluster.isPaused(index);
-  }
-
   /** Subscribes to the regions of a span from its start; what is left is tried again later. */
   private void subscribe(Span span) {
     RegionInfo region = world.placement.locate(span.start());
-    if (region == null || !reachable(world.cluster.indexOf(region.leaderStoreId()))) {
+    if (region == null || !cluster.isReachable(world.cluster.indexOf(region.leaderStoreId()))) {
       unsubscribed.add(span);
       return;
     }
@@ -122,7 +132,7 @@ final class FeedConsumer {
     FeedStream stream =
         streams.computeIfAbsent(world.cluster.indexOf(region.leaderStoreId()), this::connect);
     long requestId = nextRequestId++;
-    FeedMatcher matcher = new FeedMatcher(span.resolvedTs(), received::add, FeedConsumer::fail);
+    FeedMatcher matcher = new FeedMatcher(span.resolvedTs(), this::onCommitted, FeedConsumer::fail);
     stream.subscriptions().put(requestId, new Subscription(span.start(), end, matcher));
     stream
         .client()
@@ -134,6 +144,7 @@ final class FeedConsumer {
                 .setCheckpointTs(span.resolvedTs())
                 .setStartKey(ByteString.copyFrom(span.start()))
                 .setEndKey(ByteString.copyFrom(end))
+                .setKvApi(kind)
                 .setExtraOp(ExtraOp.ReadOldValue)
                 .build());
     if (!Arrays.equals(end, span.end())) {
@@ -143,22 +154,22 @@ final class FeedConsumer {
 
   private FeedStream connect(int index) {
     MovementStore store = cluster.store(index);
-    Connection.Kind kind =
-        index == 0 && watching ? Connection.Kind.WATCH : Connection.Kind.MULTIPLEXED;
-    return new FeedStream(store, kind, store.feeds.connect(kind, () -> {}), new TreeMap<>());
+
+    return new FeedStream(
+        store, store.feeds.connect(Connection.Kind.MULTIPLEXED, () -> {}), new TreeMap<>());
   }
 
   private void poll(int index, boolean drop) {
     FeedStream stream = Objects.requireNonNull(streams.get(index));
     boolean alive = world.cluster.isUp(index) && cluster.store(index) == stream.store();
-    if (!alive || drop || (stream.kind() == Connection.Kind.WATCH && !watching)) {
+    if (!alive || drop) {
       if (alive) {
         stream.client().close();
       }
       streams.remove(index);
       stream.subscriptions().values().forEach(lost -> unsubscribed.add(lost.span()));
       world.probes.hit("feed stream lost");
-    } else if (reachable(index)) {
+    } else if (cluster.isReachable(index)) {
       Connection client = stream.client();
       for (ChangeDataEvent message = client.poll(); message != null; message = client.poll()) {
         onMessage(stream, message);
@@ -170,16 +181,44 @@ final class FeedConsumer {
     for (Event event : message.getEventsList()) {
       Subscription subscription = subscription(stream, event.getRequestId());
       if (event.hasError()) {
-        onError(stream, event.getError());
+        onError(event.getError());
         stream.subscriptions().remove(event.getRequestId());
         unsubscribed.add(subscription.span());
       }
-      event.getEntries().getEntriesList().forEach(subscription.matcher()::onRow);
+      event.getEntries().getEntriesList().forEach(row -> onRow(subscription.matcher(), row));
     }
     if (message.hasResolvedTs()) {
       subscription(stream, message.getResolvedTs().getRequestId())
           .matcher()
           .onResolved(message.getResolvedTs().getTs());
+    }
+  }
+
+  /** Unsafe recovery can bring back a lock whose commit was sent long ago. */
+  private void onRow(FeedMatcher matcher, Row row) {
+    if (row.getCommitTs() == 0 || row.getCommitTs() > lossTs) {
+      matcher.onRow(row);
+    } else if (row.getType() == LogType.COMMIT) {
+      matcher.onRow(row.toBuilder().setType(LogType.ROLLBACK).build());
+    }
+  }
+
+  /** Stores are lost now, and nothing more is promised of earlier commits. */
+  void onLoss() {
+    lossTs = world.placement.timestamp();
+  }
+
+  private void onCommitted(Row row) {
+    Optional<String> value =
+        row.getOpType() == Row.OpType.DELETE
+            ? Optional.empty()
+            : Optional.of(Latin1.text(row.getValue()));
+    Delivery delivery = new Delivery(Latin1.text(row.getKey()), row.getCommitTs(), value);
+    received.add(delivery);
+    if (kind != KvAPI.RawKV) {
+      Optional<String> oldValue =
+          Optional.of(Latin1.text(row.getOldValue())).filter(old -> !old.isEmpty());
+      oldValues.add(new OldValue(delivery, oldValue, world.placement.timestamp()));
     }
   }
 
@@ -191,16 +230,15 @@ final class FeedConsumer {
     return subscription;
   }
 
-  private void onError(FeedStream stream, Error error) {
-    if (stream.kind() == Connection.Kind.WATCH
-        && error.getCompatibility().getRequiredVersion().contains("an SST ingest")) {
-      watching = false;
-    } else if (error.hasCongested()) {
+  private void onError(Error error) {
+    if (error.hasCongested()) {
       world.probes.hit("feed congested");
     } else if (error.hasEpochNotMatch()) {
       world.probes.hit("feed resubscribed after a split or merge");
     } else if (error.hasNotLeader() || error.hasRegionNotFound() || error.hasServerIsBusy()) {
       world.probes.hit("feed resubscribed at another leader");
+    } else if (error.hasCompatibility()) {
+      refusal = error.getCompatibility().getRequiredVersion();
     } else {
       fail("an error that ends TiCDC: " + error);
     }
@@ -222,32 +260,23 @@ final class FeedConsumer {
         .orElseThrow();
   }
 
-  /** Requires that the feed equals the history. No lock may be left in the cluster. */
-  void verify(CommitHistory history) {
-    Set<Version> seen = new HashSet<>();
-    for (Row row : received) {
-      String key = row.getKey().toStringUtf8();
-      Version version = history.version(key, row.getCommitTs());
-      Optional<String> value =
-          row.getOpType() == Row.OpType.DELETE
-              ? Optional.empty()
-              : Optional.of(row.getValue().toStringUtf8());
-      if (version == null || version.origin() == Origin.IMPORT || !value.equals(version.value())) {
-        fail(
-            "received "
-                + new Version(key, row.getCommitTs(), value, Origin.TRANSACTION)
-                + ", but the history has "
-                + version);
-      }
-      String oldValue = row.getOldValue().toStringUtf8();
-      if (!oldValue.equals(history.valueAt(key, row.getCommitTs() - 1).orElse(""))) {
-        fail("wrong old value '" + CommitHistory.abbreviate(oldValue) + "' with " + version);
-      }
-      seen.add(version);
+  /** Why a store has ended the feed for good, if one has. */
+  Optional<String> refusal() {
+    return Optional.ofNullable(refusal);
+  }
+
+  /** Waits for every change up to a timestamp, and reports them. No lock may be left. */
+  void catchUp(long timestamp) {
+    cluster.runUntil(
+        () -> refusal != null || resolvedTs() >= timestamp,
+        () -> "the change feed of " + kind + " does not catch up");
+    require(refusal == null, "the change feed was refused: " + refusal);
+    if (kind == KvAPI.RawKV) {
+      judge.sawRawChanges(cluster.layout.rawKeys(), received);
+    } else {
+      judge.sawChanges(View.CHANGEFEED, cluster.layout.txnKeys(), startTs, resolvedTs(), received);
+      oldValues.forEach(old -> judge.sawOldValue(old.change(), old.value(), old.receivedTs()));
     }
-    history.changes(startTs, resolvedTs()).stream()
-        .filter(version -> !seen.contains(version))
-        .forEach(version -> fail("never received " + version));
     subscriptions()
         .flatMap(subscription -> subscription.matcher().unmatched().stream())
         .forEach(prewrite -> fail("PREWRITE never matched: " + prewrite));
@@ -261,7 +290,7 @@ final class FeedConsumer {
   /** Of everything received, in order. */
   long traceHash() {
     return received.stream()
-        .mapToLong(Row::getCommitTs)
+        .mapToLong(Delivery::commitTs)
         .reduce(nextRequestId, (a, b) -> 31 * a + b);
   }
 }

@@ -1,7 +1,6 @@
 package io.rutile.verify.cluster;
 
 import static io.rutile.verify.cluster.ClusterViolation.require;
-import static java.nio.charset.StandardCharsets.UTF_8;
 
 import com.github.luben.zstd.Zstd;
 import com.google.protobuf.ByteString;
@@ -17,16 +16,19 @@ import io.rutile.proto.logbackuppb.FlushEvent;
 import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
-import io.rutile.verify.cluster.CommitHistory.Version;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Version;
 import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 import java.util.ArrayList;
 import java.util.Arrays;
 import java.util.HashMap;
+import java.util.HashSet;
 import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * Judges every checkpoint of a log backup: when it was published, each change up to it must already
@@ -39,8 +41,9 @@ final class LogAudit {
    *
    * @param source where BR or TiDB would read it
    * @param flushes metadata files that were stored by then
+   * @param atTs a timestamp from when it was made
    */
-  private record Checkpoint(String source, long ts, KeyRange range, int flushes) {}
+  private record Checkpoint(String source, long ts, KeyRange range, int flushes, long atTs) {}
 
   /** A key of the write or default CF. */
   private record Entry(String key, long ts) {}
@@ -52,17 +55,18 @@ final class LogAudit {
 
   private static final KeyRange ALL_KEYS = new KeyRange(Bytes.EMPTY, Bytes.EMPTY);
 
-  private final SimBucket bucket;
+  private final MovementCluster source;
   private final String folder;
   private final Map<Entry, Logged> writes = new LinkedHashMap<>();
   private final Map<Entry, Logged> values = new HashMap<>();
   private final List<Checkpoint> checkpoints = new ArrayList<>();
+  private final Set<Entry> ambiguous = new HashSet<>();
   private final List<String> missing = new ArrayList<>();
   private int flushes;
   private long storedCheckpoint;
 
-  LogAudit(SimBucket bucket, String prefix) {
-    this.bucket = bucket;
+  LogAudit(MovementCluster source, String prefix) {
+    this.source = source;
     this.folder = prefix + "/";
   }
 
@@ -91,8 +95,8 @@ final class LogAudit {
     onCheckpoint("a flush event", event.getCheckpoint(), range);
   }
 
-  private void onCheckpoint(String source, long ts, KeyRange range) {
-    checkpoints.add(new Checkpoint(source, ts, range, flushes));
+  private void onCheckpoint(String where, long ts, KeyRange range) {
+    checkpoints.add(new Checkpoint(where, ts, range, flushes, source.world.placement.timestamp()));
   }
 
   /** The largest checkpoint that was ever in the storage; 0 for none. */
@@ -109,7 +113,7 @@ final class LogAudit {
       throw new IllegalStateException("a metadata file of the log is corrupt", e);
     }
     for (DataFileGroup group : metadata.getFileGroupsList()) {
-      byte[] object = bucket.peek(folder + group.getPath());
+      byte[] object = source.bucket.peek(folder + group.getPath());
       if (object == null) {
         missing.add(group.getPath());
       } else {
@@ -126,10 +130,20 @@ final class LogAudit {
             .order(ByteOrder.LITTLE_ENDIAN);
     while (events.hasRemaining()) {
       byte[] key = field(events);
-      String userKey = new String(KeyCodec.decode(KeyCodec.truncateTimestamp(key)), UTF_8);
-      (file.getCf().equals("write") ? writes : values)
-          .putIfAbsent(
-              new Entry(userKey, KeyCodec.timestamp(key)), new Logged(field(events), flushes));
+      Logged logged = new Logged(field(events), flushes);
+      if (source.layout.rawTables().stream()
+          .anyMatch(raw -> Latin1.text(key).startsWith(raw.prefix()))) {
+        continue; // In API V1, a store cannot tell raw keys from long values.
+      }
+      Entry entry =
+          new Entry(
+              Latin1.text(KeyCodec.decode(KeyCodec.truncateTimestamp(key))),
+              KeyCodec.timestamp(key));
+      boolean isWrite = file.getCf().equals("write");
+      Logged before = (isWrite ? writes : values).putIfAbsent(entry, logged);
+      if (!isWrite && before != null && !Arrays.equals(before.value(), logged.value())) {
+        ambiguous.add(entry);
+      }
     }
   }
 
@@ -144,19 +158,22 @@ final class LogAudit {
    *
    * @param startTs of the task
    */
-  void verify(CommitHistory history, long startTs) {
+  void verify(History history, long startTs) {
     require(missing.isEmpty(), "the log named data files before they were stored: " + missing);
     writes.forEach((entry, logged) ->
         require(
             !WriteCodec.decode(logged.value()).type().changesValue()
-                || history.version(entry.key(), entry.ts()) != null,
+                || history.versions(entry.key()).containsKey(entry.ts()),
             "the log has " + entry + ", which was never committed"));
-    for (Version version : history.changes(startTs, Long.MAX_VALUE)) {
+    for (Version version : history.commits(startTs, Long.MAX_VALUE)) {
       int needed = flushOf(version);
-      byte[] key = KeyCodec.encode(version.key().getBytes(UTF_8));
+      byte[] key = KeyCodec.encode(Latin1.bytes(version.key()));
+      // What has been erased cannot be logged any more. A restore must then be refused.
+      long erasedTs = history.eraserOf(version).map(Version::fromTs).orElse(Long.MAX_VALUE);
       for (Checkpoint checkpoint : checkpoints) {
-        if (checkpoint.ts() >= version.commitTs()
+        if (checkpoint.ts() >= version.fromTs()
             && checkpoint.flushes() < needed
+            && checkpoint.atTs() < erasedTs
             && Bytes.inRange(key, checkpoint.range().start(), checkpoint.range().end())) {
           throw new ClusterViolation(
               Texts.format(
@@ -172,7 +189,7 @@ final class LogAudit {
 
   /** The flush from which on the log has a version and its value; the largest int for never. */
   private int flushOf(Version version) {
-    Logged record = writes.get(new Entry(version.key(), version.commitTs()));
+    Logged record = writes.get(new Entry(version.key(), version.fromTs()));
     if (record == null) {
       return Integer.MAX_VALUE;
     }
@@ -184,11 +201,14 @@ final class LogAudit {
       if (apart == null) {
         return Integer.MAX_VALUE;
       }
+      require(
+          !ambiguous.contains(new Entry(version.key(), write.startTs())),
+          "the log has two values for " + version);
       value = apart.value();
       flush = Math.max(flush, apart.flush());
     }
     require(
-        Optional.ofNullable(value).map(bytes -> new String(bytes, UTF_8)).equals(version.value()),
+        Optional.ofNullable(value).map(Latin1::text).equals(version.value()),
         "the log has another value for " + version);
     return flush;
   }

@@ -3,6 +3,7 @@ package io.rutile.verify.cluster;
 import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.LockInfo;
 import io.rutile.proto.logbackuppb.FlushEvent;
@@ -20,6 +21,7 @@ import java.util.function.Predicate;
 import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
 
 /** A simulated cluster whose stores also run CDC, log backup, backup and import. */
 final class MovementCluster implements AutoCloseable {
@@ -30,21 +32,7 @@ final class MovementCluster implements AutoCloseable {
   private static final long RETRY_NANOS = 300 * SimWorld.MILLI;
   private static final long CALL_NANOS = 15 * SimWorld.SECOND;
 
-  /**
-   * The part of a key range that lies in one region, as PD knows it.
-   *
-   * @param start a user key, like {@code end}
-   */
-  record Slice(RegionInfo region, byte[] start, byte[] end) {
-    Context context() {
-      return Context.newBuilder()
-          .setRegionId(region.id())
-          .setRegionEpoch(region.epoch())
-          .setPeer(Objects.requireNonNull(region.leader()))
-          .build();
-    }
-  }
-
+  final Layout layout;
   final SimWorld world;
   final SimGarbage garbage;
   final ClusterTrouble trouble;
@@ -53,15 +41,28 @@ final class MovementCluster implements AutoCloseable {
   final SimPdClient pd;
   final SimSafePoints safePoints;
   final SimBucket bucket;
+
+  /** Unsafe recovery can bring back locks that then commit below a resolved ts. */
+  boolean hasLostStores;
+
   private final MovementStore[] stores;
   private Consumer<FlushEvent> onFlush = event -> {};
 
   MovementCluster(
-      int size, SplittableRandom random, Path directory, SimBucket bucket, Probes probes) {
+      int size,
+      Layout layout,
+      SplittableRandom random,
+      Path directory,
+      SimBucket bucket,
+      Probes probes) {
+    this.layout = layout;
     this.bucket = bucket;
     stores = new MovementStore[size];
     MovementStore.Settings settings = MovementStore.Settings.random(random);
     garbage = new SimGarbage(random.split(), probes);
+    if (random.nextBoolean()) {
+      garbage.enableRetention();
+    }
     SimLayers layers =
         new SimLayers(
             size,
@@ -85,6 +86,7 @@ final class MovementCluster implements AutoCloseable {
             directory,
             layers,
             layers);
+    cluster.skipIdleStores();
     double lostCalls = random.nextInt(3) * 0.01;
     world =
         new SimWorld(
@@ -92,11 +94,15 @@ final class MovementCluster implements AutoCloseable {
     rpc = new SimRpc(cluster, this::store);
     safePoints = new SimSafePoints(world.placement);
     garbage.use(safePoints);
-    trouble = new ClusterTrouble(world, random.split(), KeyCodec::encode);
+    trouble = new ClusterTrouble(world, random.split(), layout::boundary);
     checker = new ClusterChecker(cluster, world.placement, garbage);
     world.onStep(() -> {
       checker.everyStep();
-      running().forEach(MovementStore::checkMemory);
+      for (int i = 0; i < size; i++) {
+        if (cluster.isUp(i)) {
+          stores[i].checkMemory();
+        }
+      }
     });
   }
 
@@ -107,6 +113,10 @@ final class MovementCluster implements AutoCloseable {
 
   Stream<MovementStore> running() {
     return IntStream.range(0, stores.length).filter(world.cluster::isUp).mapToObj(this::store);
+  }
+
+  boolean isReachable(int index) {
+    return world.cluster.isUp(index) && !world.cluster.isPaused(index);
   }
 
   /** The listener hears the region checkpoints that any store announces. */
@@ -153,10 +163,14 @@ final class MovementCluster implements AutoCloseable {
    * @param step may throw {@link SimRpc.Unavailable}
    */
   void forEachRegion(Table table, Predicate<Slice> step) {
-    byte[] from = table.start();
-    while (Bytes.compare(from, table.end()) < 0) {
-      RegionInfo region = world.placement.locate(KeyCodec.encode(from));
-      Slice slice = region == null ? null : slice(region, table);
+    forEachRegion(table, Long.MAX_VALUE, step);
+  }
+
+  /** The same, but gives up at a deadline. */
+  void forEachRegion(Table table, long untilNanos, Predicate<Slice> step) {
+    byte[] from = table.range().start();
+    while (Bytes.compare(from, table.range().end()) < 0 && world.now() < untilNanos) {
+      Slice slice = sliceFrom(table, from);
       if (slice != null && succeeds(step, slice)) {
         from = slice.end();
       } else {
@@ -165,12 +179,15 @@ final class MovementCluster implements AutoCloseable {
     }
   }
 
-  private static Slice slice(RegionInfo region, Table table) {
-    byte[] start = KeyCodec.decodeBound(region.startKey());
-    return new Slice(
-        region,
-        Bytes.compare(start, table.start()) > 0 ? start : table.start(),
-        Bytes.smallerEnd(KeyCodec.decodeBound(region.endKey()), table.end()));
+  private @Nullable Slice sliceFrom(Table table, byte[] start) {
+    boolean encoded = !table.raw() || layout.api() == APIVersion.V2;
+    RegionInfo region = world.placement.locate(encoded ? KeyCodec.encode(start) : start);
+    if (region == null) {
+      return null;
+    }
+    byte[] end = encoded ? KeyCodec.decodeBound(region.endKey()) : region.endKey();
+    Context context = world.context(region, Objects.requireNonNull(region.leader()), start);
+    return new Slice(table, region, context, start, Bytes.smallerEnd(end, table.range().end()));
   }
 
   private static boolean succeeds(Predicate<Slice> step, Slice slice) {
@@ -183,18 +200,32 @@ final class MovementCluster implements AutoCloseable {
 
   /** A client's call to the leader of a slice's region. */
   <A> A callLeader(Slice slice, Function<MovementStore, CompletionStage<A>> request) {
-    return call(slice.region().leaderStoreId(), store -> store.fibers().join(request.apply(store)));
+    return callStore(slice.region().leaderStoreId(), request);
   }
 
   /** A client's call to a store. */
+  <A> A callStore(long storeId, Function<MovementStore, CompletionStage<A>> request) {
+    return call(storeId, store -> store.fibers().join(request.apply(store)));
+  }
+
+  /** The same for a handler that blocks. */
   <A> A call(long storeId, Function<MovementStore, A> handler) {
     return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
   }
 
   /** Resolves a lock as a client does; false while its transaction is alive. Any fiber may call. */
   boolean resolve(LockInfo lock) {
+    return onLock(calls -> calls.resolve(lock, world.now() + CALL_NANOS));
+  }
+
+  /** See {@link TxnCalls#push}. */
+  boolean push(LockInfo lock, long readTs) {
+    return onLock(calls -> calls.push(lock, readTs, world.now() + CALL_NANOS));
+  }
+
+  private boolean onLock(Predicate<TxnCalls> step) {
     try {
-      return new TxnCalls(world, Fiber.current()).resolve(lock, world.now() + CALL_NANOS);
+      return step.test(new TxnCalls(world, Fiber.current()));
     } catch (TxnCalls.GivenUp e) {
       throw new SimRpc.Unavailable("the region of a lock");
     }
@@ -204,16 +235,6 @@ final class MovementCluster implements AutoCloseable {
     runUntil(
         () -> running().allMatch(store -> store.accountedBytes() == 0),
         () -> "accounted memory does not return to zero");
-  }
-
-  /** Requires that this cluster shows, at {@code readTs}, the history's snapshot at {@code ts}. */
-  void verify(String what, long readTs, CommitHistory history, long ts) {
-    run(
-        "verify",
-        self -> {
-          TxnCalls calls = new TxnCalls(world, self);
-          history.verify(what, ts, key -> calls.get(key, readTs, world.now() + CALM_NANOS));
-        });
   }
 
   @Override

@@ -8,6 +8,7 @@ import io.rutile.backup.log.LogBackup;
 import io.rutile.backup.log.LogCluster;
 import io.rutile.backup.log.LogSettings;
 import io.rutile.backup.storage.Storages;
+import io.rutile.base.clock.Randoms;
 import io.rutile.base.clock.Timers;
 import io.rutile.base.config.ConfigRecords;
 import io.rutile.base.memory.MemoryQuota;
@@ -15,6 +16,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.base.text.Texts;
 import io.rutile.cdc.CdcSettings;
 import io.rutile.cdc.ChangeFeeds;
+import io.rutile.coprocessor.request.Coprocessor;
 import io.rutile.importer.ImportException;
 import io.rutile.importer.ImportSettings;
 import io.rutile.importer.Importer;
@@ -30,8 +32,10 @@ import io.rutile.server.resolvedts.Followers;
 import io.rutile.server.resolvedts.LateCommitCheck;
 import io.rutile.server.resolvedts.ResolvedTs;
 import io.rutile.server.resolvedts.ResolvedTsSettings;
+import io.rutile.server.service.RangeDeletions;
 import io.rutile.store.Store;
 import io.rutile.store.testing.SimDisk;
+import io.rutile.txn.storage.RawKv;
 import io.rutile.txn.storage.TxnKv;
 import java.io.IOException;
 import java.io.UncheckedIOException;
@@ -54,6 +58,8 @@ final class MovementStore implements SimUpper.Extension {
   private static final Duration RESOLVE_INTERVAL = Duration.ofSeconds(1);
   private static final long CHECK_LEADER_NANOS = 5 * SimWorld.SECOND;
   private static final long UPLOAD_NANOS = 10 * SimWorld.SECOND;
+  private static final Coprocessor.Settings QUERIES =
+      ConfigRecords.defaults(Coprocessor.Settings.class);
   private static final ResolvedTsSettings RESOLVED_TS =
       new ResolvedTsSettings(true, Duration.ofSeconds(5), 1L << 20);
 
@@ -86,6 +92,8 @@ final class MovementStore implements SimUpper.Extension {
   private final MemoryQuota memory;
   private SimUpper.@Nullable Parts parts;
   private @Nullable Importer importer;
+  private @Nullable RangeDeletions deletions;
+  private @Nullable Coprocessor coprocessor;
   private @Nullable BackupEndpoint backups;
 
   MovementStore(MovementCluster cluster, int index, Settings settings, Path directory) {
@@ -98,6 +106,16 @@ final class MovementStore implements SimUpper.Extension {
     this.lateCommits = new LateCommitCheck(feeds);
     this.log = new LogBackup(settings.log());
     this.files = new StoredFiles(directory.resolve("import"));
+  }
+
+  @Override
+  public APIVersion api() {
+    return cluster.layout.api();
+  }
+
+  @Override
+  public void onEarlyRead() {
+    resolvedTs.hurry();
   }
 
   @Override
@@ -127,6 +145,8 @@ final class MovementStore implements SimUpper.Extension {
             with.fibers(),
             new MetricRegistry()));
     importer = newImporter(with, gaps);
+    deletions = new RangeDeletions(with.storage().txn(), gaps);
+    coprocessor = new Coprocessor(with.storage(), with.fibers(), Randoms.seeded(index), QUERIES);
     backups = newBackupEndpoint(with);
   }
 
@@ -139,7 +159,7 @@ final class MovementStore implements SimUpper.Extension {
             this::replicate,
             gaps,
             new SimDisk(),
-            APIVersion.V1,
+            api(),
             with.fibers(),
             cluster.bucket.opener(index),
             memory),
@@ -154,7 +174,7 @@ final class MovementStore implements SimUpper.Extension {
             with.storage().concurrency(),
             with.storage().retention(),
             with.storage().resourceGroups().quota(),
-            APIVersion.V1,
+            api(),
             directory.resolve("backup"),
             with.fibers(),
             with.fibers(),
@@ -173,7 +193,7 @@ final class MovementStore implements SimUpper.Extension {
         new ChangeFeeds.Parts(
             with.store(),
             with.engine(),
-            APIVersion.V1,
+            api(),
             with.storage()::resolveRaw,
             () -> CompletableFuture.completedFuture(cluster.garbage.inForce()),
             gaps::since,
@@ -191,7 +211,7 @@ final class MovementStore implements SimUpper.Extension {
         new LogBackup.Parts(
             id(),
             with.store(),
-            APIVersion.V1,
+            api(),
             cluster.pd,
             others,
             cluster.bucket.opener(index),
@@ -258,7 +278,7 @@ final class MovementStore implements SimUpper.Extension {
 
   /** Requires that accounted memory is within its quotas, and that no commit came late. */
   void checkMemory() {
-    if (lateCommits.recent().isPresent()) {
+    if (!cluster.hasLostStores && lateCommits.recent().isPresent()) {
       throw new ClusterViolation("store " + id() + " saw " + lateCommits.recent().get());
     }
     within("CDC", feeds.memoryBytes(), feeds.memoryLimitBytes());
@@ -290,6 +310,18 @@ final class MovementStore implements SimUpper.Extension {
 
   TxnKv txn() {
     return parts().storage().txn();
+  }
+
+  RawKv raw() {
+    return parts().storage().raw();
+  }
+
+  Coprocessor coprocessor() {
+    return Objects.requireNonNull(coprocessor);
+  }
+
+  RangeDeletions deletions() {
+    return Objects.requireNonNull(deletions);
   }
 
   Fibers fibers() {

@@ -7,48 +7,65 @@ import io.rutile.backup.coordinator.BackupException.Kind;
 import io.rutile.backup.coordinator.RestoreCoordinator;
 import io.rutile.backup.coordinator.RestoreSpec;
 import io.rutile.proto.backup.CipherInfo;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.verify.cluster.BackupOperator.Chain;
+import io.rutile.verify.cluster.BackupOperator.Taken;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.Version;
+import io.rutile.verify.pairs.View;
+import java.util.Collections;
+import java.util.Comparator;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
 import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * One point-in-time recovery by the production coordinator into a new simulated cluster. The result
- * must equal the history at the restore point. A refusal must have a reason that the simulation
- * knows to be true, and must leave the cluster fit for the next attempt.
+ * A recovery by the production coordinator into a new simulated cluster, which is then read at the
+ * time of each backup and at points within the log. A refusal must have a reason that the
+ * simulation knows to be true, and must leave the cluster fit for the next attempt.
  */
 final class RestoreCheck {
   private static final int ATTEMPTS = 4;
   private static final int CONCURRENCY_MAX = 4;
+  private static final int POINTS_READ = 8;
 
   private final MovementCluster target;
   private final BackupOperator backups;
-  private final TableImport imports;
-  private final CommitHistory history;
+  private final History history;
+  private final Judge judge;
   private final SplittableRandom random;
-  private final Probes probes;
-  private long restoredTs;
-
-  RestoreCheck(
-      MovementCluster target,
-      BackupOperator backups,
-      TableImport imports,
-      CommitHistory history,
-      SplittableRandom random) {
-    this.target = target;
-    this.backups = backups;
-    this.imports = imports;
-    this.history = history;
-    this.random = random;
-    this.probes = target.world.probes;
-  }
+  private final TableReader reader;
+  private final long sourceTs;
 
   /**
    * @param sourceTs the source's last timestamp, to which the target's oracle is raised
+   */
+  RestoreCheck(
+      MovementCluster target,
+      BackupOperator backups,
+      History history,
+      Judge judge,
+      SplittableRandom random,
+      long sourceTs) {
+    this.target = target;
+    this.backups = backups;
+    this.history = history;
+    this.judge = judge;
+    this.random = random;
+    this.reader = new TableReader(target, history, judge, random.split());
+    this.sourceTs = sourceTs;
+  }
+
+  /**
    * @param troubleNanos how long the target and the storage have trouble; may be 0
    */
-  void run(long sourceTs, long troubleNanos) {
+  void run(long troubleNanos) {
     SimWorld world = target.world;
     target.runUntilWhole();
     world.placement.raiseTimestamps(sourceTs);
@@ -58,85 +75,195 @@ final class RestoreCheck {
         "restore",
         self -> {
           self.sleep(random.nextLong(troubleNanos / 2 + 1));
-          restoreAnyPoint();
+          if (target.layout.hasTransactions()) {
+            restoreAnyPoint();
+          }
+          target.layout.rawTables().forEach(this::restoreRawKeys);
+          if (target.layout.api() == APIVersion.V2) {
+            requireKeyspace();
+          }
         });
     target.trouble.run(end);
-    target.runUntilWhole();
     require(
         world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "the restore does not finish");
-    target.verify("the restored cluster", world.placement.timestamp(), history, restoredTs);
     target.awaitMemoryReleased();
   }
 
-  private void restoreAnyPoint() {
-    for (int i = 0; i < ATTEMPTS && restoredTs == 0; i++) {
-      Chain chain = backups.chains().get(random.nextInt(backups.chains().size()));
-      long restoreTs = restorePoint(chain);
-      if (!imports.ranBetween(restoreTs, restoreTs)) {
-        restore(chain, OptionalLong.of(restoreTs));
-      }
-    }
-    if (restoredTs == 0) {
-      restore(backups.chains().getLast(), OptionalLong.empty());
-    }
-  }
-
-  /** The checkpoint, just beyond it, or right at or before a commit. */
-  private long restorePoint(Chain chain) {
-    long checkpoint = Math.max(chain.backupTs(), backups.checkpoint());
-    List<CommitHistory.Version> changes = history.changes(chain.backupTs(), checkpoint);
-    return switch (random.nextInt(6)) {
-      case 0 -> checkpoint + 1;
-      case 1, 2 -> checkpoint;
-      default ->
-          changes.isEmpty()
-              ? checkpoint
-              : changes.get(random.nextInt(changes.size())).commitTs() - random.nextInt(2);
-    };
-  }
-
-  /**
-   * @param point empty for the backups alone
-   */
-  private void restore(Chain chain, OptionalLong point) {
+  /** Restores backups into a cluster, whatever trouble it has; returns the restore point. */
+  static long restore(
+      MovementCluster cluster, List<Taken> backups, OptionalLong point, SplittableRandom random) {
     CipherInfo plain = CipherInfo.getDefaultInstance();
     var log = new RestoreSpec.Log(BackupOperator.LOG, plain, point);
     RestoreSpec spec =
         new RestoreSpec(
-            chain.backups(),
+            backups.stream().map(Taken::location).toList(),
             plain,
             point.isPresent() ? Optional.of(log) : Optional.empty(),
             1 + random.nextInt(CONCURRENCY_MAX),
             random.nextBoolean());
-    long restoreTs = point.orElse(chain.backupTs());
-    SimClusterClient client = new SimClusterClient(target);
-    try {
-      restoredTs =
-          SimClusterClient.persistently(
-                  () -> new RestoreCoordinator(client, client.context(random.nextLong())).run(spec))
-              .restoreTs();
-    } catch (BackupException e) {
-      require(point.isPresent() && isTrue(e.kind(), chain, restoreTs), "restore refused: " + e);
-      probes.hit("restore refused: " + e.kind());
-      return;
-    }
-    require(restoredTs == restoreTs, "asked to restore to " + restoreTs + ", got " + restoredTs);
-    require(
-        restoreTs <= Math.max(chain.backupTs(), backups.checkpoint()),
-        "restored to " + restoreTs + ", beyond the checkpoint");
-    if (restoreTs > chain.backupTs() && imports.ranBetween(0, restoreTs)) {
-      probes.hit("restore with the log after an import");
-    }
-    probes.hit(restoreTs > chain.backupTs() ? "restore with the log" : "restore of backups alone");
+    SimClusterClient client = new SimClusterClient(cluster);
+    return SimClusterClient.persistently(
+            () -> new RestoreCoordinator(client, client.context(random.nextLong())).run(spec))
+        .restoreTs();
   }
 
-  private boolean isTrue(Kind reason, Chain chain, long restoreTs) {
-    return switch (reason) {
-      case BEYOND_CHECKPOINT -> restoreTs > backups.checkpoint();
-      case LOG_TRUNCATED -> chain.backupTs() < backups.truncatedTs();
-      // A store that cannot record the end of an ingest leaves a gap that outlasts the run.
-      case LOG_GAP -> imports.ranBetween(0, restoreTs);
-      default -> false;
+  /** The cluster takes only one restore, so those that may be refused come first. */
+  private void restoreAnyPoint() {
+    boolean crossDrops = random.nextBoolean(); // which succeeds
+    for (Chain chain : backups.chains()) {
+      long checkpoint = backups.checkpoint();
+      if (hasBulkChange(chain.backupTs(), checkpoint, crossDrops)
+          && restoreWithLog(chain, checkpoint)) {
+        return;
+      }
+    }
+    for (int i = 0; i < ATTEMPTS; i++) {
+      Chain chain = anyChain();
+      if (restoreWithLog(chain, restorePoint(chain))) {
+        return;
+      }
+    }
+    Chain chain = anyChain();
+    restore(target, chain.backups(), OptionalLong.empty(), random);
+    target.world.probes.hit("restore of backups alone");
+    chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
+  }
+
+  /** Often the last one, or the one with the most incremental backups. */
+  private Chain anyChain() {
+    List<Chain> chains = backups.chains();
+    return switch (random.nextInt(3)) {
+      case 0 -> chains.getLast();
+      case 1 ->
+          Collections.max(
+              chains.reversed(), Comparator.comparingInt(chain -> chain.backups().size()));
+      default -> Draws.oneOf(random, chains);
     };
+  }
+
+  private boolean hasBulkChange(long afterTs, long upToTs, boolean withDrops) {
+    return history
+        .versions()
+        .filter(version -> version.change().kind() == Change.Kind.BULK)
+        .filter(version -> withDrops || version.change() != Change.DROP_TABLE)
+        .anyMatch(version -> version.doneTs() > afterTs && version.fromTs() <= upToTs);
+  }
+
+  /** The checkpoint, just beyond it, or right at or before a commit, often the last. */
+  private long restorePoint(Chain chain) {
+    long checkpoint = Math.max(chain.backupTs(), backups.checkpoint());
+    List<Version> commits = history.commits(chain.backupTs(), checkpoint);
+    return switch (commits.isEmpty() ? random.nextInt(2) : random.nextInt(5)) {
+      case 0 -> checkpoint + 1;
+      case 1 -> checkpoint;
+      case 2 -> commits.getLast().fromTs();
+      default -> Draws.oneOf(random, commits).fromTs() - random.nextInt(2);
+    };
+  }
+
+  /** Returns false if that is refused. */
+  private boolean restoreWithLog(Chain chain, long restoreTs) {
+    if (restoreTs <= chain.backupTs()) {
+      return false;
+    }
+    try {
+      long restoredTs = restore(target, chain.backups(), OptionalLong.of(restoreTs), random);
+      require(restoredTs == restoreTs, "asked to restore to " + restoreTs + ", got " + restoredTs);
+    } catch (BackupException e) {
+      judgeRefusal(e, chain, restoreTs);
+      return false;
+    }
+    require(restoreTs <= backups.checkpoint(), "restored beyond the checkpoint");
+    target.world.probes.hit("restore with the log");
+    chain.backups().forEach(backup -> read(chain, backup.sight().readTs()));
+    List<Version> commits = history.commits(chain.backupTs(), restoreTs);
+    if (!commits.isEmpty()) {
+      Draws.someOf(random, commits, POINTS_READ).forEach(commit -> read(chain, commit.fromTs()));
+    }
+    read(chain, restoreTs);
+    for (Table table : target.layout.rawTables()) {
+      require(reader.rows(table, 0).isEmpty(), "LOG_RESTORE has written raw keys");
+      judge.sawNoRawKeys(View.LOG_RESTORE, table.keys(), chain.backupTs(), restoreTs);
+    }
+    return true;
+  }
+
+  private void judgeRefusal(BackupException refusal, Chain chain, long restoreTs) {
+    String error = "restore refused: " + refusal;
+    switch (refusal.kind()) {
+      case BEYOND_CHECKPOINT -> require(restoreTs > backups.checkpoint(), error);
+      case LOG_TRUNCATED -> require(chain.backupTs() < backups.truncatedTs(), error);
+      case LOG_GAP ->
+          judge.refusedAcrossBulkChange(
+              View.LOG_RESTORE, target.layout.keys(), chain.backupTs(), restoreTs, sourceTs, error);
+      default -> throw new ClusterViolation(error);
+    }
+    if (refusal.kind() == Kind.BEYOND_CHECKPOINT && backups.hasFailedAfterGc()) {
+      judge.refused(Change.GC_PAST_READER, View.LOG_RESTORE);
+    }
+    target.world.probes.hit("restore refused: " + refusal.kind());
+  }
+
+  /** Each key is credited to the backup, or the log, that had to supply its version. */
+  private void read(Chain chain, long readTs) {
+    for (Table table : target.layout.txnTables()) {
+      Map<String, String> rows = reader.rows(table, readTs);
+      for (String key : table.keys()) {
+        Version version = history.versionAt(key, readTs);
+        long changedTs = version == null ? 0 : version.fromTs();
+        Sight supplier =
+            chain.backups().stream()
+                .map(Taken::sight)
+                .filter(backup -> backup.readTs() >= changedTs)
+                .findFirst()
+                .orElse(new Sight(View.LOG_RESTORE, readTs, readTs));
+        String value = rows.remove(key);
+        judge.sawRows(
+            new Sight(supplier.view(), readTs, supplier.doneTs()),
+            List.of(key),
+            value == null ? Map.of() : Map.of(key, value));
+      }
+      require(rows.isEmpty(), "the restored cluster has keys that nobody wrote");
+    }
+  }
+
+  private void requireNoLogRestore(Table table, Taken backup) {
+    try {
+      restore(target, List.of(backup), OptionalLong.of(backups.checkpoint()), random);
+    } catch (BackupException e) {
+      require(e.kind() == Kind.INCOMPATIBLE, "restore refused: " + e);
+      judge.refusedRawKeys(View.LOG_RESTORE, table.keys());
+      return;
+    }
+    throw new ClusterViolation("a log was applied to a raw backup");
+  }
+
+  private void requireKeyspace() {
+    List<Integer> ids =
+        SimClusterClient.persistently(target.pd::keyspaces).stream()
+            .filter(keyspace -> keyspace.getName().equals(Layout.KEYSPACE.getName()))
+            .map(KeyspaceMeta::getId)
+            .toList();
+    require(
+        ids.equals(List.of(Layout.KEYSPACE.getId())), "the restored keyspace has the ID " + ids);
+  }
+
+  private void restoreRawKeys(Table table) {
+    backups
+        .rawBackup(table)
+        .ifPresent(backup -> {
+          if (!target.layout.hasTransactions()) {
+            requireNoLogRestore(table, backup);
+          }
+          restore(target, List.of(backup), OptionalLong.empty(), random);
+          Map<String, String> rows = reader.rows(table, 0);
+          Sight taken = backup.sight();
+          long doneMillis = Math.max(taken.doneMillis(), target.world.wallMillis());
+          judge.sawRows(
+              new Sight(
+                  taken.view(), taken.readTs(), taken.doneTs(), taken.fromMillis(), doneMillis),
+              table.keys(),
+              rows);
+        });
   }
 }

@@ -88,7 +88,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
 
   @Override
   public APIVersion apiVersion() {
-    return APIVersion.V1;
+    return cluster.layout.api();
   }
 
   @Override

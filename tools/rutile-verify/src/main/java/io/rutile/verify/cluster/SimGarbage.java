@@ -61,6 +61,8 @@ final class SimGarbage {
   private final Duration pollInterval;
   private final Probes probes;
   private Registry registry = Registry.NONE;
+  private Duration retention = Duration.ZERO;
+  private Runnable onDropped = () -> {};
   private long safePoint;
 
   SimGarbage(SplittableRandom random, Probes probes) {
@@ -74,6 +76,20 @@ final class SimGarbage {
     registry = given;
   }
 
+  /** Sets {@code gc.retention}, with which stores refuse reads below the safe point. */
+  void enableRetention() {
+    retention = Duration.ofMillis(1);
+  }
+
+  boolean hasRetention() {
+    return !retention.isZero();
+  }
+
+  /** The listener runs whenever a compaction has dropped versions. */
+  void onDropped(Runnable listener) {
+    onDropped = listener;
+  }
+
   boolean isCollected() {
     return way != Way.NOT_AT_ALL;
   }
@@ -85,7 +101,12 @@ final class SimGarbage {
   }
 
   SafePoints inForce() {
-    return SafePoints.ofCluster(safePoint);
+    return SafePoints.ofCluster(safePoint).withRetention(retention);
+  }
+
+  /** The newest timestamp that nobody works with. */
+  SafePoints belowHolds() {
+    return SafePoints.ofCluster(oldestOpen() - 1);
   }
 
   /** Reads at or above it must find everything; 0 while nothing may be collected. */
@@ -106,6 +127,7 @@ final class SimGarbage {
   void dropped(long versions) {
     if (versions > 0) {
       probes.hit("versions dropped by a compaction");
+      onDropped.run();
     }
   }
 

@@ -8,6 +8,7 @@ import io.rutile.backup.log.TaskBoard.DeletePrefix;
 import io.rutile.backup.log.TaskBoard.Edit;
 import io.rutile.backup.log.TaskBoard.Put;
 import io.rutile.client.pd.RegionInfo;
+import io.rutile.meta.MetaKv;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.gc.GcScope;
 import io.rutile.proto.keyspacepb.KeyspaceMeta;
@@ -23,7 +24,7 @@ import java.util.function.Supplier;
 /**
  * Blocking calls to PD from any fiber. Each takes time and fails while PD has no leader; a call
  * that fails may have taken effect. Service safe points are those of the production {@link
- * GcStates}. The keys of log backup are in a plain map, which survives leader changes as etcd does.
+ * GcStates}. The keys of log backup are in PD's own store.
  */
 final class SimPdClient implements TaskBoard {
   private static final long LATENCY_NANOS_MAX = 5 * SimWorld.MILLI;
@@ -33,7 +34,7 @@ final class SimPdClient implements TaskBoard {
 
   private final Supplier<SimPlacement> driver;
   private final SplittableRandom random;
-  private final SortedMap<String, ByteString> keys = new TreeMap<>();
+
   private BiConsumer<String, ByteString> onPut = (key, value) -> {};
 
   /**
@@ -112,18 +113,25 @@ final class SimPdClient implements TaskBoard {
 
   @Override
   public SortedMap<String, ByteString> get(String prefix) {
-    return call(session -> new TreeMap<>(under(prefix)));
+    return call(session -> under(prefix));
   }
 
   private SortedMap<String, ByteString> under(String prefix) {
-    return keys.subMap(prefix, prefix + Character.MAX_VALUE);
+    SortedMap<String, ByteString> found = new TreeMap<>();
+    driver
+        .get()
+        .meta()
+        .prefix(prefix)
+        .forEach(pair -> found.put(pair.getKey().toStringUtf8(), pair.getValue()));
+    return found;
   }
 
   @Override
   public boolean commit(List<Condition> conditions, List<Edit> edits) {
     return call(session -> {
       boolean holds =
-          conditions.stream().allMatch(one -> Objects.equals(keys.get(one.key()), one.value()));
+          conditions.stream()
+              .allMatch(one -> Objects.equals(under(one.key()).get(one.key()), one.value()));
       if (holds) {
         edits.forEach(this::apply);
       }
@@ -132,13 +140,14 @@ final class SimPdClient implements TaskBoard {
   }
 
   private void apply(Edit edit) {
+    MetaKv meta = driver.get().meta();
     switch (edit) {
       case Put(String key, ByteString value) -> {
-        keys.put(key, value);
+        meta.put(key, value.toByteArray());
         onPut.accept(key, value);
       }
-      case Delete(String key) -> keys.remove(key);
-      case DeletePrefix(String prefix) -> under(prefix).clear();
+      case Delete(String key) -> meta.delete(key);
+      case DeletePrefix(String prefix) -> under(prefix).keySet().forEach(meta::delete);
     }
   }
 }

@@ -163,6 +163,11 @@ final class SimPlacement implements SimDriver {
     clockOffsetMillis = millis;
   }
 
+  /** PD's key-value store. */
+  MetaKv meta() {
+    return new MetaKv(store);
+  }
+
   Clock clock() {
     return clock;
   }

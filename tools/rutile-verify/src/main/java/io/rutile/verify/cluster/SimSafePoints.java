@@ -7,6 +7,7 @@ import io.rutile.pd.gc.GcStates;
 final class SimSafePoints implements SimGarbage.Registry {
   private final SimPlacement placement;
   private boolean holdsExpired;
+  private long announced;
 
   SimSafePoints(SimPlacement placement) {
     this.placement = placement;
@@ -15,6 +16,11 @@ final class SimSafePoints implements SimGarbage.Registry {
   /** From now on every service safe point has expired by the time that GC looks at it. */
   void expireHolds() {
     holdsExpired = true;
+  }
+
+  /** How far GC has said that it will go. PD accepts no hold below that. */
+  long announced() {
+    return announced;
   }
 
   @Override
@@ -27,10 +33,13 @@ final class SimSafePoints implements SimGarbage.Registry {
       gc.barriers(GcScope.of(GcScope.UNIFIED))
           .forEach(barrier -> gc.deleteBarrier(GcScope.UNIFIED, barrier.id()));
     }
-    return Math.min(
-        wanted,
-        gc.updateService(GcScope.UNIFIED, GcStates.GC_WORKER, Long.MAX_VALUE, wanted)
-            .minSafePoint());
+    long allowed =
+        Math.min(
+            wanted,
+            gc.updateService(GcScope.UNIFIED, GcStates.GC_WORKER, Long.MAX_VALUE, wanted)
+                .minSafePoint());
+    announced = Math.max(announced, allowed);
+    return allowed;
   }
 
   @Override

@@ -12,6 +12,7 @@ import io.rutile.region.observe.RegionObserver;
 import io.rutile.region.observe.TxnHooks;
 import io.rutile.server.node.LeadershipObserver;
 import io.rutile.server.node.ReplicationHooks;
+import io.rutile.store.RegionStatus;
 import io.rutile.store.Store;
 import io.rutile.store.testing.SimCluster;
 import io.rutile.txn.deadlock.DeadlockTransport;
@@ -21,10 +22,12 @@ import io.rutile.txn.gc.VersionFilter;
 import io.rutile.txn.groups.BackgroundQuota;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
+import io.rutile.txn.raw.RawCollector;
 import io.rutile.txn.request.InlineLoop;
 import io.rutile.txn.storage.StorageOptions;
 import io.rutile.txn.storage.TxnStorage;
 import io.rutile.txn.testing.CompactingEngine;
+import java.time.Duration;
 import java.util.ArrayDeque;
 import java.util.ArrayList;
 import java.util.Arrays;
@@ -45,6 +48,10 @@ final class SimUpper implements SimCluster.Upper {
   interface Extension {
     Extension NONE = new Extension() {};
 
+    default APIVersion api() {
+      return APIVersion.V1;
+    }
+
     default List<RegionObserver> observers() {
       return List.of();
     }
@@ -54,6 +61,9 @@ final class SimUpper implements SimCluster.Upper {
     }
 
     default void onOpened(Parts parts) {}
+
+    /** A stale read has come before the safe ts. */
+    default void onEarlyRead() {}
 
     /** Whether a restore has paused GC. */
     default boolean isRestoring() {
@@ -80,6 +90,7 @@ final class SimUpper implements SimCluster.Upper {
   private record Timer(long atNanos, long number, Runnable task) {}
 
   private static final long COMPACTION_NANOS_MAX = 3 * SimWorld.SECOND;
+  private static final Duration RAW_EXPIRY_INTERVAL = Duration.ofSeconds(5);
   private static final long PACE_NANOS = 5 * SimWorld.SECOND;
 
   /** Steps take no virtual time, so only a tiny pace makes them wait. */
@@ -90,7 +101,7 @@ final class SimUpper implements SimCluster.Upper {
   private final Clock clock;
   private final SimGarbage garbage;
   private final SplittableRandom random;
-  private final ReplicationHooks hooks = new ReplicationHooks(APIVersion.V1, () -> {});
+  private final ReplicationHooks hooks;
   private final LeadershipObserver leadership = new LeadershipObserver();
   private final ArrayDeque<Runnable> tasks = new ArrayDeque<>();
   private final PriorityQueue<Timer> timers =
@@ -114,7 +125,13 @@ final class SimUpper implements SimCluster.Upper {
     this.garbage = garbage;
     this.random = random;
     this.extension = extension;
+    this.hooks = new ReplicationHooks(extension.api(), extension::onEarlyRead);
     this.fibers = new Fibers("store-" + index, clock);
+  }
+
+  @Override
+  public APIVersion api() {
+    return extension.api();
   }
 
   @Override
@@ -141,7 +158,7 @@ final class SimUpper implements SimCluster.Upper {
     TxnStorage opened =
         TxnStorage.start(
             new StorageOptions(
-                StorageOptions.Settings.defaults(APIVersion.V1, 2),
+                StorageOptions.Settings.defaults(api(), 2),
                 store,
                 compacting,
                 this::timestamps,
@@ -159,13 +176,20 @@ final class SimUpper implements SimCluster.Upper {
     if (garbage.isCollected()) {
       GcWorker worker =
           opened.startGc(
-              List::of,
+              () -> led(store),
               () -> local(store),
               () -> CompletableFuture.completedFuture(garbage.inForce()),
               filter,
               garbage.settings(index),
               extension::isRestoring);
       hooks.bindCollection(worker);
+      if (api() == APIVersion.V2) {
+        opened.startRawExpiry(
+            worker,
+            () -> led(store),
+            () -> CompletableFuture.completedFuture(garbage.belowHolds()),
+            () -> RAW_EXPIRY_INTERVAL);
+      }
       compactLater(compacting);
     } else {
       hooks.bindCollection(() -> OptionalLong.of(0));
@@ -177,6 +201,18 @@ final class SimUpper implements SimCluster.Upper {
         .map(region ->
             LocalRegions.LocalRegion.of(
                 region.region(), region.peer().getStoreId(), region.dataIndex()))
+        .toList();
+  }
+
+  private static List<RawCollector.LedRegion> led(Store store) {
+    return store.regions().stream()
+        .filter(RegionStatus::isLeader)
+        .map(region ->
+            new RawCollector.LedRegion(
+                region.context(),
+                region.region().getStartKey().toByteArray(),
+                region.region().getEndKey().toByteArray(),
+                region.dataIndex()))
         .toList();
   }
 

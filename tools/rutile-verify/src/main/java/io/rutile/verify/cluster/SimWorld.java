@@ -2,6 +2,7 @@ package io.rutile.verify.cluster;
 
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
 import io.rutile.store.testing.SimCluster;
@@ -92,6 +93,10 @@ final class SimWorld {
 
   long now() {
     return cluster.clock().monotonicNanos();
+  }
+
+  long wallMillis() {
+    return cluster.clock().wallMillis();
   }
 
   /** Called after every step of the simulation. */
@@ -201,12 +206,7 @@ final class SimWorld {
       return new Outcome<>(null, false);
     }
     int life = cluster.starts(store);
-    Context context =
-        Context.newBuilder()
-            .setRegionId(where.id())
-            .setRegionEpoch(where.epoch())
-            .setPeer(asked)
-            .build();
+    Context context = context(where, asked, key);
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
     RequestScope.run(
         () -> false,
@@ -227,6 +227,17 @@ final class SimWorld {
     }
     probes.hit(errorName(error));
     return new Outcome<>(null, error.hasUndeterminedResult());
+  }
+
+  /** A request's context. In API V2, only the keys of keyspaces are sent with that version. */
+  Context context(RegionInfo region, Peer peer, byte[] key) {
+    boolean inKeyspace = uppers[0].api() == APIVersion.V2 && (key[0] == 'x' || key[0] == 'r');
+    return Context.newBuilder()
+        .setRegionId(region.id())
+        .setRegionEpoch(region.epoch())
+        .setPeer(peer)
+        .setApiVersion(inKeyspace ? APIVersion.V2 : APIVersion.V1)
+        .build();
   }
 
   /** What PD says of the key's region, or said some time ago; null when it knows none. */

@@ -1,65 +1,101 @@
 package io.rutile.verify.cluster;
 
-import java.util.Arrays;
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.bytes.Bytes;
+import io.rutile.base.bytes.KeyRange;
+import io.rutile.base.codec.ByteReader;
+import io.rutile.base.codec.ByteWriter;
 import java.util.List;
+import java.util.Map;
 import java.util.Optional;
+import java.util.SortedSet;
 import java.util.SplittableRandom;
-import java.util.stream.IntStream;
+import java.util.TreeMap;
+import java.util.TreeSet;
 
 /**
- * A range of keys that a flashback or an import claims for itself, as DDL does in TiDB. Tables do
- * not line up with regions, so transactions on other tables still run into a flashback.
+ * The keys with one prefix. A flashback or a bulk change claims a table for itself, as DDL does in
+ * TiDB. Tables do not line up with regions, so other tables' transactions still run into it.
+ *
+ * @param keys in order
  */
-enum Table {
-  FIRST('a'),
-  SECOND('g'),
-  THIRD('m'),
-  FOURTH('s');
+record Table(String prefix, boolean raw, List<String> keys) {
+  /** Suffixes at the edges of the memcomparable encoding, and of the table. */
+  private static final List<String> AWKWARD =
+      List.of("", "\0", "\0\0", "\0".repeat(7), "\0".repeat(8), "\377", "\377".repeat(8), "\200/%");
 
-  private static final int KEYS = 6;
+  private static final int KEYS = 8;
+  private static final int SUFFIX_BYTES_MAX = 12;
 
   /** Long values are stored in the default CF, apart from their write records. */
-  private static final int LONG_VALUE_BYTES_MIN = 256;
+  private static final int LONG_VALUE_BYTES_MIN = 230;
 
-  private static final int LONG_VALUE_BYTES_MAX = 1500;
+  private static final int LONG_VALUE_BYTES_MAX = 900;
 
-  private final char firstLetter;
+  /** How a row starts: the ID of its only column, then the type of that column's datum. */
+  private static final String COLUMN_ID = "\10\4";
 
-  Table(char firstLetter) {
-    this.firstLetter = firstLetter;
+  private static final char COMPACT_BYTES = 2;
+
+  static Table draw(String prefix, boolean raw, SplittableRandom random) {
+    SortedSet<String> keys = new TreeSet<>();
+    while (keys.size() < KEYS) {
+      byte[] suffix = new byte[random.nextInt(SUFFIX_BYTES_MAX)];
+      random.nextBytes(suffix);
+      keys.add(
+          prefix + (random.nextBoolean() ? Draws.oneOf(random, AWKWARD) : Latin1.text(suffix)));
+    }
+    return new Table(prefix, raw, List.copyOf(keys));
   }
 
-  static Table any(SplittableRandom random) {
-    return values()[random.nextInt(values().length)];
+  boolean belongsToTidb() {
+    return prefix.contains("t\200");
   }
 
-  static List<String> allKeys() {
-    return Arrays.stream(values()).flatMap(table -> table.keys().stream()).toList();
+  /** User keys. */
+  KeyRange range() {
+    return KeyRange.withPrefix(Latin1.bytes(prefix));
   }
 
-  List<String> keys() {
-    return IntStream.range(0, KEYS).mapToObj(i -> (char) (firstLetter + i) + "-row").toList();
+  List<String> keysIn(byte[] start, byte[] end) {
+    return keys.stream().filter(key -> Bytes.inRange(Latin1.bytes(key), start, end)).toList();
   }
 
-  /** The inclusive start, as a user key. */
-  byte[] start() {
-    return new byte[] {(byte) firstLetter};
+  /** A delete, a short value or a long one. */
+  static Optional<String> anyValue(SplittableRandom random, String key) {
+    return anyValue(random, key, random.nextBoolean());
   }
 
-  /** The exclusive end, as a user key. */
-  byte[] end() {
-    return new byte[] {(byte) (firstLetter + KEYS)};
+  static Optional<String> anyValue(SplittableRandom random, String key, boolean isLong) {
+    return random.nextInt(5) == 0 ? Optional.empty() : Optional.of(anyRow(random, key, isLong));
   }
 
-  /** A delete, a short value or a long one. A value names its key and its writer. */
-  static Optional<String> anyValue(SplittableRandom random, String key, long startTs) {
-    String value = key + ":" + startTs;
-    return switch (random.nextInt(5)) {
-      case 0 -> Optional.empty();
-      case 1, 2 -> Optional.of(value);
-      default ->
-          Optional.of(
-              value + "x".repeat(random.nextInt(LONG_VALUE_BYTES_MIN, LONG_VALUE_BYTES_MAX)));
-    };
+  /** A unique row of one column, which names its key. */
+  static String anyRow(SplittableRandom random, String key, boolean isLong) {
+    int padding = isLong ? random.nextInt(LONG_VALUE_BYTES_MIN, LONG_VALUE_BYTES_MAX) : 0;
+    String text = Long.toHexString(random.nextLong()) + "x".repeat(padding) + ":" + key;
+    return row(Latin1.bytes(text));
+  }
+
+  private static String row(byte[] column) {
+    byte[] datum =
+        new ByteWriter().writeByte(COMPACT_BYTES).writeCompactBytes(column).toByteArray();
+    return COLUMN_ID + Latin1.text(datum);
+  }
+
+  /** The rows, by key, that a query has returned as these datums. */
+  static Map<String, String> rowsOf(ByteString datums) {
+    Map<String, String> rows = new TreeMap<>();
+    ByteReader reader = new ByteReader(datums.toByteArray());
+    while (reader.hasRemaining()) {
+      require(reader.readByte() == COMPACT_BYTES, "a query returned another type");
+      byte[] column = reader.readCompactBytes();
+      String text = Latin1.text(column);
+      String before = rows.put(text.substring(text.indexOf(':') + 1), row(column));
+      require(before == null, "a query returned a row twice");
+    }
+    return rows;
   }
 }

@@ -7,7 +7,10 @@ import io.rutile.proto.kvrpcpb.FlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.FlashbackToVersionResponse;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionRequest;
 import io.rutile.proto.kvrpcpb.PrepareFlashbackToVersionResponse;
-import io.rutile.verify.cluster.MovementCluster.Slice;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Version;
+import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.Optional;
@@ -19,11 +22,13 @@ import java.util.TreeMap;
  * them. Each request is repeated until it succeeds, whatever befalls the cluster meanwhile.
  */
 final class TableFlashback {
+  private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
+
   private final MovementCluster cluster;
   private final SimWorld world;
-  private final CommitHistory history;
+  private final History history;
 
-  TableFlashback(MovementCluster cluster, CommitHistory history) {
+  TableFlashback(MovementCluster cluster, History history) {
     this.cluster = cluster;
     this.world = cluster.world;
     this.history = history;
@@ -31,22 +36,33 @@ final class TableFlashback {
 
   /** The caller must have the table for itself. */
   void run(Table table, SplittableRandom random) {
-    List<CommitHistory.Version> changes =
-        history.changes(cluster.garbage.safePoint(), Long.MAX_VALUE);
-    if (changes.isEmpty()) {
-      return;
-    }
-    long version = changes.get(random.nextInt(changes.size())).commitTs();
+    long version = anyVersion(table, random);
     cluster.garbage.begin(version);
     long startTs = world.placement.timestamp();
     cluster.forEachRegion(table, slice -> prepare(slice, version, startTs));
     long commitTs = world.placement.timestamp();
+    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
     cluster.forEachRegion(table, slice -> finish(slice, version, startTs, commitTs));
     Map<String, Optional<String>> writes = new TreeMap<>();
     table.keys().forEach(key -> writes.put(key, history.valueAt(key, version)));
-    history.add(commitTs, writes, CommitHistory.Origin.FLASHBACK);
+    history.add(Change.FLASHBACK, commitTs, commitTs, writes);
     cluster.garbage.end(version);
     world.probes.hit("flashback");
+  }
+
+  /** A time that the table still has: since the safe point, and since its last range deletion. */
+  private long anyVersion(Table table, SplittableRandom random) {
+    List<Long> times = new ArrayList<>();
+    for (Version version :
+        history.versions(Draws.oneOf(random, table.keys())).descendingMap().values()) {
+      times.add(Math.max(version.doneTs(), cluster.garbage.safePoint()));
+      if (version.change().erases() || version.change() == Change.RESTORE) {
+        break;
+      }
+    }
+    return times.isEmpty()
+        ? world.placement.timestamp()
+        : Math.min(world.placement.timestamp(), Draws.oneOf(random, times));
   }
 
   private boolean prepare(Slice slice, long version, long startTs) {

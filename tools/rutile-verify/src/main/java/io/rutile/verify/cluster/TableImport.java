@@ -1,7 +1,6 @@
 package io.rutile.verify.cluster;
 
 import com.google.protobuf.ByteString;
-import io.rutile.base.bytes.Bytes;
 import io.rutile.base.codec.KeyCodec;
 import io.rutile.importer.ImportException;
 import io.rutile.importer.PairWriter;
@@ -9,9 +8,11 @@ import io.rutile.proto.importsstpb.Pair;
 import io.rutile.proto.importsstpb.Range;
 import io.rutile.proto.importsstpb.SSTMeta;
 import io.rutile.proto.importsstpb.WriteBatch;
+import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.metapb.Peer;
-import io.rutile.verify.cluster.MovementCluster.Slice;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -19,6 +20,8 @@ import java.util.Objects;
 import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.function.BiFunction;
+import java.util.function.Function;
 
 /**
  * Imports a new version of every key of a table as Lightning does: writes SSTs to the replicas of
@@ -28,71 +31,71 @@ final class TableImport {
   /** Lightning's physical import, which change feeds leave out. */
   private static final long TXN_SOURCE = 1 << 16;
 
-  /**
-   * An import's versions carry {@code commitTs}, but appear at some time up to {@code doneTs}. In
-   * between, the source has no repeatable snapshot.
-   */
-  record Window(long commitTs, long doneTs) {}
-
-  private final MovementCluster cluster;
-  private final SimWorld world;
-  private final CommitHistory history;
-  private final List<Window> windows = new ArrayList<>();
-
-  TableImport(MovementCluster cluster, CommitHistory history) {
-    this.cluster = cluster;
-    this.world = cluster.world;
-    this.history = history;
-  }
+  private TableImport() {}
 
   /** The caller must have the table for itself. */
-  void run(Table table, SplittableRandom random) {
-    long commitTs = world.placement.timestamp();
-    Window open = new Window(commitTs, Long.MAX_VALUE);
-    windows.add(open);
+  static void run(MovementCluster cluster, History history, Table table, SplittableRandom random) {
+    long commitTs = cluster.world.placement.timestamp();
     cluster.garbage.begin(commitTs);
     Map<String, Optional<String>> writes = new TreeMap<>();
-    table.keys().forEach(key -> writes.put(key, Table.anyValue(random, key, commitTs)));
-    cluster.forEachRegion(table, slice -> ingest(slice, batch(slice, commitTs, writes), random));
-    history.add(commitTs, writes, CommitHistory.Origin.IMPORT);
+    table.keys().forEach(key -> writes.put(key, Table.anyValue(random, key)));
+    cluster.forEachRegion(
+        table,
+        slice -> {
+          Context context = slice.context().toBuilder().setTxnSource(TXN_SOURCE).build();
+          WriteBatch batch = batch(slice, commitTs, writes);
+          return ingest(
+              cluster,
+              slice,
+              slice.keys(),
+              random,
+              (store, meta) -> {
+                try (PairWriter<WriteBatch> writer = store.importer().write(meta, context)) {
+                  writer.write(batch);
+                  return writer.finish();
+                }
+              });
+        });
+    history.add(Change.INGEST, commitTs, cluster.world.placement.timestamp(), writes);
     cluster.garbage.end(commitTs);
-    windows.set(windows.indexOf(open), new Window(commitTs, world.placement.timestamp()));
-    world.probes.hit("import");
-  }
-
-  /** Whether an import was running at any time from {@code fromTs} to {@code toTs}. */
-  boolean ranBetween(long fromTs, long toTs) {
-    return windows.stream().anyMatch(one -> one.commitTs() <= toTs && one.doneTs() > fromTs);
   }
 
   private static WriteBatch batch(
       Slice slice, long commitTs, Map<String, Optional<String>> writes) {
     WriteBatch.Builder batch = WriteBatch.newBuilder().setCommitTs(commitTs);
-    writes.forEach((key, value) -> {
-      ByteString userKey = ByteString.copyFromUtf8(key);
-      if (Bytes.inRange(userKey.toByteArray(), slice.start(), slice.end())) {
-        batch.addPairs(
-            Pair.newBuilder()
-                .setKey(userKey)
-                .setOp(value.isEmpty() ? Pair.OP.Delete : Pair.OP.Put)
-                .setValue(ByteString.copyFromUtf8(value.orElse(""))));
-      }
-    });
+    for (String key : slice.keys()) {
+      Optional<String> value = Objects.requireNonNull(writes.get(key));
+      batch
+          .addPairsBuilder()
+          .setKey(Latin1.wire(key))
+          .setOp(value.isEmpty() ? Pair.OP.Delete : Pair.OP.Put)
+          .setValue(Latin1.wire(value.orElse("")));
+    }
     return batch.build();
   }
 
-  private boolean ingest(Slice slice, WriteBatch batch, SplittableRandom random) {
-    if (batch.getPairsCount() == 0) {
+  /**
+   * One attempt to ingest these keys; returns whether it succeeded.
+   *
+   * @param write writes the files on a store
+   */
+  static boolean ingest(
+      MovementCluster cluster,
+      Slice slice,
+      List<String> keys,
+      SplittableRandom random,
+      BiFunction<MovementStore, SSTMeta, List<SSTMeta>> write) {
+    if (keys.isEmpty()) {
       return true;
     }
-    SSTMeta meta = meta(slice, batch, random);
-    Context context = slice.context().toBuilder().setTxnSource(TXN_SOURCE).build();
+    SSTMeta meta = meta(cluster.layout.api(), slice, keys, random);
+    Context context = slice.context();
     List<Peer> peers = random.nextBoolean() ? slice.region().peers() : List.of(context.getPeer());
     List<SSTMeta> files = new ArrayList<>();
     try {
       for (Peer peer : peers) {
         files.clear();
-        files.addAll(cluster.call(peer.getStoreId(), store -> write(store, meta, context, batch)));
+        files.addAll(cluster.call(peer.getStoreId(), store -> write.apply(store, meta)));
       }
     } catch (ImportException e) {
       return false; // That replica has another epoch, or a full disk.
@@ -101,29 +104,22 @@ final class TableImport {
         slice, store -> store.importer().ingest(context, files).thenApply(Objects::isNull));
   }
 
-  private static SSTMeta meta(Slice slice, WriteBatch batch, SplittableRandom random) {
+  private static SSTMeta meta(
+      APIVersion api, Slice slice, List<String> keys, SplittableRandom random) {
     byte[] uuid = new byte[16];
     random.nextBytes(uuid);
+    boolean encoded = !slice.table().raw() || api == APIVersion.V2;
+    Function<String, ByteString> stored =
+        key -> encoded ? ByteString.copyFrom(KeyCodec.encode(Latin1.bytes(key))) : Latin1.wire(key);
     return SSTMeta.newBuilder()
         .setUuid(ByteString.copyFrom(uuid))
         .setRegionId(slice.region().id())
         .setRegionEpoch(slice.region().epoch())
+        .setApiVersion(api)
         .setRange(
             Range.newBuilder()
-                .setStart(encodedKey(batch.getPairsList().getFirst()))
-                .setEnd(encodedKey(batch.getPairsList().getLast())))
+                .setStart(stored.apply(keys.getFirst()))
+                .setEnd(stored.apply(keys.getLast())))
         .build();
-  }
-
-  private static ByteString encodedKey(Pair pair) {
-    return ByteString.copyFrom(KeyCodec.encode(pair.getKey().toByteArray()));
-  }
-
-  private static List<SSTMeta> write(
-      MovementStore store, SSTMeta meta, Context context, WriteBatch batch) {
-    try (PairWriter<WriteBatch> writer = store.importer().write(meta, context)) {
-      writer.write(batch);
-      return writer.finish();
-    }
   }
 }

@@ -1,45 +1,35 @@
 package io.rutile.verify.cluster;
 
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
 import java.util.ArrayList;
-import java.util.EnumSet;
-import java.util.LinkedHashMap;
+import java.util.HashSet;
 import java.util.List;
-import java.util.Optional;
-import java.util.SequencedMap;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * The transactions of {@link DataMovementSim}. They commit in two phases, asynchronously or in one
- * phase, roll back, or die and leave their locks behind. Each commit goes into the {@link
- * CommitHistory}; one whose outcome is unknown goes there once its primary key has told.
+ * The transactions of {@link DataMovementSim}. They commit, roll back, or die and leave their locks
+ * behind. Each commit goes into the {@link History}; one whose outcome is unknown goes there once
+ * its primary key has told.
  */
 final class TableWriters implements SimGarbage.Clients {
-  private static final long TXN_NANOS = 15 * SimWorld.SECOND;
+  private static final long CALL_NANOS = 15 * SimWorld.SECOND;
   private static final long PAUSE_NANOS_MAX = SimWorld.SECOND;
-  private static final int KEYS_MAX = 4;
-  private static final List<BankCommit.Kind> KINDS = List.of(BankCommit.Kind.values());
 
-  /**
-   * @param writes the first key is the primary
-   */
-  private record Txn(Table table, long startTs, SequencedMap<String, Optional<String>> writes) {
-    String primary() {
-      return writes.firstEntry().getKey();
-    }
-  }
-
+  private final MovementCluster cluster;
   private final SimWorld world;
   private final SimGarbage garbage;
-  private final CommitHistory history;
-  private final List<Txn> undetermined = new ArrayList<>();
+  private final History history;
+  private final List<TableTxn> undetermined = new ArrayList<>();
   private final List<Table> inUse = new ArrayList<>();
-  private final Set<Table> claimed = EnumSet.noneOf(Table.class);
+  private final Set<Table> claimed = new HashSet<>();
 
-  TableWriters(SimWorld world, SimGarbage garbage, CommitHistory history) {
-    this.world = world;
-    this.garbage = garbage;
+  TableWriters(MovementCluster cluster, History history) {
+    this.cluster = cluster;
+    this.world = cluster.world;
+    this.garbage = cluster.garbage;
     this.history = history;
   }
 
@@ -48,72 +38,58 @@ final class TableWriters implements SimGarbage.Clients {
         "writer-" + id,
         self -> {
           while (world.now() < untilNanos) {
-            Table table = Table.any(random);
+            Table table = Draws.oneOf(random, cluster.layout.txnTables());
             if (!claimed.contains(table)) {
-              write(self, random, table);
+              write(random, table);
             }
             self.sleep(random.nextLong(PAUSE_NANOS_MAX));
           }
         });
   }
 
-  private void write(Fiber self, SplittableRandom random, Table table) {
+  private void write(SplittableRandom random, Table table) {
     long startTs = world.placement.timestamp();
     inUse.add(table);
     garbage.begin(startTs);
-    Txn txn = plan(random, table, startTs, table.keys());
-    switch (random.nextInt(8)) {
-      case 0 -> rollBack(self, random, txn);
-      case 1 -> overlap(self, random, txn);
-      default -> commit(self, random, txn, KINDS.get(random.nextInt(KINDS.size())));
+    switch (random.nextInt(10)) {
+      case 0 -> rollBack(twoPhases(random, table, table.keys(), startTs));
+      case 1 -> overlap(random, twoPhases(random, table, table.keys(), startTs));
+      default -> {
+        Change way = Draws.oneOf(random, TableTxn.WAYS);
+        commit(new TableTxn(cluster, random, way, table, table.keys(), startTs));
+      }
     }
     garbage.end(startTs);
     inUse.remove(table);
   }
 
-  private static Txn plan(SplittableRandom random, Table table, long startTs, List<String> keys) {
-    SequencedMap<String, Optional<String>> writes = new LinkedHashMap<>();
-    for (int i = random.nextInt(KEYS_MAX); i >= 0; i--) {
-      String key = keys.get(random.nextInt(keys.size()));
-      writes.put(key, Table.anyValue(random, key, startTs));
-    }
-    return new Txn(table, startTs, writes);
-  }
-
-  private BankCommit committer(Fiber self, SplittableRandom random, Txn txn, BankCommit.Kind kind) {
-    return new BankCommit(
-        world,
-        self,
-        random,
-        new BankCommit.Plan(kind, txn.startTs(), txn.writes(), world.now() + TXN_NANOS, true));
+  private TableTxn twoPhases(
+      SplittableRandom random, Table table, List<String> keys, long startTs) {
+    return new TableTxn(cluster, random, Change.TWO_PHASE_COMMIT, table, keys, startTs);
   }
 
   /** Returns the commit ts, or 0 when the transaction is not known to have committed. */
-  private long commit(Fiber self, SplittableRandom random, Txn txn, BankCommit.Kind kind) {
-    BankCommit commit = committer(self, random, txn, kind);
+  private long commit(TableTxn txn) {
     long commitTs;
     try {
-      commitTs = commit.decide();
+      commitTs = txn.decide();
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
-      if (commit.maybeCommitted()) {
-        garbage.begin(txn.startTs());
+      if (txn.maybeCommitted()) {
+        garbage.begin(txn.startTs);
         undetermined.add(txn);
       }
       return 0;
     }
-    history.add(commitTs, txn.writes(), CommitHistory.Origin.TRANSACTION);
-    commit.finish(commitTs);
+    txn.record(history, commitTs);
+    txn.finish(commitTs);
     return commitTs;
   }
 
   /** Prewrites and rolls back; returns whether it got that far. */
-  private boolean rollBack(Fiber self, SplittableRandom random, Txn txn) {
+  private boolean rollBack(TableTxn txn) {
     try {
-      committer(self, random, txn, BankCommit.Kind.TWO_PHASES).prewriteAll();
-      TxnCalls calls = new TxnCalls(world, self);
-      for (String key : txn.writes().keySet()) {
-        calls.rollBack(key, txn.startTs(), world.now() + TXN_NANOS);
-      }
+      txn.prewrite();
+      txn.rollBack();
       world.probes.hit("rollback");
       return true;
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
@@ -127,22 +103,18 @@ final class TableWriters implements SimGarbage.Clients {
    * commit causes this by chance. Here the commit ts comes from the oracle, which keeps start
    * timestamps unique.
    */
-  private void overlap(Fiber self, SplittableRandom random, Txn first) {
-    long commitTs = commit(self, random, first, BankCommit.Kind.TWO_PHASES);
-    if (commitTs != 0) {
-      Txn second = plan(random, first.table(), commitTs, List.copyOf(first.writes().keySet()));
-      if (rollBack(self, random, second)) {
-        world.probes.hit("overlapped rollback");
-      }
+  private void overlap(SplittableRandom random, TableTxn first) {
+    long commitTs = commit(first);
+    if (commitTs != 0 && rollBack(twoPhases(random, first.table, first.writtenKeys(), commitTs))) {
+      world.probes.hit("overlapped rollback");
     }
   }
 
   /** Locks a key for a client that never comes back; returns whether the lock was written. */
-  boolean abandonLock(Fiber self, SplittableRandom random, Table table) {
-    String key = table.keys().get(random.nextInt(table.keys().size()));
-    Txn txn = plan(random, table, world.placement.timestamp(), List.of(key));
+  boolean abandonLock(SplittableRandom random, Table table) {
+    List<String> key = List.of(Draws.oneOf(random, table.keys()));
     try {
-      committer(self, random, txn, BankCommit.Kind.TWO_PHASES).prewriteAll();
+      twoPhases(random, table, key, world.placement.timestamp()).prewrite();
       return true;
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
       return false;
@@ -153,7 +125,8 @@ final class TableWriters implements SimGarbage.Clients {
    * Runs work that needs a table for itself. By then the table's history is complete, and no
    * committed transaction has a lock left in it.
    */
-  void exclusively(Fiber self, Table table, Runnable work) {
+  void exclusively(Table table, Runnable work) {
+    Fiber self = Fiber.current();
     self.await(() -> !claimed.contains(table));
     claimed.add(table);
     self.await(() -> !inUse.contains(table));
@@ -164,12 +137,17 @@ final class TableWriters implements SimGarbage.Clients {
     claimed.remove(table);
   }
 
+  /** Completes the history, and resolves all locks. */
+  void drainAll() {
+    cluster.layout.txnTables().forEach(table -> exclusively(table, () -> {}));
+  }
+
   private boolean drain(Fiber self, Table table) {
     try {
-      settle(self, txn -> txn.table() == table);
+      settle(self, txn -> txn.table.equals(table));
       TxnCalls calls = new TxnCalls(world, self);
       for (String key : table.keys()) {
-        calls.resolveAll(key, world.placement.timestamp(), world.now() + TXN_NANOS);
+        calls.resolveAll(key, world.placement.timestamp(), world.now() + CALL_NANOS);
       }
       return true;
     } catch (TxnCalls.GivenUp e) {
@@ -179,34 +157,34 @@ final class TableWriters implements SimGarbage.Clients {
 
   @Override
   public List<String> keys() {
-    return Table.allKeys();
+    return cluster.layout.txnKeys();
   }
 
   @Override
   public void settle(Fiber self) {
-    settle(self, txn -> true);
+    settle(self, _ -> true);
   }
 
-  private void settle(Fiber self, Predicate<Txn> which) {
+  private void settle(Fiber self, Predicate<TableTxn> which) {
     TxnCalls calls = new TxnCalls(world, self);
-    for (Txn txn : undetermined.stream().filter(which).toList()) {
-      garbage.begin(txn.startTs()); // another fiber may settle it first and release its hold
+    for (TableTxn txn : undetermined.stream().filter(which).toList()) {
+      garbage.begin(txn.startTs); // another fiber may settle it first and release its hold
       try {
         if (undetermined.contains(txn)) {
-          record(txn, calls.settle(txn.primary(), txn.startTs(), world.now() + TXN_NANOS));
+          record(txn, calls.settle(txn.primary(), txn.startTs, world.now() + CALL_NANOS));
         }
       } finally {
-        garbage.end(txn.startTs());
+        garbage.end(txn.startTs);
       }
     }
   }
 
-  private void record(Txn txn, long commitTs) {
+  private void record(TableTxn txn, long commitTs) {
     if (undetermined.remove(txn)) {
       world.probes.hit("commit outcome settled later");
-      garbage.end(txn.startTs());
+      garbage.end(txn.startTs);
       if (commitTs != 0) {
-        history.add(commitTs, txn.writes(), CommitHistory.Origin.TRANSACTION);
+        txn.record(history, commitTs);
       }
     }
   }

@@ -5,6 +5,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.errorpb.Error;
+import io.rutile.proto.kvrpcpb.Action;
 import io.rutile.proto.kvrpcpb.BatchRollbackRequest;
 import io.rutile.proto.kvrpcpb.BatchRollbackResponse;
 import io.rutile.proto.kvrpcpb.CheckSecondaryLocksRequest;
@@ -18,6 +19,8 @@ import io.rutile.proto.kvrpcpb.GetRequest;
 import io.rutile.proto.kvrpcpb.GetResponse;
 import io.rutile.proto.kvrpcpb.KeyError;
 import io.rutile.proto.kvrpcpb.LockInfo;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticRollbackRequest;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.ResolveLockRequest;
@@ -72,7 +75,7 @@ final class TxnCalls {
       if (!response.hasError()) {
         return response.getNotFound()
             ? Optional.empty()
-            : Optional.of(response.getValue().toStringUtf8());
+            : Optional.of(Latin1.text(response.getValue()));
       }
       if (!response.getError().hasLocked()) {
         throw new IllegalStateException("a read failed: " + response);
@@ -83,7 +86,7 @@ final class TxnCalls {
 
   private GetResponse read(String key, long timestamp, boolean anyReplica, long untilNanos) {
     return ask(
-        regionKey(key),
+        key,
         untilNanos,
         (txn, context) -> {
           if (anyReplica) {
@@ -93,7 +96,7 @@ final class TxnCalls {
           return txn.get(
               GetRequest.newBuilder()
                   .setContext(context.toBuilder().setReplicaRead(anyReplica))
-                  .setKey(ByteString.copyFromUtf8(key))
+                  .setKey(Latin1.wire(key))
                   .setVersion(timestamp)
                   .build());
         },
@@ -116,7 +119,7 @@ final class TxnCalls {
   /** Prewrites keys of one region until an answer comes; it may tell of errors of keys. */
   PrewriteResponse prewrite(PrewriteRequest request, long untilNanos) {
     return ask(
-        regionKey(request.getMutations(0).getKey().toStringUtf8()),
+        Latin1.text(request.getMutations(0).getKey()),
         untilNanos,
         (txn, context) -> txn.prewrite(request.toBuilder().setContext(context).build()),
         a -> a.hasRegionError() ? a.getRegionError() : null);
@@ -133,7 +136,7 @@ final class TxnCalls {
     }
     return world.callOnce(
         self,
-        regionKey(request.getMutations(0).getKey().toStringUtf8()),
+        regionKey(Latin1.text(request.getMutations(0).getKey())),
         (storage, context) ->
             storage.txn().prewrite(request.toBuilder().setContext(context).build()),
         a -> a.hasRegionError() ? a.getRegionError() : null);
@@ -143,13 +146,13 @@ final class TxnCalls {
   @Nullable KeyError commit(String key, long startTs, long commitTs, long untilNanos) {
     CommitResponse response =
         ask(
-            regionKey(key),
+            key,
             untilNanos,
             (txn, context) ->
                 txn.commit(
                     CommitRequest.newBuilder()
                         .setContext(context)
-                        .addKeys(ByteString.copyFromUtf8(key))
+                        .addKeys(Latin1.wire(key))
                         .setStartVersion(startTs)
                         .setCommitVersion(commitTs)
                         .build()),
@@ -161,13 +164,13 @@ final class TxnCalls {
   void rollBack(String key, long startTs, long untilNanos) {
     BatchRollbackResponse response =
         ask(
-            regionKey(key),
+            key,
             untilNanos,
             (txn, context) ->
                 txn.batchRollback(
                     BatchRollbackRequest.newBuilder()
                         .setContext(context)
-                        .addKeys(ByteString.copyFromUtf8(key))
+                        .addKeys(Latin1.wire(key))
                         .setStartVersion(startTs)
                         .build()),
             a -> a.hasRegionError() ? a.getRegionError() : null);
@@ -187,15 +190,15 @@ final class TxnCalls {
     while (true) {
       ScanLockResponse found =
           ask(
-              regionKey(key),
+              key,
               untilNanos,
               (txn, context) ->
                   txn.scanLock(
                       ScanLockRequest.newBuilder()
                           .setContext(context)
                           .setMaxVersion(maxTs)
-                          .setStartKey(ByteString.copyFromUtf8(key))
-                          .setEndKey(ByteString.copyFromUtf8(key + '\0'))
+                          .setStartKey(Latin1.wire(key))
+                          .setEndKey(Latin1.wire(key + '\0'))
                           .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null);
       if (found.hasError()) {
@@ -221,13 +224,13 @@ final class TxnCalls {
 
   private static CheckTxnStatusRequest.Builder checkOf(String primary, long startTs) {
     return CheckTxnStatusRequest.newBuilder()
-        .setPrimaryKey(ByteString.copyFromUtf8(primary))
+        .setPrimaryKey(Latin1.wire(primary))
         .setLockTs(startTs);
   }
 
   private CheckTxnStatusResponse check(CheckTxnStatusRequest.Builder request, long untilNanos) {
     return ask(
-        regionKey(request.getPrimaryKey().toStringUtf8()),
+        Latin1.text(request.getPrimaryKey()),
         untilNanos,
         (txn, context) -> txn.checkTxnStatus(request.setContext(context).build()),
         a -> a.hasRegionError() ? a.getRegionError() : null);
@@ -253,10 +256,17 @@ final class TxnCalls {
     if (world.now() >= untilNanos) {
       throw new GivenUp();
     }
+    if (lock.getSharedLockInfosCount() > 0) {
+      return lock.getSharedLockInfosList().stream().allMatch(one -> resolve(one, untilNanos));
+    }
     long current = world.placement.timestamp();
-    String primary = lock.getPrimaryLock().toStringUtf8();
+    String primary = Latin1.text(lock.getPrimaryLock());
     CheckTxnStatusResponse status =
         status(primary, lock.getLockVersion(), current, false, untilNanos);
+    if (status.getLockTtl() == 0 && lock.getLockType() == Op.PessimisticLock) {
+      unlock(lock, untilNanos);
+      return true;
+    }
     if (status.getLockTtl() == 0) {
       finish(lock, status.getCommitVersion(), untilNanos);
       return true;
@@ -273,6 +283,45 @@ final class TxnCalls {
   }
 
   /**
+   * Resolves the lock that a write has met.
+   *
+   * @throws Refused for any other error
+   */
+  void getPast(KeyError error, long untilNanos) {
+    if (!error.hasLocked()) {
+      if (error.hasConflict()) {
+        world.probes.hit("write conflict");
+      }
+      throw new Refused(error.toString());
+    }
+    resolve(error.getLocked(), untilNanos);
+  }
+
+  /** Whether a lock's transaction has agreed to commit after a reader's snapshot. */
+  boolean push(LockInfo lock, long readTs, long untilNanos) {
+    CheckTxnStatusRequest.Builder request =
+        checkOf(Latin1.text(lock.getPrimaryLock()), lock.getLockVersion())
+            .setCallerStartTs(readTs)
+            .setCurrentTs(world.placement.timestamp());
+    return lock.getMinCommitTs() != 0
+        && !lock.getUseAsyncCommit()
+        && check(request, untilNanos).getAction() == Action.MinCommitTSPushed;
+  }
+
+  private void unlock(LockInfo lock, long untilNanos) {
+    PessimisticRollbackRequest.Builder request =
+        PessimisticRollbackRequest.newBuilder()
+            .setStartVersion(lock.getLockVersion())
+            .setForUpdateTs(TimeStamp.MAX)
+            .addKeys(lock.getKey());
+    ask(
+        Latin1.text(lock.getKey()),
+        untilNanos,
+        (txn, context) -> txn.pessimisticRollback(request.setContext(context).build()),
+        a -> a.hasRegionError() ? a.getRegionError() : null);
+  }
+
+  /**
    * Ends an async commit whose client is gone: it is committed when all its locks are there. A key
    * that has none gets none any more. When a lock shows that the client had changed to two phases,
    * the primary decides after all.
@@ -283,7 +332,7 @@ final class TxnCalls {
     for (ByteString key : primary.getSecondariesList()) {
       CheckSecondaryLocksResponse found =
           ask(
-              KeyCodec.encode(key.toByteArray()),
+              Latin1.text(key),
               untilNanos,
               (txn, context) ->
                   txn.checkSecondaryLocks(
@@ -301,7 +350,7 @@ final class TxnCalls {
         break;
       }
       if (!found.getLocks(0).getUseAsyncCommit()) {
-        status(primary.getKey().toStringUtf8(), startTs, TimeStamp.MAX, true, untilNanos);
+        status(Latin1.text(primary.getKey()), startTs, TimeStamp.MAX, true, untilNanos);
         return;
       }
       commitTs = Math.max(commitTs, found.getLocks(0).getMinCommitTs());
@@ -326,7 +375,7 @@ final class TxnCalls {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");
     ResolveLockResponse resolved =
         ask(
-            KeyCodec.encode(lock.getKey().toByteArray()),
+            Latin1.text(lock.getKey()),
             untilNanos,
             (txn, context) ->
                 txn.resolveLock(
@@ -346,7 +395,7 @@ final class TxnCalls {
   }
 
   private static byte[] regionKey(String key) {
-    return KeyCodec.encode(ByteString.copyFromUtf8(key).toByteArray());
+    return KeyCodec.encode(Latin1.bytes(key));
   }
 
   /**
@@ -354,8 +403,8 @@ final class TxnCalls {
    *
    * @throws GivenUp when the time is over before
    */
-  private <A> A ask(
-      byte[] key,
+  <A> A ask(
+      String key,
       long untilNanos,
       BiFunction<TxnKv, Context, CompletionStage<A>> request,
       Function<A, @Nullable Error> regionError) {
@@ -363,7 +412,7 @@ final class TxnCalls {
         world
             .call(
                 self,
-                key,
+                regionKey(key),
                 untilNanos,
                 true,
                 (storage, context) -> request.apply(storage.txn(), context),

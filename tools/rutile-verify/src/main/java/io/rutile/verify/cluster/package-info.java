@@ -5,7 +5,7 @@
  *
  * <p>{@link io.rutile.verify.cluster.ClusterSim} checks replication and transactions, {@link
  * io.rutile.verify.cluster.TwoSitesSim} replication between two data centers, and {@link
- * io.rutile.verify.cluster.DataMovementSim} log backup, restore, CDC, import and flashback.
+ * io.rutile.verify.cluster.DataMovementSim} every way to change data with every way to see it.
  */
 @NullMarked
 package io.rutile.verify.cluster;

@@ -18,6 +18,8 @@ class DataMovementMutantTest {
       List.of(
           "io.rutile.backup.",
           "io.rutile.cdc.",
+          "io.rutile.client.",
+          "io.rutile.coprocessor.",
           "io.rutile.importer.",
           "io.rutile.pd.",
           "io.rutile.server.",

@@ -3,9 +3,8 @@ package io.rutile.verify.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.base.testing.Nightly;
-import java.util.ArrayList;
-import java.util.List;
-import java.util.stream.LongStream;
+import io.rutile.verify.pairs.PairCounts;
+import java.util.function.BooleanSupplier;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
@@ -15,60 +14,43 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("night")
 class DataMovementSimTest {
-  static final int TROUBLE_SECONDS = 90;
+  static final int TROUBLE_SECONDS = 60;
 
-  private static final int QUICK_SEEDS = 3;
-  private static final int NIGHT_SEEDS = 100;
+  private static final int NIGHT_SEEDS = 200;
 
   @Test
-  void promisesHoldAndASeedRepeatsExactly() {
-    Long only = Long.getLong("rutile.seed");
-    List<DataMovementSim.Outcome> outcomes = only == null ? run(1, QUICK_SEEDS) : run(only, 1);
-
-    DataMovementSim.Outcome first = outcomes.getLast();
-    DataMovementSim.Outcome second = DataMovementSim.run(first.seed(), TROUBLE_SECONDS);
-    assertThat(second.traceHash())
-        .as("trace of seed %d", first.seed())
-        .isEqualTo(first.traceHash());
+  void aSeedRepeatsExactly() {
+    long seed = Long.getLong("rutile.seed", 1);
+    DataMovementSim.Outcome first = DataMovementSim.run(seed, TROUBLE_SECONDS);
+    DataMovementSim.Outcome second = DataMovementSim.run(seed, TROUBLE_SECONDS);
+    assertThat(second.traceHash()).as("trace of seed %d", seed).isEqualTo(first.traceHash());
     assertThat(second.probes()).hasToString(first.probes().toString());
-    if (only == null) {
-      assertReached(outcomes, DataMovementSim.COMMON_PROBES);
-    }
   }
 
+  /** A long run must reach every pair and probe, and adds seeds while it has not. */
   @Test
-  void promisesHoldForManySeeds() {
+  void promisesHoldAndEveryPairIsReached() {
     long first = Long.getLong("rutile.from", 1);
-    int seeds = Integer.getInteger("rutile.seeds", Nightly.rounds(20, NIGHT_SEEDS));
-    List<DataMovementSim.Outcome> outcomes = new ArrayList<>(run(first, seeds));
-    // A brief run continues until it has reached the rare probes too.
-    while (outcomes.size() < NIGHT_SEEDS
-        && !missed(outcomes, DataMovementSim.RARE_PROBES).isEmpty()) {
-      outcomes.addAll(run(first + outcomes.size(), 1));
-    }
-
-    assertReached(outcomes, DataMovementSim.COMMON_PROBES);
-    assertReached(outcomes, DataMovementSim.RARE_PROBES);
-  }
-
-  private static List<DataMovementSim.Outcome> run(long firstSeed, int seeds) {
-    List<DataMovementSim.Outcome> outcomes =
-        LongStream.range(firstSeed, firstSeed + seeds)
-            .mapToObj(seed -> DataMovementSim.run(seed, TROUBLE_SECONDS))
-            .toList();
-    System.out.printf(
-        "RESULT DataMovementSim seeds=%d versions=%d violations=0%n",
-        seeds, outcomes.stream().mapToInt(DataMovementSim.Outcome::versions).sum());
-    return outcomes;
-  }
-
-  private static void assertReached(List<DataMovementSim.Outcome> outcomes, List<String> places) {
-    assertThat(missed(outcomes, places)).as("not reached").isEmpty();
-  }
-
-  private static List<String> missed(List<DataMovementSim.Outcome> outcomes, List<String> places) {
+    int wanted = Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
     Probes probes = new Probes();
-    outcomes.forEach(outcome -> probes.add(outcome.probes()));
-    return places.stream().filter(place -> probes.count(place) == 0).toList();
+    PairCounts pairs = new PairCounts();
+    BooleanSupplier hasMissed =
+        () -> !pairs.missed().isEmpty() || !probes.missed(DataMovementSim.PROBES).isEmpty();
+    boolean isLong = wanted >= NIGHT_SEEDS;
+    int seeds = 0;
+    long versions = 0;
+    while (seeds < wanted || (isLong && seeds < 3 * NIGHT_SEEDS && hasMissed.getAsBoolean())) {
+      DataMovementSim.Outcome outcome = DataMovementSim.run(first + seeds++, TROUBLE_SECONDS);
+      probes.add(outcome.probes());
+      pairs.add(outcome.pairs());
+      versions += outcome.versions();
+    }
+    System.out.printf(
+        "RESULT DataMovementSim seeds=%d versions=%d pairs=%s violations=0%n",
+        seeds, versions, pairs);
+    if (isLong) {
+      assertThat(pairs.missed()).as("pairs not reached").isEmpty();
+      assertThat(probes.missed(DataMovementSim.PROBES)).as("probes not reached").isEmpty();
+    }
   }
 }

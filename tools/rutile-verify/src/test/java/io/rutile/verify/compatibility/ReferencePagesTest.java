@@ -20,6 +20,7 @@ import io.rutile.server.status.OnlineConfig;
 import io.rutile.server.status.Readiness;
 import io.rutile.server.status.ScrubRoutes;
 import io.rutile.server.status.StatusRoutes;
+import io.rutile.verify.pairs.Change;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -57,6 +58,25 @@ class ReferencePagesTest {
         "An RPC that is not served returns `UNIMPLEMENTED`. See also the"
             + " [known differences](../compatibility.md).\n"
             + RpcReference.tables());
+  }
+
+  @Test
+  void pairs() throws IOException {
+    check("pairs.md", "Features in combination", PairsReference.page());
+  }
+
+  @Test
+  void everyRpcThatChangesDataHasARowInThePairTable() throws Exception {
+    List<String> changing = new ArrayList<>();
+    RpcReference.overriddenMethods()
+        .forEach((service, rpcs) ->
+            rpcs.stream()
+                .filter(rpc -> !RpcReference.isOutsideStores(service))
+                .filter(rpc -> !PairsReference.changesNoRows(service, rpc))
+                .forEach(changing::add));
+    assertThat(changing)
+        .as("RPCs of a store: name each in a Change, or in PairsReference if it changes no rows")
+        .hasSameElementsAs(Stream.of(Change.values()).flatMap(row -> row.rpcs().stream()).toList());
   }
 
   @Test

@@ -14,6 +14,7 @@ import java.lang.reflect.Method;
 import java.nio.charset.StandardCharsets;
 import java.util.Arrays;
 import java.util.LinkedHashMap;
+import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 import java.util.Set;
@@ -62,6 +63,13 @@ final class RpcReference {
 
   private RpcReference() {}
 
+  /** Whether only PD serves a service, or every server does for diagnostics. */
+  static boolean isOutsideStores(String service) {
+    List<String> listed = List.copyOf(SERVICES.keySet());
+    return listed.indexOf(service) >= listed.indexOf("pdpb.PD")
+        || Set.of("pdmetapb.PdPeer", "diagnosticspb.Diagnostics").contains(service);
+  }
+
   static String tables() throws Exception {
     Map<String, String> notes = notes();
     Map<String, Set<String>> overridden = overriddenMethods();
@@ -93,7 +101,7 @@ final class RpcReference {
   }
 
   /** Service name to the RPCs that some class of ours serves. */
-  private static Map<String, Set<String>> overriddenMethods() throws Exception {
+  static Map<String, Set<String>> overriddenMethods() throws Exception {
     Map<String, Set<String>> served = new TreeMap<>();
     for (JavaClass type :
         new ClassFileImporter()

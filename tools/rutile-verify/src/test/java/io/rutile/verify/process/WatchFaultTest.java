@@ -4,6 +4,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.RutileException;
 import io.rutile.base.testing.FirstSeed;
 import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.client.Bytes;
@@ -18,10 +19,13 @@ import io.rutile.client.TransactionOptions;
 import io.rutile.client.UnavailableException;
 import io.rutile.client.UndeterminedException;
 import io.rutile.client.Watch;
+import io.rutile.client.pd.PdException;
+import io.rutile.client.pd.RegionInfo;
 import io.rutile.verify.workload.Connections;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.ArrayList;
+import java.util.Arrays;
 import java.util.Comparator;
 import java.util.List;
 import java.util.Map;
@@ -30,6 +34,7 @@ import java.util.Queue;
 import java.util.Set;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
+import java.util.concurrent.Callable;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.ConcurrentLinkedQueue;
@@ -113,7 +118,7 @@ class WatchFaultTest {
   private void disturb(ClusterProcesses cluster, Connections admin) {
     try (PdHttp pd = new PdHttp(cluster.pdEndpoint(), null)) {
       for (String key : List.of("w/2", "w/45", "w/7")) {
-        FeedReplayTest.until(() -> admin.split(border(key)));
+        until(() -> admin.split(border(key)));
         awaitDelivery();
       }
       int killed = leaderOf("w/45", cluster, admin);
@@ -122,14 +127,14 @@ class WatchFaultTest {
       cluster.restart(killed);
       cluster.awaitServing();
       for (String key : List.of("w/45", "w/7")) {
-        FeedReplayTest.until(() -> FeedReplayTest.isMerged(pd, admin, border(key)));
+        until(() -> isMerged(pd, admin, border(key)));
         awaitDelivery();
       }
       int frozen = leaderOf("w/45", cluster, admin);
       cluster.pause(frozen);
       awaitDelivery();
       cluster.kill(frozen);
-      FeedReplayTest.until(() -> admin.split(border("w/5")));
+      until(() -> admin.split(border("w/5")));
       awaitDelivery();
     }
   }
@@ -197,5 +202,37 @@ class WatchFaultTest {
     watch.close();
     listener.join();
     return changes.stream().map(Write::of).toList();
+  }
+
+  private static void until(Callable<Boolean> condition) {
+    await().atMost(PATIENCE).ignoreExceptionsInstanceOf(PdException.class).until(condition);
+  }
+
+  /** Orders the region that begins at the key to merge into the one before; true once it has. */
+  private static boolean isMerged(PdHttp pages, Connections source, byte[] border) {
+    List<RegionInfo> regions = source.regions();
+    for (int i = 1; i < regions.size(); i++) {
+      byte[] start = regions.get(i).region().getStartKey().toByteArray();
+      if (Arrays.equals(start, border)) {
+        order(pages, regions.get(i), regions.get(i - 1));
+        return false;
+      }
+    }
+    return true;
+  }
+
+  /** PD refuses while an earlier order is in progress. */
+  private static void order(PdHttp pages, RegionInfo from, RegionInfo into) {
+    try {
+      String unused =
+          pages.post(
+              "/pd/api/v1/operators",
+              Map.of(
+                  "name", "merge-region",
+                  "source_region_id", from.region().getId(),
+                  "target_region_id", into.region().getId()));
+    } catch (RutileException e) {
+      // The next look orders it again.
+    }
   }
 }

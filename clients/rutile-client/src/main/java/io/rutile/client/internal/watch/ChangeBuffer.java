@@ -248,7 +248,7 @@ public final class ChangeBuffer {
   }
 
   /** Drops all changes, but keeps the checkpoint. */
-  void close() {
+  public void close() {
     synchronized (this) {
       closed = true;
       while (!changes.isEmpty()) {

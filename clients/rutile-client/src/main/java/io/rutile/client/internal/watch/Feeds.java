@@ -10,7 +10,7 @@ import java.util.function.Supplier;
  * no bound. Called on the watch thread, which also runs the listeners; futures complete on any. A
  * future that fails with a timeout is worth repeating, and any other failure is final.
  */
-interface Feeds {
+public interface Feeds {
   /** The region of a key. */
   CompletableFuture<Leader> locate(byte[] key);
 

@@ -25,7 +25,7 @@ import java.util.function.Supplier;
  * again from its own resolved ts, so nothing is lost; what arrives twice is still in the buffer,
  * which ignores it. Owned by the watch thread.
  */
-final class RangeWatch implements Subscription.Owner {
+public final class RangeWatch implements Subscription.Owner {
   /**
    * Regions that are subscribed to together share a request id, and so their resolved ts events.
    */
@@ -41,7 +41,7 @@ final class RangeWatch implements Subscription.Owner {
   private long newestCommitTs;
   private boolean stopped;
 
-  RangeWatch(WatchGroup group, byte[] start, byte[] end, long fromTs) {
+  public RangeWatch(WatchGroup group, byte[] start, byte[] end, long fromTs) {
     this.group = group;
     this.start = start;
     this.end = end;
@@ -50,7 +50,7 @@ final class RangeWatch implements Subscription.Owner {
   }
 
   /** Any thread may call this. */
-  ChangeBuffer buffer() {
+  public ChangeBuffer buffer() {
     return buffer;
   }
 

@@ -10,7 +10,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.atomic.AtomicLong;
 
 /** The watches of one client, and the memory limit that they share. Owned by the watch thread. */
-final class WatchGroup {
+public final class WatchGroup {
   /** An overloaded store stalls all its watches, which must not add much to its load. */
   private static final int UNBLOCKS_PER_TICK = 32;
 
@@ -21,7 +21,7 @@ final class WatchGroup {
   private final Set<RangeWatch> watches = new LinkedHashSet<>();
   private long lastRequestId;
 
-  WatchGroup(Feeds feeds, Executor thread, long limitBytes) {
+  public WatchGroup(Feeds feeds, Executor thread, long limitBytes) {
     this.feeds = feeds;
     this.thread = thread;
     this.limitBytes = limitBytes;
@@ -43,17 +43,17 @@ final class WatchGroup {
     return ++lastRequestId;
   }
 
-  void add(RangeWatch watch) {
+  public void add(RangeWatch watch) {
     watches.add(watch);
     watch.start();
   }
 
-  void remove(RangeWatch watch) {
+  public void remove(RangeWatch watch) {
     watches.remove(watch);
     watch.stop();
   }
 
-  void tick() {
+  public void tick() {
     List<Subscription> stalled = new ArrayList<>();
     watches.forEach(watch -> stalled.addAll(watch.tick()));
     stalled.removeIf(subscription -> subscription.overdueTicks() < 0);

@@ -1,0 +1,32 @@
+package io.rutile.verify.cluster;
+
+import static java.nio.charset.StandardCharsets.ISO_8859_1;
+
+import com.google.protobuf.ByteString;
+import java.util.Collection;
+import java.util.List;
+
+/** Clients keep keys and values in strings with one character per byte, which sort as bytes do. */
+final class Latin1 {
+  private Latin1() {}
+
+  static byte[] bytes(String text) {
+    return text.getBytes(ISO_8859_1);
+  }
+
+  static ByteString wire(String text) {
+    return ByteString.copyFrom(text, ISO_8859_1);
+  }
+
+  static List<ByteString> wire(Collection<String> texts) {
+    return texts.stream().map(Latin1::wire).toList();
+  }
+
+  static String text(ByteString bytes) {
+    return bytes.toString(ISO_8859_1);
+  }
+
+  static String text(byte[] bytes) {
+    return new String(bytes, ISO_8859_1);
+  }
+}

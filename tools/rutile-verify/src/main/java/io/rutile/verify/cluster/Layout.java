@@ -1,0 +1,71 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.proto.keyspacepb.KeyspaceMeta;
+import io.rutile.proto.kvrpcpb.APIVersion;
+import java.util.ArrayList;
+import java.util.Arrays;
+import java.util.List;
+import java.util.SplittableRandom;
+import java.util.stream.Stream;
+
+/**
+ * A cluster's API version and its tables. API V1 keeps raw and transactional keys under different
+ * prefixes, and V1TTL has only raw keys. API V2 has TiDB's keys beside those of two keyspaces.
+ */
+record Layout(APIVersion api, List<Table> txnTables, List<Table> rawTables) {
+  /** The keyspace that PD knows by name, in API V2. */
+  static final KeyspaceMeta KEYSPACE = KeyspaceMeta.newBuilder().setId(1).setName("orders").build();
+
+  static Layout draw(SplittableRandom random) {
+    return switch (random.nextInt(8)) {
+      case 0 -> of(APIVersion.V1TTL, List.of(), List.of("\1", "r"), random);
+      case 1, 2, 3 ->
+          of(APIVersion.V2, List.of("", "x\0\0\1", "x\0\1\377"), List.of("r\0\0\1a"), random);
+      case 4, 5 -> of(APIVersion.V1, List.of("", "", ""), List.of("r"), random);
+      default -> of(APIVersion.V1, List.of("", "", ""), List.of(), random);
+    };
+  }
+
+  private static Layout of(
+      APIVersion api, List<String> keyspaces, List<String> raw, SplittableRandom random) {
+    List<Table> txnTables = new ArrayList<>();
+    for (String keyspace : keyspaces) {
+      // Queries need TiDB's form of key. Only an ID that starts with 0x80 can be one of TiDB's own.
+      String id =
+          (random.nextInt(3) == 0 ? "\200" : "\377") + "\0".repeat(6) + (char) txnTables.size();
+      txnTables.add(Table.draw(keyspace + "t" + id + "_r", false, random));
+    }
+    return new Layout(
+        api,
+        List.copyOf(txnTables),
+        raw.stream().map(prefix -> Table.draw(prefix, true, random)).toList());
+  }
+
+  boolean hasTransactions() {
+    return !txnTables.isEmpty();
+  }
+
+  List<Table> tables() {
+    return Stream.concat(txnTables.stream(), rawTables.stream()).toList();
+  }
+
+  List<String> keys() {
+    return tables().stream().flatMap(table -> table.keys().stream()).toList();
+  }
+
+  List<String> txnKeys() {
+    return txnTables.stream().flatMap(table -> table.keys().stream()).toList();
+  }
+
+  List<String> rawKeys() {
+    return rawTables.stream().flatMap(table -> table.keys().stream()).toList();
+  }
+
+  /** Turns random bytes into a region boundary: at a key, or right after it. */
+  byte[] boundary(byte[] drawn) {
+    SplittableRandom random = new SplittableRandom(Arrays.hashCode(drawn));
+    String key = Draws.oneOf(random, Draws.oneOf(random, tables()).keys());
+    return KeyCodec.encode(Latin1.bytes(random.nextBoolean() ? key : key + '\0'));
+  }
+}

@@ -1,0 +1,28 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import com.google.protobuf.Descriptors.FieldDescriptor;
+import com.google.protobuf.Message;
+
+/** Reads the error fields that the responses of the KV service have in common. */
+final class Responses {
+  private Responses() {}
+
+  static boolean hasRegionError(Message response) {
+    return response.hasField(response.getDescriptorForType().findFieldByName("region_error"));
+  }
+
+  /** False for a write that has to be repeated. Any other error is a violation. */
+  static boolean succeeded(Message response) {
+    boolean retry = hasRegionError(response);
+    require(retry || errorText(response).isEmpty(), "a write failed: " + response);
+    return !retry;
+  }
+
+  /** Empty if the response has no error, or none that is text. */
+  static String errorText(Message response) {
+    FieldDescriptor field = response.getDescriptorForType().findFieldByName("error");
+    return field != null && response.getField(field) instanceof String text ? text : "";
+  }
+}

@@ -1,0 +1,226 @@
+package io.rutile.verify.cluster;
+
+import com.google.protobuf.ByteString;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.cdc.Connection;
+import io.rutile.client.internal.watch.Feeds;
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.cdcpb.ChangeDataEvent;
+import io.rutile.proto.cdcpb.ChangeDataRequest;
+import io.rutile.proto.cdcpb.Error;
+import io.rutile.proto.cdcpb.Event;
+import java.util.ArrayDeque;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Map;
+import java.util.Objects;
+import java.util.Queue;
+import java.util.TreeMap;
+import java.util.concurrent.CompletableFuture;
+
+/**
+ * The stores' change feeds for the Java client's watch logic, in place of its gRPC streams and its
+ * region cache. Owned by the fiber that calls {@link #poll}, which stands for the watch thread.
+ */
+final class SimFeeds implements Feeds {
+  private static final long PAUSE_NANOS = 200 * SimWorld.MILLI;
+
+  /** A store has ended a watch for good. */
+  static final class Refusal extends RuntimeException {
+    Refusal(String message) {
+      super(message, null, false, false);
+    }
+  }
+
+  private record Id(long requestId, long regionId) {}
+
+  private record StoreStream(MovementStore store, Connection client, Map<Id, Listener> listeners) {}
+
+  private record Timer(long atNanos, Runnable task) {}
+
+  private final MovementCluster cluster;
+  private final SimWorld world;
+  private final Map<Integer, StoreStream> streams = new TreeMap<>();
+  private final Queue<Timer> timers = new ArrayDeque<>();
+
+  SimFeeds(MovementCluster cluster) {
+    this.cluster = cluster;
+    this.world = cluster.world;
+  }
+
+  @Override
+  public CompletableFuture<Leader> locate(byte[] key) {
+    RegionInfo region = world.placement.locate(KeyCodec.encodeBound(key));
+    return region != null && cluster.isReachable(world.cluster.indexOf(region.leaderStoreId()))
+        ? CompletableFuture.completedFuture(new SimLeader(region))
+        : pause(0).thenCompose(_ -> locate(key));
+  }
+
+  @Override
+  public CompletableFuture<Long> safePoint() {
+    return CompletableFuture.completedFuture(cluster.garbage.safePoint());
+  }
+
+  @Override
+  public CompletableFuture<Void> pause(int failures) {
+    CompletableFuture<Void> due = new CompletableFuture<>();
+    timers.add(new Timer(world.now() + PAUSE_NANOS, () -> due.complete(null)));
+    return due;
+  }
+
+  /** Passes on what the stores have sent. */
+  void poll() {
+    while (!timers.isEmpty() && timers.element().atNanos() <= world.now()) {
+      timers.remove().task().run();
+    }
+    for (int index : List.copyOf(streams.keySet())) {
+      StoreStream stream = Objects.requireNonNull(streams.get(index));
+      if (!world.cluster.isUp(index) || cluster.store(index) != stream.store()) {
+        streams.remove(index);
+        List.copyOf(stream.listeners().values()).forEach(SimFeeds::retry);
+      } else if (cluster.isReachable(index)) {
+        Connection client = stream.client();
+        for (ChangeDataEvent message = client.poll(); message != null; message = client.poll()) {
+          dispatch(stream.listeners(), message);
+        }
+      }
+    }
+  }
+
+  private static void dispatch(Map<Id, Listener> listeners, ChangeDataEvent message) {
+    for (Event event : message.getEventsList()) {
+      Id id = new Id(event.getRequestId(), event.getRegionId());
+      Listener listener = listeners.get(id);
+      if (listener != null && event.hasError()) {
+        listeners.remove(id);
+        onError(listener, event.getError());
+      } else if (listener != null) {
+        listener.onRows(event.getEntries().getEntriesList());
+      }
+    }
+    for (long regionId : message.getResolvedTs().getRegionsList()) {
+      Listener listener = listeners.get(new Id(message.getResolvedTs().getRequestId(), regionId));
+      if (listener != null) {
+        listener.onResolved(message.getResolvedTs().getTs());
+      }
+    }
+  }
+
+  private static void onError(Listener listener, Error error) {
+    if (error.hasCompatibility()) {
+      Refusal refusal = new Refusal(error.getCompatibility().getRequiredVersion());
+      listener.onEnded(() -> CompletableFuture.failedFuture(refusal));
+    } else {
+      retry(listener);
+    }
+  }
+
+  private static void retry(Listener listener) {
+    listener.onEnded(() -> CompletableFuture.completedFuture(null));
+  }
+
+  void close() {
+    streams.values().forEach(stream -> stream.client().close());
+  }
+
+  private StoreStream connect(int index) {
+    MovementStore store = cluster.store(index);
+    Connection client = store.feeds.connect(Connection.Kind.WATCH, () -> {});
+    return new StoreStream(store, client, new LinkedHashMap<>());
+  }
+
+  private final class SimLeader implements Leader {
+    private final RegionInfo region;
+
+    SimLeader(RegionInfo region) {
+      this.region = region;
+    }
+
+    @Override
+    public long regionId() {
+      return region.id();
+    }
+
+    @Override
+    public long version() {
+      return region.epoch().getVersion();
+    }
+
+    @Override
+    public byte[] start() {
+      return KeyCodec.decodeBound(region.startKey());
+    }
+
+    @Override
+    public byte[] end() {
+      return KeyCodec.decodeBound(region.endKey());
+    }
+
+    @Override
+    public Feed subscribe(
+        long requestId, byte[] start, byte[] end, long checkpointTs, Listener listener) {
+      StoreStream stream =
+          streams.computeIfAbsent(
+              world.cluster.indexOf(region.leaderStoreId()), SimFeeds.this::connect);
+      Id id = new Id(requestId, region.id());
+      stream.listeners().put(id, listener);
+      SimFeed feed = new SimFeed(stream, id, KeyCodec.encode(start));
+      feed.send(
+          ChangeDataRequest.newBuilder()
+              .setRegionEpoch(region.epoch())
+              .setCheckpointTs(checkpointTs)
+              .setStartKey(ByteString.copyFrom(KeyCodec.encode(start)))
+              .setEndKey(ByteString.copyFrom(KeyCodec.encodeBound(end))));
+      return feed;
+    }
+  }
+
+  private final class SimFeed implements Feed {
+    private final StoreStream stream;
+    private final Id id;
+    private final byte[] start;
+
+    SimFeed(StoreStream stream, Id id, byte[] start) {
+      this.stream = stream;
+      this.id = id;
+      this.start = start;
+    }
+
+    void send(ChangeDataRequest.Builder request) {
+      if (cluster.running().anyMatch(stream.store()::equals)) {
+        stream
+            .client()
+            .request(request.setRequestId(id.requestId()).setRegionId(id.regionId()).build());
+      }
+    }
+
+    @Override
+    public void hurry(long timestamp) {
+      ChangeDataRequest.Builder request = ChangeDataRequest.newBuilder();
+      request.getNotifyTxnStatusBuilder().addTxnStatusBuilder().setCommitTs(timestamp);
+      send(request);
+    }
+
+    /** Readers and GC resolve abandoned locks here. */
+    @Override
+    public CompletableFuture<?> unblock() {
+      return CompletableFuture.completedFuture(null);
+    }
+
+    @Override
+    public boolean hasMoved() {
+      RegionInfo region = world.placement.locate(start);
+      return region != null
+          && (region.id() != id.regionId() || region.leaderStoreId() != stream.store().id());
+    }
+
+    @Override
+    public void cancel() {
+      if (stream.listeners().remove(id) != null) {
+        send(
+            ChangeDataRequest.newBuilder()
+                .setDeregister(ChangeDataRequest.Deregister.getDefaultInstance()));
+      }
+    }
+  }
+}

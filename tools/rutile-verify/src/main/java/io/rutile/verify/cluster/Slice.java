@@ -1,0 +1,17 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.pd.core.RegionInfo;
+import io.rutile.proto.kvrpcpb.Context;
+import java.util.List;
+
+/**
+ * The part of a table that lies in one region, as PD knows it.
+ *
+ * @param context addresses the leader
+ * @param start a user key, like {@code end}
+ */
+record Slice(Table table, RegionInfo region, Context context, byte[] start, byte[] end) {
+  List<String> keys() {
+    return table.keysIn(start, end);
+  }
+}

@@ -1,0 +1,113 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.verify.cluster.BackupOperator.Taken;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.Optional;
+import java.util.OptionalLong;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Consumer;
+
+/**
+ * Changes whole tables while the cluster serves: flashbacks and, in some lives, imports, range
+ * deletions and restores. After each change it looks at the table in every way.
+ */
+final class TableAdmin {
+  private static final long INTERVAL_NANOS_MAX = 20 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 6 * SimWorld.SECOND;
+
+  private final MovementCluster cluster;
+  private final History history;
+  private final TableWriters writers;
+  private final TableReader reader;
+  private final BackupOperator backups;
+  private final SplittableRandom random;
+
+  TableAdmin(
+      MovementCluster cluster,
+      History history,
+      TableWriters writers,
+      TableReader reader,
+      BackupOperator backups,
+      SplittableRandom random) {
+    this.cluster = cluster;
+    this.history = history;
+    this.writers = writers;
+    this.reader = reader;
+    this.backups = backups;
+    this.random = random;
+  }
+
+  void start(long untilNanos) {
+    List<Consumer<Table>> changes = new ArrayList<>(List.of(this::flashBack));
+    if (random.nextInt(3) > 0) {
+      changes.addAll(
+          Draws.someOf(random, List.of(this::ingest, this::deleteRange, this::restore), 2));
+    }
+    cluster.world.start(
+        "admin",
+        self -> {
+          while (self.sleepBefore(random.nextLong(INTERVAL_NANOS_MAX), untilNanos)) {
+            change(Draws.oneOf(random, changes));
+          }
+        });
+  }
+
+  /** Every replica must have caught up. */
+  void destroyTable() {
+    change(table -> new TableDeletions(cluster, history).destroyRange(table));
+  }
+
+  private void change(Consumer<Table> change) {
+    Table table = Draws.oneOf(random, cluster.layout.txnTables());
+    writers.exclusively(
+        table,
+        () -> {
+          reader.fillCache(table);
+          change.accept(table);
+          reader.readEveryWay(table);
+          backUp();
+        });
+  }
+
+  /** An incremental backup, which may be refused, and a full one, as the manual advises. */
+  private void backUp() {
+    backups.backUp(true);
+    backups.backUp(false);
+  }
+
+  private void flashBack(Table table) {
+    if (random.nextBoolean() && writers.abandonLock(random, table)) {
+      cluster.world.probes.hit("flashback over a lock");
+    }
+    new TableFlashback(cluster, history).run(table, random);
+  }
+
+  private void ingest(Table table) {
+    TableImport.run(cluster, history, table, random);
+  }
+
+  private void deleteRange(Table table) {
+    new TableDeletions(cluster, history).deleteRange(table);
+  }
+
+  /** Backs a table up, deletes it, and restores it in place. */
+  private void restore(Table table) {
+    Taken backup = backups.backUp(table).orElse(null);
+    if (backup == null) {
+      return;
+    }
+    deleteRange(table);
+    backUp();
+    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+    long fromTs = cluster.world.placement.timestamp();
+    RestoreCheck.restore(cluster, List.of(backup), OptionalLong.empty(), random);
+    Map<String, Optional<String>> rows = new TreeMap<>();
+    table.keys().forEach(key -> rows.put(key, history.valueAt(key, backup.sight().readTs())));
+    history.add(Change.RESTORE, fromTs, cluster.world.placement.timestamp(), rows);
+  }
+}

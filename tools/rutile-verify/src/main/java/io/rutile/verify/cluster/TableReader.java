@@ -1,0 +1,226 @@
+package io.rutile.verify.cluster;
+
+import static io.rutile.verify.cluster.ClusterViolation.require;
+
+import io.rutile.proto.kvrpcpb.Context;
+import io.rutile.proto.kvrpcpb.KeyError;
+import io.rutile.proto.metapb.Peer;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.Checksum;
+import io.rutile.verify.pairs.History;
+import io.rutile.verify.pairs.Judge;
+import io.rutile.verify.pairs.Sight;
+import io.rutile.verify.pairs.View;
+import java.util.ArrayList;
+import java.util.List;
+import java.util.Map;
+import java.util.SplittableRandom;
+import java.util.TreeMap;
+import java.util.function.Function;
+import java.util.stream.Stream;
+
+/** A client that reads tables in every way, and reports what it sees to the {@link Judge}. */
+final class TableReader {
+  private static final List<View> RPCS =
+      List.of(View.GET, View.SCAN, View.QUERY, View.CACHED_QUERY, View.CHECKSUM);
+  private static final List<View> RAW_RPCS = List.of(View.GET, View.SCAN, View.CHECKSUM);
+  private static final List<View> VIEWS =
+      Stream.concat(RPCS.stream(), Stream.of(View.FOLLOWER_READ, View.STALE_READ)).toList();
+
+  private static final long PAUSE_NANOS_MAX = 600 * SimWorld.MILLI;
+  private static final long READ_NANOS = 5 * SimWorld.SECOND;
+
+  private final MovementCluster cluster;
+  private final SimWorld world;
+  private final History history;
+  private final Judge judge;
+  private final SplittableRandom random;
+  private final SliceReads.QueryCache cache = new SliceReads.QueryCache();
+
+  TableReader(MovementCluster cluster, History history, Judge judge, SplittableRandom random) {
+    this.cluster = cluster;
+    this.world = cluster.world;
+    this.history = history;
+    this.judge = judge;
+    this.random = random;
+  }
+
+  void start(long untilNanos) {
+    world.start(
+        "reader",
+        self -> {
+          while (self.sleepBefore(random.nextLong(PAUSE_NANOS_MAX), untilNanos)) {
+            Table table = Draws.oneOf(random, cluster.layout.tables());
+            read(Draws.oneOf(random, VIEWS), table, anyTimestamp(table));
+          }
+        });
+  }
+
+  /** Reads the present state of a table once in each way. */
+  void readEveryWay(Table table) {
+    long now = world.placement.timestamp();
+    cluster.garbage.begin(now);
+    VIEWS.forEach(view -> read(view, table, now));
+    cluster.garbage.end(now);
+  }
+
+  /** Reads a table in each way at a timestamp that GC has passed. */
+  void readTooLate(Table table, long readTs) {
+    VIEWS.forEach(view -> read(view, table, readTs));
+  }
+
+  /** Gives the next query a cached result to offer. */
+  void fillCache(Table table) {
+    read(View.CACHED_QUERY, table, world.placement.timestamp());
+  }
+
+  /** Scans a table without giving up. The cluster must be healthy. */
+  void verify(Table table) {
+    long readTs = world.placement.timestamp();
+    long fromMillis = world.wallMillis();
+    Map<String, String> rows = rows(table, readTs);
+    long doneTs = world.placement.timestamp();
+    judge.sawRows(
+        new Sight(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()), table.keys(), rows);
+  }
+
+  /** Now, or at or just before a change. Only with {@code gc.retention} may GC have passed it. */
+  private long anyTimestamp(Table table) {
+    long now = world.placement.timestamp();
+    SimGarbage garbage = cluster.garbage;
+    long oldest = garbage.hasRetention() && random.nextInt(4) == 0 ? 0 : garbage.safePoint();
+    List<Long> changes =
+        List.copyOf(
+            history.versions(Draws.oneOf(random, table.keys())).tailMap(oldest, false).keySet());
+    return table.raw() || changes.isEmpty() || random.nextBoolean()
+        ? now
+        : Math.min(now, Draws.oneOf(random, changes) - random.nextInt(2));
+  }
+
+  /** Gives up on regions that do not answer in time. */
+  private void read(View view, Table table, long readTs) {
+    if (table.raw() && (view == View.QUERY || view == View.CACHED_QUERY)) {
+      queryRawKeys(view, table, readTs);
+      return;
+    }
+    boolean held = readTs >= cluster.garbage.safePoint();
+    long holdTs = held ? readTs : Long.MAX_VALUE;
+    cluster.garbage.begin(holdTs);
+    View rpc = RPCS.contains(view) ? view : Draws.oneOf(random, table.raw() ? RAW_RPCS : RPCS);
+    List<Long> pushed = new ArrayList<>();
+    cluster.forEachRegion(
+        table,
+        world.now() + READ_NANOS,
+        slice -> {
+          Context.Builder context = contextFor(view, slice).addAllResolvedLocks(pushed);
+          try {
+            look(view, rpc, new SliceReads(cluster, slice, context.build(), readTs, random));
+            return true;
+          } catch (SliceReads.Failed failed) {
+            if (!held && failed.error.getAbort().contains("below the GC safe point")) {
+              judge.refused(Change.GC_PAST_READER, view);
+              return true;
+            }
+            getPast(failed.error, held ? readTs : 0, pushed);
+            return false;
+          }
+        });
+    cluster.garbage.end(holdTs);
+  }
+
+  private Context.Builder contextFor(View view, Slice slice) {
+    Context.Builder context = slice.context().toBuilder();
+    List<Peer> peers = slice.region().peers();
+    List<Peer> followers =
+        peers.stream().filter(peer -> peer.getId() != context.getPeer().getId()).toList();
+    return switch (view) {
+      case FOLLOWER_READ ->
+          context
+              .setReplicaRead(true)
+              .setPeer(Draws.oneOf(random, followers.isEmpty() ? peers : followers));
+      case STALE_READ -> context.setStaleRead(true).setPeer(Draws.oneOf(random, peers));
+      default -> context;
+    };
+  }
+
+  private void look(View view, View rpc, SliceReads reads) {
+    List<String> keys = reads.slice().keys();
+    if (keys.isEmpty()) {
+      return;
+    }
+    long readTs = reads.slice().table().raw() ? world.placement.timestamp() : reads.readTs();
+    long fromMillis = world.wallMillis();
+    Function<View, Sight> sight =
+        seen ->
+            new Sight(seen, readTs, world.placement.timestamp(), fromMillis, world.wallMillis());
+    if (rpc == View.CHECKSUM) {
+      Checksum sum = reads.checksum();
+      judge.sawChecksum(sight.apply(view), keys, sum);
+      return;
+    }
+    long offers = cache.offers();
+    Map<String, String> rows =
+        switch (rpc) {
+          case GET -> reads.gets();
+          case SCAN -> reads.scan();
+          case QUERY -> reads.pagedQuery();
+          default -> reads.cachedQuery(cache);
+        };
+    View seen = cache.offers() > offers ? rpc : view == View.CACHED_QUERY ? View.QUERY : view;
+    judge.sawRows(sight.apply(seen), keys, rows);
+  }
+
+  /**
+   * @param readTs 0 for a reader that must not push a transaction's commit ts
+   * @param pushed receives the transactions that will commit after the snapshot
+   */
+  private void getPast(KeyError error, long readTs, List<Long> pushed) {
+    if (!error.hasLocked()) {
+      require(error.equals(KeyError.getDefaultInstance()), "a read failed: " + error);
+    } else if (readTs != 0 && cluster.push(error.getLocked(), readTs)) {
+      pushed.add(error.getLocked().getLockVersion());
+      world.probes.hit("lock pushed by a reader");
+    } else {
+      cluster.resolve(error.getLocked());
+    }
+  }
+
+  private void queryRawKeys(View view, Table table, long readTs) {
+    cluster.forEachRegion(
+        table,
+        world.now() + READ_NANOS,
+        slice -> {
+          SliceReads reads = new SliceReads(cluster, slice, slice.context(), readTs, random);
+          if (slice.keys().isEmpty()) {
+            return true;
+          }
+          try {
+            var rows = view == View.QUERY ? reads.pagedQuery() : reads.cachedQuery(cache);
+            throw new ClusterViolation("a query of raw keys has returned " + rows.size() + " rows");
+          } catch (SliceReads.Failed failed) {
+            boolean refused = !failed.error.getAbort().isEmpty();
+            if (refused) {
+              judge.refusedRawKeys(view, slice.keys());
+            }
+            return refused;
+          }
+        });
+  }
+
+  /** The rows of a table that nobody writes to. The cluster must be healthy. */
+  Map<String, String> rows(Table table, long readTs) {
+    Map<String, String> rows = new TreeMap<>();
+    cluster.forEachRegion(
+        table,
+        slice -> {
+          try {
+            rows.putAll(new SliceReads(cluster, slice, slice.context(), readTs, random).scan());
+            return true;
+          } catch (SliceReads.Failed failed) {
+            getPast(failed.error, 0, new ArrayList<>());
+            return false;
+          }
+        });
+    return rows;
+  }
+}

@@ -1,0 +1,315 @@
+package io.rutile.verify.cluster;
+
+import io.rutile.base.codec.TimeStamp;
+import io.rutile.proto.kvrpcpb.BroadcastTxnStatusRequest;
+import io.rutile.proto.kvrpcpb.FlushRequest;
+import io.rutile.proto.kvrpcpb.FlushResponse;
+import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.Op;
+import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
+import io.rutile.proto.kvrpcpb.PessimisticLockResponse;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
+import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
+import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
+import io.rutile.proto.kvrpcpb.TxnStatus;
+import io.rutile.verify.pairs.Change;
+import io.rutile.verify.pairs.History;
+import java.util.LinkedHashMap;
+import java.util.List;
+import java.util.Objects;
+import java.util.Optional;
+import java.util.SequencedMap;
+import java.util.Set;
+import java.util.SplittableRandom;
+import java.util.TreeSet;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * One transaction on a {@link Table}, in any of the ways that clients have. It may write a key
+ * twice, and its client may die at any step. Used once, by one client.
+ */
+final class TableTxn {
+  static final List<Change> WAYS =
+      List.of(
+          Change.TWO_PHASE_COMMIT,
+          Change.ASYNC_COMMIT,
+          Change.ONE_PHASE_COMMIT,
+          Change.PESSIMISTIC,
+          Change.SHARED_LOCK,
+          Change.PIPELINED,
+          Change.LARGE_TRANSACTION);
+
+  private static final long TXN_NANOS = 15 * SimWorld.SECOND;
+  private static final long PAUSE_NANOS_MAX = 1500 * SimWorld.MILLI;
+  private static final long LOCK_TTL_MILLIS = 3_000;
+  private static final int KEYS_MAX = 3;
+  private static final int GENERATIONS_MAX = 3;
+  private static final int REPEATS_KEY_ONE_IN = 6;
+
+  final Table table;
+  final long startTs;
+
+  private final MovementCluster cluster;
+  private final SimWorld world;
+  private final SplittableRandom random;
+  private final Change way;
+  private final TxnCalls calls;
+  private final long untilNanos;
+  private final boolean mostlyLong;
+
+  /** The first key is the primary. */
+  private final SequencedMap<String, Optional<String>> writes = new LinkedHashMap<>();
+
+  /** Keys that it locks in shared mode, and does not write. */
+  private final Set<String> shared = new TreeSet<>();
+
+  private @Nullable BankCommit commit;
+  private long forUpdateTs;
+
+  /**
+   * @param keys to choose from
+   */
+  TableTxn(
+      MovementCluster cluster,
+      SplittableRandom random,
+      Change way,
+      Table table,
+      List<String> keys,
+      long startTs) {
+    this.cluster = cluster;
+    this.world = cluster.world;
+    this.random = random;
+    this.way = way;
+    this.table = table;
+    this.startTs = startTs;
+    this.calls = new TxnCalls(world, Fiber.current());
+    this.untilNanos = world.now() + TXN_NANOS;
+    this.mostlyLong = random.nextBoolean();
+    for (String key :
+        way == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, KEYS_MAX)) {
+      writes.put(key, anyValue(key));
+    }
+    if (way == Change.SHARED_LOCK) {
+      shared.addAll(Draws.someOf(random, keys, KEYS_MAX));
+      shared.removeAll(writes.keySet());
+    }
+  }
+
+  private Optional<String> anyValue(String key) {
+    return Table.anyValue(random, key, random.nextInt(8) == 0 ? !mostlyLong : mostlyLong);
+  }
+
+  String primary() {
+    return writes.firstEntry().getKey();
+  }
+
+  List<String> writtenKeys() {
+    return List.copyOf(writes.keySet());
+  }
+
+  /**
+   * Runs until the transaction is committed, and returns its commit ts.
+   *
+   * @throws TxnCalls.GivenUp or {@link TxnCalls.Refused} or {@link BankCommit.Died} otherwise
+   */
+  long decide() {
+    return switch (way) {
+      case ASYNC_COMMIT -> committer(BankCommit.Kind.ASYNC).decide();
+      case ONE_PHASE_COMMIT -> committer(BankCommit.Kind.ONE_PHASE).decide();
+      case PESSIMISTIC -> {
+        lockAll();
+        yield committer(Draws.oneOf(random, List.of(BankCommit.Kind.values()))).decide();
+      }
+      case SHARED_LOCK -> {
+        lockAll();
+        yield committer(BankCommit.Kind.TWO_PHASES).decide();
+      }
+      case PIPELINED -> {
+        flushAll();
+        yield committer(BankCommit.Kind.TWO_PHASES).commitPrimary();
+      }
+      case LARGE_TRANSACTION -> {
+        BankCommit large = committer(BankCommit.Kind.TWO_PHASES);
+        large.prewriteAll();
+        for (int i = random.nextInt(3); i >= 0; i--) {
+          keepAlive();
+        }
+        yield large.commitPrimary();
+      }
+      default -> committer(BankCommit.Kind.TWO_PHASES).decide();
+    };
+  }
+
+  /** The first of two phases; fails as {@link #decide} does. */
+  void prewrite() {
+    committer(BankCommit.Kind.TWO_PHASES).prewriteAll();
+  }
+
+  void rollBack() {
+    writes.keySet().forEach(key -> calls.rollBack(key, startTs, world.now() + TXN_NANOS));
+  }
+
+  /** After a failure: whether the transaction may be committed, now or later. */
+  boolean maybeCommitted() {
+    return commit != null && commit.maybeCommitted();
+  }
+
+  void record(History history, long commitTs) {
+    boolean fellBack =
+        (way == Change.ASYNC_COMMIT || way == Change.ONE_PHASE_COMMIT)
+            && Objects.requireNonNull(commit).hasChangedKind();
+    Change change =
+        fellBack ? Change.TWO_PHASE_COMMIT : way == Change.SHARED_LOCK ? Change.PESSIMISTIC : way;
+    history.add(change, commitTs, commitTs, writes);
+    shared.forEach(key -> history.addSharedLock(key, commitTs));
+  }
+
+  /** Commits the secondary keys, unless the client dies. */
+  void finish(long commitTs) {
+    if (way == Change.PIPELINED) {
+      broadcast(TxnStatus.newBuilder().setCommitTs(commitTs));
+    }
+    Objects.requireNonNull(commit).finish(commitTs);
+  }
+
+  private BankCommit committer(BankCommit.Kind kind) {
+    SequencedMap<String, Optional<String>> all = new LinkedHashMap<>(writes);
+    shared.forEach(key -> all.put(key, Optional.empty()));
+    var plan = new BankCommit.Plan(kind, startTs, all, untilNanos, way != Change.LARGE_TRANSACTION);
+    commit = new BankCommit(world, Fiber.current(), random, plan, this::amend);
+    return commit;
+  }
+
+  private void amend(PrewriteRequest.Builder request) {
+    if (way == Change.LARGE_TRANSACTION) {
+      request.setMinCommitTs(startTs + 1).setLockTtl(ttlMillis()); // so that readers can push it
+    } else if (forUpdateTs != 0) {
+      request.setForUpdateTs(forUpdateTs).setLockTtl(ttlMillis());
+      for (Mutation.Builder mutation : request.getMutationsBuilderList()) {
+        request.addPessimisticActions(PrewriteRequest.PessimisticAction.DO_PESSIMISTIC_CHECK);
+        if (shared.contains(Latin1.text(mutation.getKey()))) {
+          mutation.setOp(Op.SharedLock);
+        }
+      }
+    } else if (random.nextInt(REPEATS_KEY_ONE_IN) == 0) {
+      String key = Latin1.text(request.getMutations(0).getKey());
+      request.addMutations(0, mutation(key, anyValue(key)));
+      world.probes.hit("key repeated in a prewrite");
+    }
+  }
+
+  private long ttlMillis() {
+    return TimeStamp.physicalMillis(world.placement.timestamp())
+        - TimeStamp.physicalMillis(startTs)
+        + LOCK_TTL_MILLIS;
+  }
+
+  private static Mutation mutation(String key, Optional<String> value) {
+    return Mutation.newBuilder()
+        .setOp(value.isEmpty() ? Op.Del : Op.Put)
+        .setKey(Latin1.wire(key))
+        .setValue(Latin1.wire(value.orElse("")))
+        .build();
+  }
+
+  private void lockAll() {
+    writes.keySet().forEach(key -> lock(key, Op.PessimisticLock));
+    shared.forEach(key -> lock(key, Op.SharedPessimisticLock));
+  }
+
+  private void lock(String key, Op op) {
+    while (true) {
+      forUpdateTs = world.placement.timestamp();
+      PessimisticLockRequest.Builder request =
+          PessimisticLockRequest.newBuilder()
+              .addMutations(Mutation.newBuilder().setOp(op).setKey(Latin1.wire(key)))
+              .setPrimaryLock(Latin1.wire(primary()))
+              .setStartVersion(startTs)
+              .setForUpdateTs(forUpdateTs)
+              .setLockTtl(ttlMillis())
+              .setWaitTimeout(random.nextBoolean() ? -1 : 0);
+      PessimisticLockResponse response =
+          calls.ask(
+              key,
+              untilNanos,
+              (txn, context) -> txn.pessimisticLock(request.setContext(context).build()),
+              a -> a.hasRegionError() ? a.getRegionError() : null);
+      if (response.getErrorsCount() == 0) {
+        return;
+      }
+      if (!response.getErrors(0).hasConflict() || world.now() >= untilNanos) {
+        calls.getPast(response.getErrors(0), untilNanos);
+      }
+    }
+  }
+
+  /** Later generations overwrite some keys of earlier ones. */
+  private void flushAll() {
+    List<String> keys = writtenKeys();
+    int generations = random.nextInt(2, GENERATIONS_MAX + 1);
+    keys.forEach(key -> flush(key, 1));
+    for (int generation = 2; generation <= generations; generation++) {
+      keepAlive();
+      for (String key : Draws.someOf(random, keys, KEYS_MAX)) {
+        writes.put(key, anyValue(key));
+        flush(key, generation);
+        world.probes.hit("key flushed again");
+      }
+    }
+  }
+
+  private void flush(String key, int generation) {
+    FlushRequest.Builder request =
+        FlushRequest.newBuilder()
+            .addMutations(mutation(key, Objects.requireNonNull(writes.get(key))))
+            .setPrimaryKey(Latin1.wire(primary()))
+            .setStartTs(startTs)
+            .setMinCommitTs(startTs + 1)
+            .setGeneration(generation)
+            .setLockTtl(ttlMillis());
+    while (true) {
+      FlushResponse response =
+          calls.ask(
+              key,
+              untilNanos,
+              (txn, context) -> txn.flush(request.setContext(context).build()),
+              a -> a.hasRegionError() ? a.getRegionError() : null);
+      if (response.getErrorsCount() == 0) {
+        return;
+      }
+      calls.getPast(response.getErrors(0), untilNanos);
+    }
+  }
+
+  /**
+   * A pipelined transaction also promises a later commit ts, which lets the resolved ts advance.
+   */
+  private void keepAlive() {
+    long minCommitTs = way == Change.PIPELINED ? world.placement.timestamp() : 0;
+    TxnHeartBeatRequest.Builder request =
+        TxnHeartBeatRequest.newBuilder()
+            .setPrimaryLock(Latin1.wire(primary()))
+            .setStartVersion(startTs)
+            .setMinCommitTs(minCommitTs)
+            .setAdviseLockTtl(ttlMillis());
+    TxnHeartBeatResponse response =
+        calls.ask(
+            primary(),
+            untilNanos,
+            (txn, context) -> txn.txnHeartBeat(request.setContext(context).build()),
+            a -> a.hasRegionError() ? a.getRegionError() : null);
+    if (response.hasError()) {
+      throw new TxnCalls.Refused(response.getError().toString());
+    }
+    if (way == Change.PIPELINED) {
+      broadcast(TxnStatus.newBuilder().setMinCommitTs(minCommitTs));
+    }
+    Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));
+  }
+
+  private void broadcast(TxnStatus.Builder status) {
+    BroadcastTxnStatusRequest request =
+        BroadcastTxnStatusRequest.newBuilder().addTxnStatus(status.setStartTs(startTs)).build();
+    cluster.running().forEach(store -> store.txn().broadcastTxnStatus(request));
+  }
+}

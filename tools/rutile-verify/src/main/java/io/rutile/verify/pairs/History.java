@@ -1,0 +1,145 @@
+package io.rutile.verify.pairs;
+
+import java.util.ArrayList;
+import java.util.Collections;
+import java.util.Comparator;
+import java.util.HashMap;
+import java.util.LinkedHashSet;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableMap;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Set;
+import java.util.TreeMap;
+import java.util.TreeSet;
+import java.util.stream.Stream;
+import org.jspecify.annotations.Nullable;
+
+/**
+ * The model: every change of every key, as the client that made it knows it. A client that lost the
+ * response to its commit asks the primary key for the commit ts. Values are never read from the
+ * cluster, except that a read chooses among a key's earlier values after unsafe recovery.
+ *
+ * <p>The changes of one key must not overlap in time, unless all of them are commits.
+ */
+public final class History {
+  /**
+   * GC has dropped versions up to a safe point.
+   *
+   * @param atTs a timestamp from when it did
+   */
+  private record GcRun(long safePoint, long atTs) {}
+
+  private final Map<String, NavigableMap<Long, Version>> keys = new TreeMap<>();
+  private final Map<String, NavigableSet<Long>> sharedLocks = new HashMap<>();
+  private final List<GcRun> gcRuns = new ArrayList<>();
+
+  public void add(Version version) {
+    keys.computeIfAbsent(version.key(), _ -> new TreeMap<>()).put(version.fromTs(), version);
+  }
+
+  /** Adds a change that took effect at some time between two timestamps. */
+  public void add(Change change, long fromTs, long doneTs, Map<String, Optional<String>> writes) {
+    writes.forEach(
+        (key, value) -> add(new Version(key, change, fromTs, doneTs, value, Version.Expiry.NEVER)));
+  }
+
+  /** Adds a commit of a shared lock, which must change nothing. */
+  public void addSharedLock(String key, long commitTs) {
+    sharedLocks.computeIfAbsent(key, _ -> new TreeSet<>()).add(commitTs);
+  }
+
+  /** Notes that GC has dropped versions, which must change nothing. */
+  public void addGcRun(long safePoint, long atTs) {
+    gcRuns.add(new GcRun(safePoint, atTs));
+  }
+
+  /** By their first timestamp. */
+  public NavigableMap<Long, Version> versions(String key) {
+    return keys.getOrDefault(key, Collections.emptyNavigableMap());
+  }
+
+  /** The versions of all keys. */
+  public Stream<Version> versions() {
+    return keys.values().stream().flatMap(versions -> versions.values().stream());
+  }
+
+  /** The last change of a key that began at or before a timestamp. */
+  public @Nullable Version versionAt(String key, long timestamp) {
+    Map.Entry<Long, Version> newest = versions(key).floorEntry(timestamp);
+    return newest == null ? null : newest.getValue();
+  }
+
+  public Optional<String> valueAt(String key, long timestamp) {
+    Version version = versionAt(key, timestamp);
+    return version == null ? Optional.empty() : version.value();
+  }
+
+  /** The commits in {@code (afterTs, upToTs]} that a stream must carry, oldest first. */
+  public List<Version> commits(long afterTs, long upToTs) {
+    return versions()
+        .filter(version -> version.fromTs() > afterTs && version.fromTs() <= upToTs)
+        .filter(this::isStreamed)
+        .sorted(Comparator.comparingLong(Version::fromTs))
+        .toList();
+  }
+
+  /** A flashback may skip a key that already has the old value. */
+  boolean isStreamed(Version version) {
+    return version.change() == Change.FLASHBACK ? changesValue(version) : version.isCommit();
+  }
+
+  boolean changesValue(Version version) {
+    return !version.value().equals(valueAt(version.key(), version.fromTs() - 1));
+  }
+
+  /** The first change that may have removed a version from the cluster. */
+  public Optional<Version> eraserOf(Version version) {
+    return versions(version.key()).tailMap(version.fromTs(), false).values().stream()
+        .filter(later -> later.change().erases())
+        .findFirst();
+  }
+
+  /** The values that a look may find. There are several only beside a raw or bulk change. */
+  Set<Optional<String>> possibleValues(String key, Sight sight) {
+    Set<Optional<String>> values = new LinkedHashSet<>();
+    for (Version version : versions(key).descendingMap().values()) {
+      if (version.fromTs() <= (version.isRetroactive() ? sight.doneTs() : sight.readTs())) {
+        if (sight.fromMillis() <= version.expiry().latest()) {
+          values.add(version.value());
+        }
+        if (sight.doneMillis() >= version.expiry().earliest()) {
+          values.add(Optional.empty());
+        }
+        if (version.doneTs() <= sight.readTs()) {
+          return values;
+        }
+      }
+    }
+    values.add(Optional.empty());
+    return values;
+  }
+
+  boolean isRaw(String key) {
+    return versions(key).values().stream().anyMatch(one -> one.change().kind() == Change.Kind.RAW);
+  }
+
+  boolean hasSharedLock(String key, long afterTs, long upToTs) {
+    Long commitTs = sharedLocks.getOrDefault(key, Collections.emptyNavigableSet()).floor(upToTs);
+    return commitTs != null && commitTs > afterTs;
+  }
+
+  /**
+   * Whether GC had run, by a timestamp, with a safe point that made a version of the key garbage.
+   */
+  boolean wasCollected(String key, long byTs) {
+    for (GcRun run : gcRuns.reversed()) {
+      if (run.atTs() <= byTs) {
+        Long newest = versions(key).floorKey(run.safePoint());
+        return newest != null && versions(key).lowerKey(newest) != null;
+      }
+    }
+    return false;
+  }
+}

@@ -1,0 +1,290 @@
+package io.rutile.verify.pairs;
+
+import io.rutile.base.text.Texts;
+import io.rutile.verify.pairs.PairTable.Verdict;
+import java.util.ArrayDeque;
+import java.util.Comparator;
+import java.util.List;
+import java.util.Map;
+import java.util.NavigableSet;
+import java.util.Optional;
+import java.util.Queue;
+import java.util.Set;
+import java.util.TreeSet;
+import java.util.function.Supplier;
+import java.util.stream.Collectors;
+import java.util.stream.Stream;
+
+/**
+ * Compares what clients saw with the {@link History}, by the rules of the {@link PairTable}. A
+ * client can see a commit before its writer learns of it, so reports wait until {@link #judge} is
+ * called with a complete history. A violation is an {@link AssertionError}.
+ */
+public final class Judge {
+  private final History history;
+  private final PairCounts counts = new PairCounts();
+  private final Queue<Runnable> reports = new ArrayDeque<>();
+
+  public Judge(History history) {
+    this.history = history;
+  }
+
+  /** Judges the reports so far. The history must be complete. */
+  public void judge() {
+    while (!reports.isEmpty()) {
+      reports.remove().run();
+    }
+  }
+
+  public PairCounts counts() {
+    return counts;
+  }
+
+  /** A look at these keys found exactly these rows. */
+  public void sawRows(Sight sight, List<String> keys, Map<String, String> rows) {
+    require(keys.containsAll(rows.keySet()), () -> sight + " found keys that it did not ask for");
+    reports.add(
+        () -> keys.forEach(key -> judgeValue(sight, key, Optional.ofNullable(rows.get(key)))));
+  }
+
+  private void judgeValue(Sight sight, String key, Optional<String> found) {
+    Version version = history.versionAt(key, sight.readTs());
+    Supplier<String> evidence =
+        () ->
+            Texts.format(
+                "%s has %s = %s at %d, but the history has %s",
+                sight.view(),
+                Version.show(key),
+                Version.show(found),
+                sight.readTs(),
+                String.valueOf(version));
+    if (version != null
+        && mayIgnore(sight.view(), version.change())
+        && history.versions(key).values().stream().anyMatch(one -> one.value().equals(found))) {
+      counts.note(version.change(), sight.view(), Verdict.DIFFERS, version);
+      return;
+    }
+    require(history.possibleValues(key, sight).contains(found), evidence);
+    if (!found.equals(history.valueAt(key, sight.readTs())) && !history.isRaw(key)) {
+      noteUnrepeatable(sight, key, evidence.get());
+    }
+    noteSeen(sight, key);
+  }
+
+  private static boolean mayIgnore(View view, Change change) {
+    return switch (view) {
+      case CACHED_QUERY -> change == Change.DESTROY_RANGE || change == Change.DROP_TABLE;
+      case INCREMENTAL_BACKUP, LOG_RESTORE -> change == Change.DROP_TABLE;
+      default -> false;
+    };
+  }
+
+  /** Only a bulk change that had not ended at a snapshot's timestamp can make it differ. */
+  private void noteUnrepeatable(Sight sight, String key, String evidence) {
+    history.versions(key).values().stream()
+        .filter(version -> version.change().kind() == Change.Kind.BULK)
+        .filter(version -> version.doneTs() > sight.readTs())
+        .findFirst()
+        .filter(bulk -> !isBeforeArrival(bulk, sight))
+        .ifPresent(bulk -> counts.note(bulk.change(), sight.view(), Verdict.DIFFERS, evidence));
+  }
+
+  /** An importer chooses its commit ts before any store hears of it, so nothing can be refused. */
+  private static boolean isBeforeArrival(Version bulk, Sight sight) {
+    return bulk.change() == Change.INGEST
+        && (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE);
+  }
+
+  private void noteSeen(Sight sight, String key) {
+    Version version = history.versionAt(key, sight.readTs());
+    if (version != null && version.doneTs() <= sight.readTs() && history.changesValue(version)) {
+      counts.note(version.change(), sight.view(), Verdict.CHECKED, version);
+    }
+    noteUnchanged(
+        sight.view(), key, version == null ? 0 : version.fromTs(), sight.readTs(), sight.doneTs());
+  }
+
+  /** Counts the changes that a view has rightly not shown. */
+  private void noteUnchanged(View view, String key, long afterTs, long upToTs, long doneTs) {
+    if (history.hasSharedLock(key, afterTs, upToTs)) {
+      counts.note(Change.SHARED_LOCK, view, Verdict.CHECKED, key);
+    }
+    if (history.wasCollected(key, doneTs)) {
+      counts.note(Change.GC, view, Verdict.CHECKED, key);
+    }
+  }
+
+  /** The rows among these keys had this checksum. */
+  public void sawChecksum(Sight sight, List<String> keys, Checksum found) {
+    reports.add(() -> {
+      Set<Checksum> possible = Set.of(Checksum.EMPTY);
+      for (String key : keys) {
+        Set<Checksum> before = possible;
+        possible =
+            history.possibleValues(key, sight).stream()
+                .map(value -> value.map(some -> Checksum.of(key, some)).orElse(Checksum.EMPTY))
+                .flatMap(row -> before.stream().map(row::plus))
+                .collect(Collectors.toSet());
+      }
+      require(possible.contains(found), () -> sight + " has the wrong " + found);
+      keys.forEach(key -> noteSeen(sight, key));
+    });
+  }
+
+  /** A view of transactional keys covered these raw keys, and showed nothing of them. */
+  public void sawNoRawKeys(View view, List<String> keys, long afterTs, long upToTs) {
+    reports.add(() ->
+        versionsIn(keys, afterTs, upToTs)
+            .filter(version -> version.change().kind() == Change.Kind.RAW)
+            .filter(version -> allows(version.change(), view, Verdict.DIFFERS))
+            .forEach(version -> counts.note(version.change(), view, Verdict.DIFFERS, version)));
+  }
+
+  /**
+   * A stream of transactional keys claims to have delivered every change in {@code (afterTs,
+   * upToTs]}. It may have delivered later ones too.
+   */
+  public void sawChanges(
+      View view, List<String> keys, long afterTs, long upToTs, Set<Delivery> delivered) {
+    reports.add(() -> {
+      for (Delivery delivery : delivered) {
+        Version version = history.versions(delivery.key()).get(delivery.commitTs());
+        require(
+            keys.contains(delivery.key())
+                && version != null
+                && version.isCommit()
+                && version.value().equals(delivery.value()),
+            () -> view + " delivered " + delivery + ", but the history has " + version);
+      }
+      versionsIn(keys, afterTs, upToTs).forEach(version -> judgeDelivery(view, version, delivered));
+      keys.forEach(key -> noteUnchanged(view, key, afterTs, upToTs, upToTs));
+    });
+  }
+
+  private void judgeDelivery(View view, Version version, Set<Delivery> delivered) {
+    String missed = view + " never delivered " + version;
+    if (delivered.contains(new Delivery(version.key(), version.fromTs(), version.value()))) {
+      counts.note(version.change(), view, Verdict.CHECKED, version);
+    } else if (history.isStreamed(version)) {
+      Version eraser = history.eraserOf(version).orElseThrow(() -> new AssertionError(missed));
+      counts.note(eraser.change(), view, Verdict.DIFFERS, missed);
+    } else if (!version.isCommit() && history.changesValue(version)) {
+      counts.note(version.change(), view, Verdict.DIFFERS, missed);
+    }
+  }
+
+  /**
+   * A feed says what a change replaced.
+   *
+   * @param receivedTs a timestamp from after it said so
+   */
+  public void sawOldValue(Delivery change, Optional<String> oldValue, long receivedTs) {
+    Sight before = new Sight(View.CHANGEFEED, change.commitTs() - 1, receivedTs);
+    reports.add(() ->
+        require(
+            history.possibleValues(change.key(), before).contains(oldValue),
+            () -> "wrong old value " + Version.show(oldValue) + " with " + change));
+  }
+
+  /**
+   * A feed of raw keys claims to have delivered all their writes. Stores choose the timestamps, so
+   * only the order is known. A repeated request may be delivered again.
+   */
+  public void sawRawChanges(List<String> keys, Set<Delivery> delivered) {
+    reports.add(() -> {
+      for (String key : keys) {
+        judgeRawChanges(
+            key,
+            delivered.stream()
+                .filter(delivery -> delivery.key().equals(key))
+                .sorted(Comparator.comparingLong(Delivery::commitTs))
+                .toList());
+      }
+    });
+  }
+
+  private void judgeRawChanges(String key, List<Delivery> feed) {
+    // The positions in the feed that the history so far can have led to. Deletes are all alike.
+    NavigableSet<Integer> positions = new TreeSet<>(Set.of(0));
+    for (Version version : history.versions(key).values()) {
+      boolean streamed =
+          version.change() == Change.RAW_V2_WRITE || version.change() == Change.RAW_V2_TTL_WRITE;
+      boolean optional = !streamed || history.eraserOf(version).isPresent();
+      NavigableSet<Integer> next = new TreeSet<>(optional ? positions : Set.of());
+      for (int position : positions) {
+        for (int i = position;
+            i < feed.size() && feed.get(i).value().equals(version.value());
+            i++) {
+          next.add(i + 1);
+        }
+      }
+      require(!next.isEmpty(), () -> "the raw feed never delivered " + version + ": " + feed);
+      positions = next;
+      counts.note(
+          version.change(), View.CHANGEFEED, streamed ? Verdict.CHECKED : Verdict.DIFFERS, version);
+    }
+    require(
+        positions.contains(feed.size()), () -> "the raw feed has more than was written: " + feed);
+  }
+
+  /** A view was refused, and the caller has made sure that this change is a true reason. */
+  public void refused(Change reason, View view) {
+    counts.note(reason, view, Verdict.REFUSED, "it was refused");
+  }
+
+  /** A view was refused because these keys are raw. */
+  public void refusedRawKeys(View view, List<String> keys) {
+    reports.add(() ->
+        versionsIn(keys, 0, Long.MAX_VALUE)
+            .map(Version::change)
+            .filter(
+                change -> change.kind() == Change.Kind.RAW && allows(change, view, Verdict.REFUSED))
+            .forEach(change -> refused(change, view)));
+  }
+
+  /**
+   * A view of the time from {@code afterTs} to {@code upToTs} was refused because of a bulk change.
+   * The cluster's record of one can span whole regions. It also stays open if its store crashes,
+   * and reaches back to what the change may have erased.
+   *
+   * @param keys those of the view
+   * @param doneTs a timestamp from after the refusal
+   */
+  public void refusedAcrossBulkChange(
+      View view, List<String> keys, long afterTs, long upToTs, long doneTs, String error) {
+    reports.add(() -> {
+      List<Version> reasons =
+          history
+              .versions()
+              .filter(version ->
+                  version.change().kind() == Change.Kind.BULK
+                      || version.change() == Change.RAW_INGEST)
+              .filter(version -> allows(version.change(), view, Verdict.REFUSED))
+              .filter(version -> version.fromTs() <= (version.change().erases() ? doneTs : upToTs))
+              .toList();
+      require(!reasons.isEmpty(), () -> view + " was refused without a reason: " + error);
+      reasons.stream()
+          .filter(version -> keys.contains(version.key()))
+          .filter(version -> version.doneTs() > afterTs && version.fromTs() <= upToTs)
+          .min(Comparator.comparingLong(Version::fromTs))
+          .ifPresent(first -> refused(first.change(), view));
+    });
+  }
+
+  private static boolean allows(Change change, View view, Verdict verdict) {
+    return PairTable.verdict(new PairTable.Pair(change, view)) == verdict;
+  }
+
+  /** The changes that began after one timestamp and had ended by another. */
+  private Stream<Version> versionsIn(List<String> keys, long afterTs, long upToTs) {
+    return keys.stream()
+        .flatMap(key -> history.versions(key).tailMap(afterTs, false).values().stream())
+        .filter(version -> version.doneTs() <= upToTs);
+  }
+
+  private static void require(boolean holds, Supplier<String> otherwise) {
+    if (!holds) {
+      throw new AssertionError(otherwise.get());
+    }
+  }
+}

@@ -1,0 +1,42 @@
+package io.rutile.verify.pairs;
+
+import io.rutile.verify.pairs.PairTable.Pair;
+import io.rutile.verify.pairs.PairTable.Verdict;
+import java.util.HashMap;
+import java.util.List;
+import java.util.Map;
+
+/** How often runs have reached each pair. A refused pair is reached only by a refusal. */
+public final class PairCounts {
+  private final Map<Pair, Long> counts = new HashMap<>();
+
+  /**
+   * Counts what a view did about a change.
+   *
+   * @throws AssertionError if the table does not allow that
+   */
+  void note(Change change, View view, Verdict found, Object evidence) {
+    Pair pair = new Pair(change, view);
+    Verdict allowed = PairTable.verdict(pair);
+    if (found != allowed && found != Verdict.CHECKED) {
+      throw new AssertionError(pair + " must be " + allowed + ", not " + found + ": " + evidence);
+    }
+    if (allowed != Verdict.REFUSED || found == Verdict.REFUSED) {
+      counts.merge(pair, 1L, Long::sum);
+    }
+  }
+
+  /** Adds the counts of another run. */
+  public void add(PairCounts other) {
+    other.counts.forEach((pair, count) -> counts.merge(pair, count, Long::sum));
+  }
+
+  public List<Pair> missed() {
+    return PairTable.pairs().stream().filter(pair -> !counts.containsKey(pair)).toList();
+  }
+
+  @Override
+  public String toString() {
+    return counts.size() + "/" + PairTable.pairs().size();
+  }
+}

@@ -1,0 +1,12 @@
+/**
+ * What must happen where a way to change data meets a way to see it.
+ *
+ * <p>{@link io.rutile.verify.pairs.PairTable} gives every pair one of three rules. {@link
+ * io.rutile.verify.pairs.History} is the model: what clients did, in plain maps. {@link
+ * io.rutile.verify.pairs.Judge} compares what they saw with both, and counts the pairs that were
+ * reached. Nothing here uses the code under test.
+ */
+@NullMarked
+package io.rutile.verify.pairs;
+
+import org.jspecify.annotations.NullMarked;
