@@ -8,6 +8,7 @@ import io.rutile.client.KeyReader;
 import io.rutile.client.KeyValue;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
+import io.rutile.client.Transaction;
 import io.rutile.client.TransactionOptions;
 import java.nio.file.Path;
 import java.util.List;
@@ -86,5 +87,17 @@ class LargeValuesTest {
             });
 
     assertThat(read).isEqualTo(rows.size());
+  }
+
+  /** The client refuses the response for 200 of them after the store has locked their keys. */
+  @ParameterizedTest
+  @ValueSource(ints = {200, LARGE_ROWS})
+  void aPessimisticTransactionLocksThem(int count) {
+    Map<Bytes, Bytes> large =
+        rows.subMap(Bytes.ofLong(SMALL_ROWS), Bytes.ofLong(SMALL_ROWS + count));
+    try (Transaction txn = db.begin(TransactionOptions.PESSIMISTIC)) {
+      assertThat(txn.getAll(large.keySet()).equals(large)).isTrue();
+      assertThat(txn.commit()).isPositive();
+    }
   }
 }

@@ -9,7 +9,8 @@ import io.rutile.client.internal.rpc.Rpc;
 import java.util.List;
 
 /**
- * Bounds the response of a scan or batch get, which the protocol limits only by count.
+ * Bounds the response of a scan, a batch get or a batch of locks, which the protocol limits only by
+ * count.
  *
  * <p>Such a read gets a call of its own, which is cancelled once its response has passed the limit.
  * That refusal, a gateway's and a store's all make the caller ask for fewer entries, and none
@@ -25,7 +26,7 @@ public final class ResponseLimit {
 
   private ResponseLimit() {}
 
-  /** How to send a batch get of {@code keys} keys. */
+  /** How to send a request for the values of {@code keys} keys. */
   public static <Q extends MessageLite, A> Rpc<Q, A> forBatch(
       Rpc<Q, A> rpc, int keys, Backoff backoff) {
     return isShort(keys, backoff) ? rpc : bounded(rpc, keys);
@@ -49,8 +50,12 @@ public final class ResponseLimit {
                 return failedFuture(failure);
               }
               List<List<T>> smaller = Lists.partition(batch, shrink(batch.size()));
-              return Fanout.runAll(
-                      smaller, 1, keys -> fanout.run(keys, backoff, splitting(fanout, step)))
+              // As retries, the parts stay off the shared stream however short they are.
+              return backoff
+                  .redirect("the response is too large")
+                  .thenCompose(due ->
+                      Fanout.runAll(
+                          smaller, 1, keys -> fanout.run(keys, backoff, splitting(fanout, step))))
                   .thenApply(done -> true);
             });
   }
@@ -59,10 +64,13 @@ public final class ResponseLimit {
     return Math.max(1, entries / SHRINK_FACTOR);
   }
 
-  /** Whether a store, a gateway or this client has refused a response for its size. */
+  /**
+   * Whether a store, a gateway or this client has refused a response for its size. A lock request
+   * may have taken effect all the same, and is then UNDETERMINED.
+   */
   static boolean isExceeded(Throwable failure) {
     String message = String.valueOf(Futures.unwrap(failure).getMessage());
-    return RequestException.is(failure, Kind.REJECTED)
+    return RequestException.is(failure, Kind.REJECTED, Kind.UNDETERMINED)
         && (message.contains("request is too large") || message.contains(Rpc.MESSAGE_TOO_LARGE));
   }
 }

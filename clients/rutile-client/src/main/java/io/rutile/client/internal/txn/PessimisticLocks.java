@@ -9,6 +9,7 @@ import com.google.protobuf.ByteString;
 import io.rutile.base.codec.TimeStamp;
 import io.rutile.client.internal.route.Backoff;
 import io.rutile.client.internal.route.Fanout;
+import io.rutile.client.internal.route.ResponseLimit;
 import io.rutile.client.internal.route.Route;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.Context;
@@ -120,7 +121,8 @@ final class PessimisticLocks {
   }
 
   private CompletableFuture<Void> lockInOrder(List<ByteString> keys, Backoff backoff) {
-    return Fanout.ofKeys(txn.router()).sequential().run(keys, backoff, this::lockBatch);
+    Fanout<ByteString> fanout = Fanout.ofKeys(txn.router()).sequential();
+    return fanout.run(keys, backoff, ResponseLimit.splitting(fanout, this::lockBatch));
   }
 
   private CompletableFuture<Boolean> lockBatch(
@@ -141,8 +143,12 @@ final class PessimisticLocks {
         .thenCompose(now -> {
           forUpdateTs = Math.max(forUpdateTs, now);
           requestNanos = txn.nowNanos();
-          return txn.router()
-              .attempt(route, Rpc.PESSIMISTIC_LOCK, c -> request(c, keys, backoff), backoff);
+          // One key cannot be split, so its retries after a lock wait stay on the shared stream.
+          Rpc<PessimisticLockRequest, PessimisticLockResponse> rpc =
+              keys.size() == 1
+                  ? Rpc.PESSIMISTIC_LOCK
+                  : ResponseLimit.forBatch(Rpc.PESSIMISTIC_LOCK, keys.size(), backoff);
+          return txn.router().attempt(route, rpc, c -> request(c, keys, backoff), backoff);
         })
         .thenCompose(response ->
             response.isEmpty()
