@@ -22,7 +22,7 @@ public class RutileClientException extends RuntimeException {
    * Returns the key that caused the failure, if there is one: the key that exists already, was
    * written concurrently, stayed locked, or is no valid counter.
    */
-  public final Optional<Bytes> key() {
+  public Optional<Bytes> key() {
     return Optional.ofNullable(key).map(Bytes::wrap);
   }
 

@@ -197,6 +197,10 @@ public final class Transaction implements KeyReader, AutoCloseable {
     return txn.isActive();
   }
 
+  boolean mayHaveCommitted() {
+    return txn.mayHaveCommitted();
+  }
+
   /** Whether its commit was in doubt, and is now known not to have happened. */
   boolean wasLost() {
     return txn.wasLost();

@@ -109,6 +109,9 @@ final class TransactionRun {
   }
 
   private boolean isRetryable(RutileClientException failure) {
+    if (current != null && current.mayHaveCommitted()) {
+      return false; // The body has committed, so the failure is another transaction's.
+    }
     return failure instanceof ConflictException
         || (failure instanceof UnavailableException && current != null && current.wasLost());
   }

@@ -16,6 +16,7 @@ import io.rutile.cli.pdctl.PdHttp;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.ClientOptions;
+import io.rutile.client.ConflictException;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.RutileClientException;
@@ -316,6 +317,25 @@ class OutcomeTest {
         catchThrowableOfType(UndeterminedException.class, () -> db.update(nested));
     assertThat(db.outcome(doubt.token().orElseThrow())).isPresent();
     assertThat(db.snapshot().getAll(List.of(left, right))).isEqualTo(Map.of(left, Bytes.ofLong(1)));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void aBodyThatMayHaveCommittedItselfIsNotRunAgain(boolean inDoubt) {
+    FAULTS.strike(inDoubt ? deciding(Shape.ONE_REGION) : _ -> false, true);
+    AtomicInteger attempts = new AtomicInteger();
+    Consumer<Transaction> body =
+        txn -> {
+          txn.add(left, 1);
+          assertThat(catchThrowableOfType(UndeterminedException.class, txn::commit) != null)
+              .isEqualTo(inDoubt);
+          if (attempts.incrementAndGet() == 1) {
+            throw new ConflictException("of another transaction");
+          }
+        };
+
+    assertThatThrownBy(() -> db.update(body)).isInstanceOf(ConflictException.class);
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(1));
   }
 
   /** Each commit waits for the holder's lock, so it cannot finish before the interrupt is seen. */

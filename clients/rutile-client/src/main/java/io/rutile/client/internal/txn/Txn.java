@@ -266,6 +266,16 @@ public final class Txn {
         .whenComplete((commitTs, failure) -> onCommitted(failure));
   }
 
+  /** Whether its writes have taken effect, or still may without another call. */
+  public synchronized boolean mayHaveCommitted() {
+    return switch (state) {
+      case ACTIVE, ROLLED_BACK -> false;
+      case COMMITTING -> true;
+      case COMMITTED -> committer != null;
+      case COMMIT_FAILED -> RequestException.is(requireNonNull(commitFailure), Kind.UNDETERMINED);
+    };
+  }
+
   /** Whether settling has found that the commit did not happen. */
   public synchronized boolean wasLost() {
     return committer != null && committer.wasLost();
