@@ -23,6 +23,9 @@ import org.jspecify.annotations.Nullable;
  * their completion off the I/O threads, and translates their results and failures.
  */
 record Calls(Executor executor) {
+  /** For the client's own steps: a caller that waits for them may be occupying the executor. */
+  static final Calls DIRECT = new Calls(Runnable::run);
+
   static <T> T await(CompletableFuture<T> read) {
     try {
       return Futures.await(read);

@@ -56,6 +56,11 @@ public final class RawKv implements KeyReader {
     return new RawKv(new RawOps(ops.router(), timeout, ops.atomic()), calls, ttlSeconds);
   }
 
+  /** A view whose futures complete on the I/O threads instead of the client's executor. */
+  RawKv direct() {
+    return new RawKv(ops, Calls.DIRECT, ttlSeconds);
+  }
+
   @Override
   public Optional<Bytes> get(Bytes key) {
     return Calls.value(Calls.await(ops.get(key.array())));

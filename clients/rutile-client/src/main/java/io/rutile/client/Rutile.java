@@ -111,11 +111,13 @@ public final class Rutile implements AutoCloseable {
    * Runs {@code body} in a transaction and commits it. After a {@link ConflictException} it pauses
    * briefly and runs {@code body} again in a new transaction, so {@code body} should have no other
    * side effects. Any other exception rolls the transaction back and is rethrown. If {@code body}
-   * itself commits or rolls back, that stands.
+   * itself commits or rolls back, that stands: once it has committed, it is not run again, whatever
+   * it throws.
    *
    * <p>If the response to the commit is lost, it finds out the {@linkplain #outcome outcome}. It
    * returns if the commit happened, and runs {@code body} again if it did not, so at most one
-   * attempt takes effect. After any exception but {@link UndeterminedException}, none has.
+   * attempt takes effect. After any exception but {@link UndeterminedException}, none has, unless
+   * {@code body} committed.
    *
    * @return the result of the attempt that committed
    * @throws ConflictException if conflicts last beyond {@link TransactionOptions#withRetryTimeout}
@@ -197,17 +199,22 @@ public final class Rutile implements AutoCloseable {
     if (blockSize <= 0) {
       throw new IllegalArgumentException("block size must be positive: " + blockSize);
     }
-    // Callers may block on the client's executor, so a reservation must not need it.
-    Calls direct = new Calls(Runnable::run);
     return new Sequence(
         () ->
-            new TransactionRun(txns, direct, listener, TransactionOptions.PESSIMISTIC, timeout)
-                .runAsync(txn -> {
+            runDirect(
+                TransactionOptions.PESSIMISTIC,
+                txn -> {
                   txn.add(key, blockSize);
                   return txn.getAsync(key).thenApply(last -> last.orElseThrow().toLong());
                 }),
         blockSize,
         calls);
+  }
+
+  /** Like {@link #runAsync}, on the I/O threads instead of the client's executor. */
+  <T> CompletableFuture<T> runDirect(
+      TransactionOptions options, Function<Transaction, ? extends CompletionStage<T>> body) {
+    return new TransactionRun(txns, Calls.DIRECT, listener, options, timeout).runAsync(body);
   }
 
   /** Begins an optimistic transaction, which the caller must commit or close. */

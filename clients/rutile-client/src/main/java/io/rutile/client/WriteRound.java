@@ -51,7 +51,10 @@ final class WriteRound {
     return Fanout.runAll(
         batches(),
         PARALLEL_TRANSACTIONS,
-        batch -> raw ? db.raw().putAllAsync(batch) : update(db, txn -> batch.forEach(txn::put)));
+        batch ->
+            raw
+                ? db.raw().direct().putAllAsync(batch)
+                : update(db, txn -> batch.forEach(txn::put)));
   }
 
   CompletableFuture<Void> delete(Rutile db, boolean raw) {
@@ -60,12 +63,13 @@ final class WriteRound {
         PARALLEL_TRANSACTIONS,
         batch ->
             raw
-                ? db.raw().deleteAllAsync(batch.keySet())
+                ? db.raw().direct().deleteAllAsync(batch.keySet())
                 : update(db, txn -> batch.keySet().forEach(txn::delete)));
   }
 
   private static CompletableFuture<Void> update(Rutile db, Consumer<Transaction> writes) {
-    return db.runAsync(txn -> completedFuture(txn).thenAccept(writes));
+    return db.runDirect(
+        TransactionOptions.OPTIMISTIC, txn -> completedFuture(txn).thenAccept(writes));
   }
 
   private List<Map<Bytes, Bytes>> batches() {

@@ -36,6 +36,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.NavigableMap;
 import java.util.SplittableRandom;
+import java.util.concurrent.ExecutorService;
+import java.util.concurrent.Executors;
+import java.util.concurrent.Future;
 import java.util.function.LongConsumer;
 import java.util.stream.Collectors;
 import java.util.stream.IntStream;
@@ -183,6 +186,41 @@ class BulkTest {
     await().until(() -> !holds(ownGc).contains(timestamp));
   }
 
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theEmptyKeyComesBackToo(boolean raw) throws IOException {
+    range = Range.of(Bytes.EMPTY, Bytes.fromHex("00"));
+    if (raw) {
+      db.raw().put(Bytes.EMPTY, Bytes.of("v"));
+    } else {
+      db.update(txn -> txn.put(Bytes.EMPTY, Bytes.of("v")));
+    }
+
+    String exported = exported(raw ? Bulk.ofRaw(db) : Bulk.of(db));
+    (raw ? Bulk.ofRaw(staging) : Bulk.of(staging)).importFrom(input(exported));
+
+    assertThat((raw ? staging.raw() : staging.snapshot()).get(Bytes.EMPTY)).contains(Bytes.of("v"));
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void theCallerMayOccupyTheClientsExecutor(boolean raw) throws Exception {
+    ExecutorService only = Executors.newSingleThreadExecutor();
+    try (Rutile own = cluster.connect(OneNode.PATIENT.withKeyspace("DEFAULT").withExecutor(only))) {
+      Bulk bulk = raw ? Bulk.ofRaw(own) : Bulk.of(own);
+
+      Future<Long> deleted =
+          only.submit(() -> {
+            bulk.importFrom(input(line(1, "a")));
+            return bulk.deleteRange(range);
+          });
+
+      assertThat(deleted).succeedsWithin(OneNode.PATIENCE).isEqualTo(1L);
+    } finally {
+      only.shutdownNow();
+    }
+  }
+
   @Test
   void aHoldIsRenewed() {
     long timestamp = db.timestamp();
@@ -276,6 +314,52 @@ class BulkTest {
     assertThat(checkpoint).doesNotExist();
   }
 
+  /** Every later release must read these bytes. */
+  @Test
+  void linesAndAnImportsCheckpointKeepTheirFormat() throws IOException {
+    range = Range.prefix(Bytes.of("format/"));
+    String skipped = "{\"key\":\"format/\",\"value\":\"\"}\n";
+    String lines =
+        """
+        {"key":"format/a","value":"Zoë \\"\\\\\\n"}
+        {"key_hex":"666f726d61742fff","value_hex":"00ff"}
+        """;
+    Path checkpoint = checkpoint("import", "1 430029943");
+
+    assertThat(Bulk.of(db).withCheckpoint(checkpoint).importFrom(input(skipped + lines)))
+        .isEqualTo(3);
+
+    assertThat(db.snapshot().scan(range))
+        .containsExactly(
+            new KeyValue(Bytes.of("format/a"), Bytes.of("Zoë \"\\\n")),
+            new KeyValue(Bytes.fromHex("666f726d61742fff"), Bytes.fromHex("00ff")));
+    assertThat(exported(Bulk.of(db))).isEqualTo(lines);
+  }
+
+  @Test
+  void anExportsCheckpointAndPartialFileKeepTheirFormat() throws IOException {
+    String kept = "{\"key\":\"x\",\"value\":\"\"}\n";
+    long timestamp = db.timestamp();
+    Path checkpoint = checkpoint("export of [78, 79)", timestamp + " 42");
+    Files.writeString(files.resolve("rows.42.partial"), kept);
+
+    Bulk.Export export =
+        Bulk.of(db)
+            .withCheckpoint(checkpoint)
+            .exportTo(files.resolve("rows"), Range.prefix(Bytes.of("x")));
+
+    assertThat(export.timestamp()).hasValue(timestamp);
+    assertThat(files.resolve("rows")).hasContent(kept);
+  }
+
+  private Path checkpoint(String job, String state) throws IOException {
+    String clusterId = Long.toUnsignedString(cluster.pdClient().clusterId());
+    return Files.writeString(
+        files.resolve("checkpoint"),
+        "rutile checkpoint 1\n%s, transactional keys of cluster %s, keyspace 0\n%s\n"
+            .formatted(job, clusterId, state));
+  }
+
   @Test
   void anotherFileIsNeverTakenForACheckpoint() throws IOException {
     Path data = Files.writeString(files.resolve("data"), line(1, "a"));
@@ -316,7 +400,6 @@ class BulkTest {
         "{\"key\":\"a\",\"value\":\"\"}{} | invalid JSON",
         "[] | one object per line",
         "{\"key\":\"a\"} | \"value\" is missing",
-        "{\"key\":\"\",\"value\":\"\"} | the key is empty",
         "{\"key\":\"a\",\"value\":5} | not a JSON number",
         "{\"key\":\"a\",\"key_hex\":\"61\"} | given twice",
         "{\"key\":\"a\",\"value_hex\":\"6\"} | not hexadecimal",

@@ -23,6 +23,7 @@ import io.rutile.client.TransactionOptions;
 import io.rutile.client.Watch;
 import java.nio.file.Path;
 import java.time.Duration;
+import java.time.Instant;
 import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
@@ -213,5 +214,27 @@ class ExpiringTest {
     assertThat(db.snapshot().scan(index.range())).isEmpty();
     assertThatIllegalStateException().isThrownBy(() -> expiring.get(db.snapshot(), key));
     assertThatIllegalArgumentException().isThrownBy(() -> expiring.get(db.raw(), key));
+  }
+
+  /** Every later release must read these bytes: deadlines in 2100 and in 1970. */
+  @Test
+  void valuesAndTheirIndexKeepTheirFormat() {
+    Expiring fixed = new Expiring(Subspace.of("i"));
+    Bytes live = Bytes.of("k");
+    Bytes liveIndex = Bytes.fromHex("026900" + "1a03bb2cc3d800" + "016b00");
+    Bytes liveValue = Bytes.fromHex("026578706972657300" + "1a03bb2cc3d800" + "0100ffff6100");
+    db.update(txn -> {
+      txn.put(live, liveValue);
+      txn.put(Bytes.of("l"), Bytes.fromHex("026578706972657300" + "1501" + "0100"));
+      txn.put(Bytes.fromHex("026900" + "1501" + "016c00"), Bytes.fromHex("150d"));
+    });
+
+    assertThat(fixed.get(db.snapshot(), live)).contains(VALUE);
+    assertThat(fixed.expiresAt(db.snapshot(), live))
+        .contains(Instant.parse("2100-01-01T00:00:00Z"));
+    assertThat(fixed.sweep(db)).isOne();
+    db.update(txn -> fixed.renew(txn, live, MOMENT));
+    assertThat(db.snapshot().getAll(List.of(live, liveIndex)))
+        .isEqualTo(Map.of(live, liveValue, liveIndex, Bytes.fromHex("1516")));
   }
 }

@@ -96,9 +96,6 @@ public final class JsonLines {
     if (key == null || value == null) {
       throw new IllegalArgumentException("\"" + (key == null ? "key" : "value") + "\" is missing");
     }
-    if (key.length == 0) {
-      throw new IllegalArgumentException("the key is empty");
-    }
     return new Entry(key, value);
   }
 
