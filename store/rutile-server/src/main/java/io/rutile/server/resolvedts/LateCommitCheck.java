@@ -48,6 +48,9 @@ public final class LateCommitCheck implements RegionObserver {
   /** The txn source of a log restore's records, which are old by design and have their own gap. */
   private static final long WRITTEN_BY_RESTORE = 1L << 16;
 
+  /** How the keys of TiDB's databases, tables and auto IDs start. */
+  private static final byte[] SCHEMA_PREFIX = {'m', 'D', 'B'};
+
   /**
    * @param recordGap gets the encoded keys and the commit ts; must not block
    */
@@ -138,7 +141,8 @@ public final class LateCommitCheck implements RegionObserver {
       }
       if (resolvedTs == 0
           || Long.compareUnsigned(commitTs, resolvedTs) > 0
-          || !isNewValue(put, commitTs)) {
+          || !isNewValue(put, commitTs)
+          || isRestoredByBr(batch, put)) {
         continue;
       }
       byte[] key = KeyCodec.truncateTimestamp(put.key());
@@ -188,6 +192,23 @@ public final class LateCommitCheck implements RegionObserver {
     } catch (RuntimeException notAVersion) {
       return false;
     }
+  }
+
+  /**
+   * {@code br restore point} writes TiDB's schema with RawKV, at a timestamp from the start of the
+   * restore, and leaves the txn source of auto IDs unmarked. Unlike a commit, such a write is no
+   * 1PC and releases no lock.
+   */
+  private static boolean isRestoredByBr(AppliedBatch batch, Modify.Put put) {
+    if (batch.onePc() || !Bytes.startsWith(put.key(), SCHEMA_PREFIX)) {
+      return false;
+    }
+    byte[] key = KeyCodec.truncateTimestamp(put.key());
+    return batch.modifies().stream()
+        .noneMatch(modify ->
+            modify instanceof Modify.Delete delete
+                && delete.cf() == Cf.LOCK
+                && Arrays.equals(delete.key(), key));
   }
 
   /**

@@ -120,4 +120,16 @@ class LateCommitCheckTest {
     assertThat(gaps).isEmpty();
     assertThat(check.recent()).isEmpty();
   }
+
+  @Test
+  void schemaRecordsThatBrRestoresRaiseNoAlarmButALateCommitOfOneDoes() {
+    Modify.Put autoId = version("mDB:2/TID:104", 50, PUT);
+    apply(autoId, new Modify.Delete(Cf.LOCK, key("other")));
+    assertThat(gaps).isEmpty();
+
+    apply(autoId, new Modify.Delete(Cf.LOCK, key("mDB:2/TID:104")));
+    assertThat(gaps).hasSize(1);
+    check.beforeApplied(List.of(new AppliedBatch(REGION, 1, 1, true, List.of(autoId), List.of())));
+    assertThat(gaps).hasSize(2);
+  }
 }
