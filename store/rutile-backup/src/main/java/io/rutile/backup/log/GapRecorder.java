@@ -14,6 +14,7 @@ import java.util.concurrent.Executor;
 import java.util.concurrent.RejectedExecutionException;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.concurrent.atomic.AtomicReference;
+import java.util.function.BooleanSupplier;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
@@ -104,17 +105,47 @@ public final class GapRecorder implements UnloggedWrites {
     }
   }
 
-  /** Also after a failure: a write whose outcome is undetermined may have been applied. */
+  /**
+   * Also after a failure: a write whose outcome is undetermined may have been applied. Only a peer
+   * that no longer leads reports that, and the next leader settles the write before it serves a
+   * read. An open gap refuses every watch on its keys, so this retries in the background.
+   */
   private void finish(Begun begun) {
+    if (!tryFinish(begun, false)) {
+      retry(() -> tryFinish(begun, true));
+    }
+  }
+
+  private boolean tryFinish(Begun begun, boolean retrying) {
     GapRecord record = begun.record();
     try {
-      // A task that started during the write has to hear of it too.
-      put(record.finishedAt(cluster.timestamp()), begun.pending());
+      long now = cluster.timestamp();
+      // A retry must not reopen a gap that has timed out meanwhile.
+      if (!retrying || !record.isSettled(now)) {
+        // A task that started during the write has to hear of it too.
+        put(record.finishedAt(now), begun.pending());
+      }
+      return true;
     } catch (RuntimeException e) {
       LOG.atWarn()
           .addKeyValue("kind", record.gap().kind())
           .addKeyValue("err", e.getMessage())
           .log("failed to record the end of a write that bypasses log backup");
+      return false;
+    }
+  }
+
+  /** Repeats the attempt in the background until it succeeds or the store stops. */
+  private void retry(BooleanSupplier attempt) {
+    try {
+      executor.execute(() -> {
+        boolean running = true;
+        while (running && !attempt.getAsBoolean()) {
+          running = clock.awaitMonotonic(clock.monotonicNanos() + RETRY_DELAY.toNanos());
+        }
+      });
+    } catch (RejectedExecutionException e) {
+      LOG.warn("failed to record a gap: the store is stopping");
     }
   }
 
@@ -143,31 +174,25 @@ public final class GapRecorder implements UnloggedWrites {
             known == null
                 ? new Late(range, commitTs)
                 : new Late(range.span(known.range()), Math.min(commitTs, known.commitTs())));
-    try {
-      if (before == null) {
-        executor.execute(this::recordLateCommits);
-      }
-    } catch (RejectedExecutionException e) {
-      LOG.warn("failed to record a late commit: the store is stopping");
+    if (before == null) {
+      retry(this::recordLateCommits);
     }
   }
 
-  private void recordLateCommits() {
-    do {
-      Late commits = Objects.requireNonNull(late.get());
-      try {
-        long now = cluster.timestamp();
-        GapRecord record =
-            GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
-                .finishedAt(now);
-        put(record, false);
-        onRecorded.accept(record.gap());
-        if (late.compareAndSet(commits, null)) {
-          return;
-        }
-      } catch (RuntimeException e) {
-        LOG.atWarn().addKeyValue("err", e.getMessage()).log("failed to record a late commit");
-      }
-    } while (clock.awaitMonotonic(clock.monotonicNanos() + RETRY_DELAY.toNanos()));
+  /** Returns whether PD has them all. */
+  private boolean recordLateCommits() {
+    Late commits = Objects.requireNonNull(late.get());
+    try {
+      long now = cluster.timestamp();
+      GapRecord record =
+          GapRecord.begun(now, LogGap.Kind.LATE_COMMIT, commits.commitTs(), commits.range())
+              .finishedAt(now);
+      put(record, false);
+      onRecorded.accept(record.gap());
+      return late.compareAndSet(commits, null);
+    } catch (RuntimeException e) {
+      LOG.atWarn().addKeyValue("err", e.getMessage()).log("failed to record a late commit");
+      return false;
+    }
   }
 }

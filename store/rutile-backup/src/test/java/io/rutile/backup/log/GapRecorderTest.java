@@ -95,6 +95,18 @@ class GapRecorderTest {
     assertThat(applied).isEmpty();
   }
 
+  @Test
+  void gapEndsOnceAnUnreachablePdIsBack() {
+    List<Runnable> background = new ArrayList<>();
+    new GapRecorder(store.board, store, store, background::add, _ -> {})
+        .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
+    store.board.down = false;
+    assertThat(history(store.timestamp())).hasSize(1);
+
+    background.forEach(Runnable::run);
+    assertThat(history(store.timestamp())).isEmpty();
+  }
+
   private List<LogGap> history(long since) {
     return recorder.since(since).toCompletableFuture().join();
   }
