@@ -195,22 +195,34 @@ public final class Importer {
     applies.acquire();
     try (MemoryReservation memory = newReservation()) {
       memory.replace(applyBytes(request));
-      Region region =
-          region(request.getContext().getRegionId()).orElse(Region.getDefaultInstance());
+      long regionId = request.getContext().getRegionId();
+      Region region = region(regionId).orElseThrow(() -> RegionErrors.regionNotFound(regionId));
       LogApply apply =
           new LogApply(parts.store(), parts.storages(), logKeys, parts.clock(), request);
-      parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(region), apply::run);
+      parts.unlogged().runBlocking(LogGap.Kind.LOG_RESTORE, keysOf(request, region), apply::run);
     } finally {
       applies.release();
     }
   }
 
+  private static List<KVMeta> filesOf(ApplyRequest request) {
+    return request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
+  }
+
+  /** The keys that the request may write: those of its files that are in the region. */
+  private static KeyRange keysOf(ApplyRequest request, Region region) {
+    return filesOf(request).stream()
+        .map(file -> new KeyRange(file.getStartKey().toByteArray(), file.getEndKey().toByteArray()))
+        .map(keysOf(region)::intersection)
+        .filter(keys -> !keys.isEmpty())
+        .reduce(KeyRange::span)
+        .orElseGet(() -> keysOf(region));
+  }
+
   /** Twice the files' plain length, for the events and the Raft entries made of them. */
   private static long applyBytes(ApplyRequest request) {
-    List<KVMeta> files =
-        request.getMetasCount() > 0 ? request.getMetasList() : List.of(request.getMeta());
     long length =
-        files.stream()
+        filesOf(request).stream()
             .mapToLong(file ->
                 file.getLength() > 0 ? Math.min(file.getLength(), APPLY_BYTES) : APPLY_BYTES)
             .sum();
@@ -275,8 +287,9 @@ public final class Importer {
    * has them, else with the reason, which is an ordinary answer.
    */
   public CompletionStage<@Nullable Error> ingest(Context context, List<SSTMeta> files) {
+    KeyRange keys;
     try {
-      files.forEach(this::checkKeys);
+      keys = files.stream().map(this::checkKeys).reduce(KeyRange::span).orElse(KeyRange.ALL);
     } catch (RutileException e) {
       return CompletableFuture.completedFuture(error(e));
     }
@@ -288,7 +301,7 @@ public final class Importer {
     return parts
         .store()
         .snapshot(region, ReadGuard.LEADER)
-        .thenCompose(snapshot -> takeIn(region, snapshot, files))
+        .thenCompose(snapshot -> takeIn(region, snapshot, files, keys))
         .handle((done, failure) -> {
           admission.end(files);
           return failure == null ? null : error(failure);
@@ -298,15 +311,18 @@ public final class Importer {
   /**
    * A file's description may claim any range. Keys outside the region would reach only some
    * replicas of their own region. A missing file or a stale epoch is refused later.
+   *
+   * @return the range of the file's keys, or all keys if that is unknown
    */
-  private void checkKeys(SSTMeta file) {
-    region(file.getRegionId())
+  private KeyRange checkKeys(SSTMeta file) {
+    return region(file.getRegionId())
         .filter(region -> region.getRegionEpoch().equals(file.getRegionEpoch()))
-        .ifPresent(region -> parts.files().requireInside(parts.engine(), file, region));
+        .flatMap(region -> parts.files().requireInside(parts.engine(), file, region))
+        .orElse(KeyRange.ALL);
   }
 
   private CompletionStage<Void> takeIn(
-      RegionContext context, RegionSnapshot snapshot, List<SSTMeta> files) {
+      RegionContext context, RegionSnapshot snapshot, List<SSTMeta> files, KeyRange keys) {
     long term;
     try (snapshot) {
       term = snapshot.term();
@@ -334,7 +350,7 @@ public final class Importer {
                 .unlogged()
                 .run(
                     LogGap.Kind.INGEST,
-                    keysOf(region.region()),
+                    keys.intersection(keysOf(region.region())),
                     () -> parts.store().ingest(context.withTerm(term), files)))
         .thenApply(applied -> null);
   }

@@ -118,18 +118,26 @@ public final class StoredFiles implements ImportedFiles {
     return !folder.waiting().isEmpty();
   }
 
-  /** Refuses a file that is unreadable, or whose first or last key is outside the region. */
-  void requireInside(KvEngine engine, SSTMeta file, Region region) {
+  /**
+   * Refuses a file that is unreadable, or whose first or last key is outside the region.
+   *
+   * @return the range of its keys; empty if the file is missing or has none
+   */
+  Optional<KeyRange> requireInside(KvEngine engine, SSTMeta file, Region region) {
     if (!folder.has(file)) {
-      return;
+      return Optional.empty();
     }
     try (SstReader reader = engine.openSst(folder.file(file));
         EngineIterator entries = reader.iterator()) {
-      if (entries.seekToFirst()) {
-        requireInside(KeyCodec.originKey(entries.key()), region);
-        entries.seekToLast();
-        requireInside(KeyCodec.originKey(entries.key()), region);
+      if (!entries.seekToFirst()) {
+        return Optional.empty();
       }
+      byte[] first = KeyCodec.originKey(entries.key());
+      entries.seekToLast();
+      byte[] last = KeyCodec.originKey(entries.key());
+      requireInside(first, region);
+      requireInside(last, region);
+      return Optional.of(new KeyRange(first, Bytes.next(last)));
     }
   }
 

@@ -2,6 +2,7 @@ package io.rutile.cli.backup;
 
 import static io.rutile.cli.testing.OneNode.patiently;
 import static org.assertj.core.api.Assertions.assertThat;
+import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
 import io.rutile.backup.log.LogArchive;
@@ -15,9 +16,11 @@ import io.rutile.cli.CommandRun;
 import io.rutile.cli.testing.OneNode;
 import io.rutile.client.Bytes;
 import io.rutile.client.KeyValue;
+import io.rutile.client.MissedChangesException;
 import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;
+import io.rutile.client.Watch;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
@@ -296,7 +299,7 @@ class RestoreChecksTest {
 
   /** Here the roles are swapped: the target is logged, and restored into the source. */
   @Test
-  void aLogIsClippedToTheBackupAndRefusedAcrossAnIngest() {
+  void aLogIsClippedToTheBackupAndRefusedAcrossAnIngest() throws InterruptedException {
     write(source, "gap1", "v");
     Path ingested = backup("gap", "gap");
     Path log = directory.resolve("log");
@@ -308,7 +311,9 @@ class RestoreChecksTest {
     write(target, "clip1", "v".repeat(300));
     write(target, "clipped", "v");
     write(target, "cliq", "outside");
+    long beforeRestore = patiently(target.db()::timestamp);
     assertThat(run(target, "restore", ingested).err()).isEmpty();
+    assertEndsOnlyWatchesOnItsKeys(target, beforeRestore, "gap1", "gap2");
     long last = patiently(target.db()::timestamp);
     try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
       await()
@@ -317,8 +322,21 @@ class RestoreChecksTest {
     }
     assertThat(run(target, "log-backup", "stop").err()).isEmpty();
     assertFails(run(source, "restore", beforeIngest, "--log", log), "SST ingest");
+    long beforeLog = patiently(source.db()::timestamp);
     assertRestores(2, run(source, "restore", clipped, "--log", log));
     assertThat(read(source, "cli")).isEqualTo(read(target, "clip"));
+    assertEndsOnlyWatchesOnItsKeys(source, beforeLog, "clip1", "clj");
+  }
+
+  private static void assertEndsOnlyWatchesOnItsKeys(
+      OneNode cluster, long fromTs, String restored, String beside) throws InterruptedException {
+    try (Watch ended = cluster.db().watch(Bytes.of(restored), fromTs);
+        Watch running = cluster.db().watch(Bytes.of(beside), fromTs)) {
+      assertThatThrownBy(() -> ended.poll(Duration.ofMinutes(1)))
+          .isInstanceOf(MissedChangesException.class);
+      write(cluster, beside, "v");
+      assertThat(running.poll(Duration.ofMinutes(1))).isPresent();
+    }
   }
 
   @Test
