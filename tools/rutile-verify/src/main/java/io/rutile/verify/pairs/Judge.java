@@ -66,7 +66,7 @@ public final class Judge {
     }
     require(history.possibleValues(key, sight).contains(found), evidence);
     if (!found.equals(history.valueAt(key, sight.readTs())) && !history.isRaw(key)) {
-      noteUnrepeatable(sight, key, evidence.get());
+      noteUnrepeatable(sight, key, found, evidence.get());
     }
     noteSeen(sight, key);
   }
@@ -80,19 +80,20 @@ public final class Judge {
   }
 
   /** Only a bulk change that had not ended at a snapshot's timestamp can make it differ. */
-  private void noteUnrepeatable(Sight sight, String key, String evidence) {
+  private void noteUnrepeatable(Sight sight, String key, Optional<String> found, String evidence) {
     history.versions(key).values().stream()
         .filter(version -> version.change().kind() == Change.Kind.BULK)
         .filter(version -> version.doneTs() > sight.readTs())
         .findFirst()
-        .filter(bulk -> !isBeforeArrival(bulk, sight))
+        .filter(bulk -> !isBeforeArrival(bulk, sight, found))
         .ifPresent(bulk -> counts.note(bulk.change(), sight.view(), Verdict.DIFFERS, evidence));
   }
 
-  /** An importer chooses its commit ts before any store hears of it, so nothing can be refused. */
-  private static boolean isBeforeArrival(Version bulk, Sight sight) {
-    return bulk.change() == Change.INGEST
-        && (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE);
+  /** A client begins a bulk change before a store hears of it. Until then, nothing is refused. */
+  private boolean isBeforeArrival(Version bulk, Sight sight, Optional<String> found) {
+    return (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE)
+        && bulk.fromTs() <= sight.readTs()
+        && found.equals(history.valueAt(bulk.key(), bulk.fromTs() - 1));
   }
 
   private void noteSeen(Sight sight, String key) {
