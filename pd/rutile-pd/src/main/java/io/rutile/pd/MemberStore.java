@@ -60,7 +60,8 @@ record MemberStore(
   }
 
   /**
-   * Founds, joins or reopens the replica, and {@linkplain MemberRebuild rebuilds} a corrupt one.
+   * Bootstraps, joins or reopens the replica, and {@linkplain MemberRebuild rebuilds} a corrupt
+   * one.
    *
    * @param peerUrl where the other members reach this one
    */
@@ -144,8 +145,8 @@ record MemberStore(
     }
 
     /**
-     * Refuses a founder that has lost its data before it writes any file. If no other founder
-     * answers yet, {@link io.rutile.meta.peer.PeerAdmission} stops it later.
+     * Rejects an initial member that has lost its data, before it writes any file. If no other
+     * initial member responds yet, {@link io.rutile.meta.peer.PeerAdmission} stops it later.
      */
     private void requireFirstStart() {
       if (config.initialCluster().size() < 2) {
@@ -191,7 +192,7 @@ record MemberStore(
           });
     }
 
-    /** How far the other members are, as etcd tells it. */
+    /** Measures the round-trip time to the other members, under etcd's metric name. */
     private PeerProbes probes() {
       Histogram times =
           metrics.histogram(

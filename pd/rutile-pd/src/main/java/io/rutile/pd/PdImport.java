@@ -21,7 +21,7 @@ public final class PdImport {
   /**
    * Takes a cluster over from TiKV's PD; see {@link TakeOver}.
    *
-   * @param oldUrls of the PD that runs it
+   * @param oldUrls the client URLs of the old PD
    */
   public static void takeOver(PdServerConfig config, List<String> oldUrls) {
     Path directory = prepare(config);

@@ -118,12 +118,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One PD member: the replicated store with its port for the other members, the cycle of leaderships
- * over it, and the port with gRPC and HTTP for clients. Embeddable; {@link #close} leaves no thread
- * behind.
+ * A PD member: the replicated metadata store, the leader cycle, a peer port for the other members,
+ * and a client port for gRPC and HTTP. It can be embedded; {@link #close} stops all its threads.
  *
- * <p>A member that has others takes part as soon as it is started, and serves when it is elected; a
- * lone one serves when {@link #start} returns.
+ * <p>A single member is serving when {@link #start} returns. A member of a larger cluster serves
+ * once it is elected.
  */
 public final class PdServer implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdServer.class);
@@ -139,7 +138,7 @@ public final class PdServer implements AutoCloseable {
   private final Clock clock;
   private final MetricRegistry metrics;
 
-  /** What runs, in the order in which it was started. */
+  /** The running components, closed in the reverse of their start order. */
   private final Deque<AutoCloseable> parts = new ArrayDeque<>();
 
   private final @Nullable TlsIdentity tls;
@@ -224,7 +223,7 @@ public final class PdServer implements AutoCloseable {
     }
   }
 
-  /** Before any port serves, so that a restart opens no gap. */
+  /** Runs before any port serves, so that a restart never leaves the member unprotected. */
   private void loadAccessPolicy() {
     await(() -> MemberAccess.hasReplayed(store), START_MILLIS);
     if (tls != null) {
@@ -261,7 +260,7 @@ public final class PdServer implements AutoCloseable {
     return part;
   }
 
-  /** Starts with the machine's clock and a registry of its own; logs what ends it. */
+  /** Starts a member with the system clock and its own metric registry. Fatal errors are logged. */
   public static PdServer start(PdServerConfig config) {
     return start(
         config,
@@ -271,12 +270,11 @@ public final class PdServer implements AutoCloseable {
   }
 
   /**
-   * Starts a member and, when it is alone, waits until it serves.
+   * Starts a member and, if it is the only one, waits until it serves.
    *
-   * @param fatal hears when this member can do nothing more, since its store failed or since the
-   *     others removed it
-   * @throws io.rutile.base.error.RutileException when a port is taken, the data is not usable or
-   *     the cluster to join refuses
+   * @param fatal called when the member's store fails or the member is removed from the cluster
+   * @throws io.rutile.base.error.RutileException if a port is in use, the data is unusable or the
+   *     join is rejected
    */
   public static PdServer start(
       PdServerConfig config, Clock clock, MetricRegistry metrics, Fatal fatal) {
@@ -304,7 +302,7 @@ public final class PdServer implements AutoCloseable {
   }
 
   /**
-   * Delays the end of a removed member, so that clients which know no other member can still get
+   * Delays the exit of a removed member, so that clients that know no other member can still get
    * the member list from it.
    */
   public static Fatal lingerIfRemoved(Fatal fatal) {
@@ -434,7 +432,7 @@ public final class PdServer implements AutoCloseable {
     new MonitorRoutes(leading, monitor, meta, clock).addTo(router);
   }
 
-  /** Waits until this member leads and clients can learn of it. */
+  /** Waits until this member is the leader and has published its client URLs. */
   private void awaitServing(CompletableFuture<Throwable> failure) {
     BooleanSupplier done = () -> failure.isDone() || (isLeader() && isPublished());
     long sinceNanos = clock.monotonicNanos();
@@ -456,9 +454,9 @@ public final class PdServer implements AutoCloseable {
   }
 
   /**
-   * Waits until one of the members leads and clients can learn of all of them.
+   * Waits until there is a leader and all members have published their client URLs.
    *
-   * @throws IllegalStateException when that takes too long
+   * @throws IllegalStateException on timeout
    */
   public static void awaitGroup(List<PdServer> members) {
     boolean ready =
@@ -487,12 +485,12 @@ public final class PdServer implements AutoCloseable {
     return false;
   }
 
-  /** Where clients reach this member: {@code http://host:port}. */
+  /** The advertised client URL, {@code http://host:port}. */
   public String clientUrl() {
     return clientUrl;
   }
 
-  /** Where the other members reach this one. */
+  /** The advertised peer URL. */
   public String peerUrl() {
     return peerUrl;
   }
@@ -502,7 +500,7 @@ public final class PdServer implements AutoCloseable {
     return clientPort;
   }
 
-  /** What is served over HTTP, as {@code METHOD /path}. */
+  /** The HTTP routes, each as {@code METHOD /path}. */
   public List<String> httpRoutes() {
     return httpRoutes;
   }
@@ -523,7 +521,7 @@ public final class PdServer implements AutoCloseable {
     return cycle.session() != null;
   }
 
-  /** Whether the group knows where clients find this member. */
+  /** Whether this member's client URLs are in the replicated member list. */
   public boolean isPublished() {
     return publisher.isPublished();
   }
@@ -537,7 +535,9 @@ public final class PdServer implements AutoCloseable {
     return metrics;
   }
 
-  /** Stops; a leader hands over first, so that clients hardly notice. */
+  /**
+   * Stops the member. A leader transfers leadership first, to minimize the disruption to clients.
+   */
   @Override
   public void close() {
     if (store.leadership().serving() && store.members().size() > 1) {

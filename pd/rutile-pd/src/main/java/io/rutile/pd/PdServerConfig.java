@@ -10,23 +10,23 @@ import java.util.Objects;
 import java.util.Optional;
 
 /**
- * How to start one PD member. URLs are PD's: {@code http://host:port}. A listening port of 0 picks
- * a free one, and the advertised URL then carries the port that was picked, also where it says 0.
+ * The startup configuration of a PD member. URLs have the form {@code http://host:port}. Port 0
+ * picks a free port, which then also replaces a 0 in the advertised URL.
  *
- * @param name name of the member, unique in the cluster
- * @param dataDir directory that this process alone uses
+ * @param name the member's name, unique in the cluster
+ * @param dataDir a directory that only this process uses
  * @param clientUrl where gRPC, HTTP and the etcd facade listen
- * @param advertiseClientUrl what clients are told; empty for {@code clientUrl}
- * @param peerUrl where the other members' Raft messages arrive; unused by a lone member
- * @param advertisePeerUrl what the other members are told; empty for {@code peerUrl}
- * @param initialCluster founding members as {@code name=peerUrl}; empty for this one alone
- * @param clusterToken distinguishes clusters with the same founding members
- * @param join client URLs of an existing cluster to join; empty to found or to restart
- * @param founds whether a member that has no data and joins none may found a cluster
- * @param forceNewCluster whether this member goes on alone, since all others are lost for good
- * @param tls certificates for clients and members, empty for plain text
- * @param quotaBytes limits the live keys and values that clients write; 0 for what the heap holds
- * @param config the settings that PD keeps, some changeable while running
+ * @param advertiseClientUrl empty for {@code clientUrl}
+ * @param peerUrl where the other members' Raft messages arrive; unused by a single member
+ * @param advertisePeerUrl empty for {@code peerUrl}
+ * @param initialCluster the initial members as {@code name=peerUrl}; empty for only this one
+ * @param clusterToken distinguishes clusters with the same initial members
+ * @param join client URLs of an existing cluster to join; empty to create one or to restart
+ * @param founds whether a member with no data and no cluster to join may create one
+ * @param forceNewCluster whether to continue alone, because all other members are permanently lost
+ * @param tls certificates for clients and members; empty for plaintext
+ * @param quotaBytes limits the live keys and values that clients write; with 0, only the heap does
+ * @param config the initial cluster settings, some of which can change at runtime
  */
 public record PdServerConfig(
     String name,
@@ -43,13 +43,12 @@ public record PdServerConfig(
     Optional<TlsFiles> tls,
     long quotaBytes,
     PdConfig config) {
-  /** All of it is in memory, with its history, and once more while a snapshot is installed. */
   public PdServerConfig {
     initialCluster = List.copyOf(initialCluster);
     join = List.copyOf(join);
   }
 
-  /** A lone member on {@code host}; port 0 picks a free one. */
+  /** A single-member cluster on {@code host}; port 0 picks a free one. */
   public static PdServerConfig single(String name, Path dataDir, String host, int clientPort) {
     String client = "http://" + host + ":" + clientPort;
     return new PdServerConfig(
@@ -69,7 +68,7 @@ public record PdServerConfig(
         PdConfig.DEFAULT);
   }
 
-  /** One of several founding members. */
+  /** One of several initial members. */
   public static PdServerConfig founder(
       String name, Path dataDir, String clientUrl, String peerUrl, List<String> initialCluster) {
     return new PdServerConfig(
@@ -89,7 +88,7 @@ public record PdServerConfig(
         PdConfig.DEFAULT);
   }
 
-  /** As a complete configuration file says. */
+  /** Converts a complete configuration file. */
   public static PdServerConfig of(PdFile file) {
     return new PdServerConfig(
         Objects.requireNonNull(file.name()),

@@ -1,6 +1,6 @@
 /**
- * The Placement Driver of a cluster: clock, map and scheduler. This package is its composition
- * root; everything of substance lives in the packages below.
+ * The Placement Driver, which allocates timestamps, tracks regions and stores, and schedules
+ * replicas. This package only wires together the components in its subpackages.
  */
 @NullMarked
 package io.rutile.pd;

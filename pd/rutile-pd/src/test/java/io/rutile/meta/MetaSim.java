@@ -23,17 +23,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PD group in one thread and one seed: real stores, timestamp oracles, links and admission on
- * simulated disks, clocks and a simulated network. Processes are killed and lose what they had not
- * synced, are paused, cut off; all lose power; a volume is lost; wall clocks jump, clocks run at
- * different rates; members come and go.
+ * A deterministic, single-threaded simulation of a PD group: real stores, timestamp oracles, links
+ * and admission, on simulated disks, clocks and network. Processes are killed (losing unsynced
+ * writes), paused and partitioned; all lose power; a volume is lost; wall clocks jump and drift;
+ * and members join and leave.
  *
- * <p>Promises, checked all the time: each timestamp is greater than every one given before by
- * anybody; a read that asked for a barrier sees every write acknowledged before it. Whenever the
- * faults pause: one leader serves, and every member catches up and votes. At the end: every
- * acknowledged write is there, all members are equal.
+ * <p>Checked continuously: each timestamp is greater than all earlier ones from any member, and a
+ * read after a barrier sees every write acknowledged before it. Whenever the faults pause: one
+ * leader serves, and every member catches up and is a voter. At the end: every acknowledged write
+ * is present, and all members have the same state.
  *
- * <p>Time is twenty times as dense as in production: an election timeout is 100 ms.
+ * <p>Timeouts are twenty times shorter than in production: an election timeout is 100 ms.
  */
 final class MetaSim {
   static final long STEP_NANOS = 2_000_000L;
@@ -42,7 +42,7 @@ final class MetaSim {
   static final long SAVE_MILLIS = 100;
   static final long WALL_START = 1_700_000_000_000L;
 
-  /** How long a write may take before whoever waits for it gives up. */
+  /** How long a caller waits for a write. */
   private static final long PATIENCE_STEPS = 300;
 
   /** The average length of a period of faults. */
@@ -50,14 +50,14 @@ final class MetaSim {
 
   private static final int RECOVERY_STEPS_MAX = 3_000;
 
-  /** A protection to leave out, which shows that the simulation notices. */
+  /** A bug to inject, to show that the simulation detects it. */
   enum Bug {
     NONE,
-    /** Leaders trust that they still lead. */
+    /** Leaders serve without checking their lease. */
     NO_LEASES,
     /** Members answer only those in their member list. */
     ONLY_KNOWN_MEMBERS,
-    /** A founder is not told that it has run before. */
+    /** An initial member is not informed that it has run before. */
     EMPTY_FOUNDERS_VOTE;
 
     void plant(PeerView.Builder sender) {
@@ -86,12 +86,12 @@ final class MetaSim {
   private boolean quiet;
   private @Nullable String violation;
 
-  /** Hears what leaders do with timestamps, to hold it against a specification. */
+  /** Observes the leaders' TSO events, to check them against a specification. */
   interface Listener {
-    /** A leader has had a bound stored, below which it may give timestamps. */
+    /** A leader persisted the bound of its window. */
     void stored(long member, long term, long boundMillis);
 
-    /** A member gave all timestamps from {@code first} to {@code last}. */
+    /** A member allocated the timestamps from {@code first} to {@code last}. */
     void gave(long member, long first, long last);
   }
 
@@ -120,7 +120,7 @@ final class MetaSim {
     }
   }
 
-  /** Runs one seed; fails with an AssertionError when a promise is broken. */
+  /** Runs one seed, and throws an AssertionError if an invariant is violated. */
   static SimTally run(long seed, int steps, Path directory) {
     return run(seed, steps, directory, Bug.NONE, NOBODY);
   }
@@ -136,9 +136,10 @@ final class MetaSim {
   }
 
   /**
-   * After {@code steps} of trouble all members but one are lost at the same moment, and that one
-   * goes on alone. It must have what it knew, all that was acknowledged if it was the leader, and
-   * give greater timestamps; a lost one that comes back must leave; new members must be welcome.
+   * After {@code steps} of faults, all members but one are lost at once, and the survivor forces a
+   * new cluster. It must keep what it had, including every acknowledged write if it was the leader,
+   * and allocate greater timestamps. A lost member that returns must leave, and new members must be
+   * able to join.
    */
   static SimTally runLoss(long seed, int steps, Path directory) {
     return play(
@@ -151,7 +152,7 @@ final class MetaSim {
         });
   }
 
-  /** A leader that is asked to, at whatever moment, hands over to the member that is named. */
+  /** Checks that a leader transfer reaches the requested member, whenever it is requested. */
   static void runHandOvers(long seed, int times, Path directory) {
     play(
         new MetaSim(seed, directory.resolve("hand-over-" + seed), Bug.NONE, NOBODY),
@@ -164,7 +165,7 @@ final class MetaSim {
         });
   }
 
-  /** The member that is told to take over has just died, and stays down. */
+  /** The target of a leader transfer has just died, and stays down. */
   static void runFailedHandOver(long seed, Path directory) {
     play(
         new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NOBODY),
@@ -236,7 +237,7 @@ final class MetaSim {
     Map<ByteString, Long> promised = new HashMap<>(acknowledged);
     Set<ByteString> known = new HashSet<>(promised.keySet());
     known.removeIf(key -> survivor != leader && !find(survivor, key));
-    acknowledged.clear(); // until it is known what is left
+    acknowledged.clear(); // until we know which writes survived
     members.stream().filter(member -> member != survivor).forEach(member -> member.lose(random));
     survivor.goOnAlone(random);
     List<Long> others = members.stream().filter(m -> m != survivor).map(m -> m.id).toList();
@@ -267,7 +268,7 @@ final class MetaSim {
     }
   }
 
-  /** The others go on without it for a moment, and give timestamps that it knows nothing of. */
+  /** Partitions the survivor briefly, so that the others allocate timestamps that it never sees. */
   private void missTheLast(SimMember survivor) {
     wire.cut(1 << survivor.id, Long.MAX_VALUE);
     int left = 200;
@@ -303,12 +304,12 @@ final class MetaSim {
     return tally;
   }
 
-  /** Whether leaders write nothing of their own any more. */
+  /** Whether new writes have been stopped. */
   boolean quiet() {
     return quiet;
   }
 
-  /** Time passes for everybody; called by whoever waits, too. */
+  /** Advances the whole simulation by one step. Blocking calls also use it to wait. */
   void step() {
     nanos += STEP_NANOS;
     if (!settling) {
@@ -357,7 +358,7 @@ final class MetaSim {
     }
   }
 
-  /** A member that runs and serves, the newest if there are several that think so. */
+  /** The serving leader with the highest term, if any. */
   @Nullable SimMember leader() {
     SimMember newest = null;
     for (SimMember member : members) {
@@ -383,7 +384,7 @@ final class MetaSim {
     }
   }
 
-  /** Any member may be asked; only one that leads for certain may answer. */
+  /** Requests timestamps from any member. Only one that holds the lease may allocate them. */
   void timestamp(SimMember member) {
     TimestampOracle oracle = member.oracle();
     if (oracle == null) {
@@ -442,7 +443,7 @@ final class MetaSim {
     return member.store().range(RangeRequest.newBuilder().setKey(key).build()).getKvsCount() == 1;
   }
 
-  /** Waits for a stage as a thread of a member does: the world goes on meanwhile. */
+  /** Simulates a blocking wait, by stepping the simulation until the stage completes. */
   <T> CompletionStage<T> await(CompletionStage<T> stage) {
     for (int i = 0; i < PATIENCE_STEPS && !stage.toCompletableFuture().isDone(); i++) {
       step();

@@ -12,8 +12,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Runs seeds of {@link MetaSim}. {@code -Drutile.seed=N} repeats one seed, {@code -Drutile.from=N}
- * begins at another one.
+ * Runs seeds of {@link MetaSim}. {@code -Drutile.seed=N} repeats one seed, and {@code
+ * -Drutile.from=N} sets the first.
  */
 class MetaSimTest {
   private static final int TROUBLE_STEPS = 6_000;
@@ -53,7 +53,7 @@ class MetaSimTest {
     MetaSim.runFailedHandOver(1, directory);
   }
 
-  /** The simulation is worth something only if it sees what a lease is for. */
+  /** Checks that the simulation detects the bug that leases prevent. */
   @Test
   void withoutLeasesTimestampsGoBack() {
     assertFinds(MetaSim.Bug.NO_LEASES, 1).hasMessageContaining("timestamp of member");

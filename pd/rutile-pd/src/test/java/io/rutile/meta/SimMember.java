@@ -29,8 +29,8 @@ import java.util.concurrent.Future;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One member of a simulated group: the real store on a disk that forgets, and what the leader's
- * thread does with the real oracle. Its blocking calls let the simulated world go on.
+ * One member of a simulated group: the real store and oracle, on a disk that loses unsynced writes.
+ * Its blocking calls step the simulation.
  */
 final class SimMember {
   private static final long UPDATE_NANOS = 6_000_000L;
@@ -60,7 +60,7 @@ final class SimMember {
   private long pausedUntilNanos;
   private long restartNanos;
 
-  /** A clock whose rate is a little off and whose wall time jumps. */
+  /** A clock that drifts, and whose wall time jumps. */
   static final class SimClock implements Clock {
     private final MetaSim sim;
     private final long ratePermille;
@@ -75,7 +75,7 @@ final class SimMember {
       wallOffsetMillis += millis;
     }
 
-    /** From now on it is that much off. */
+    /** Sets the wall clock's offset from true time. */
     void setWallMillis(long offsetMillis) {
       wallOffsetMillis = offsetMillis;
     }
@@ -176,7 +176,7 @@ final class SimMember {
     return gone;
   }
 
-  /** Whether its threads run now. */
+  /** Whether it is up and not paused. */
   boolean runs() {
     return up && sim.nanos() >= pausedUntilNanos;
   }
@@ -194,15 +194,15 @@ final class SimMember {
     sim.tally().kills++;
   }
 
-  /** It crashes and stays away. */
+  /** Crashes the member permanently. */
   void lose(SplittableRandom random) {
     kill(random);
     gone = true;
   }
 
   /**
-   * A founder restarts with its old flags on an empty volume. A member that joined stays away,
-   * since its name is taken.
+   * An initial member restarts with its old flags on an empty volume. A member that joined stays
+   * down, since its name is taken.
    */
   void loseVolume(SplittableRandom random) {
     kill(random);
@@ -216,13 +216,13 @@ final class SimMember {
     }
   }
 
-  /** What was lost comes back after all. */
+  /** Restarts a member that was presumed lost. */
   void comeBack() {
     gone = false;
     heal();
   }
 
-  /** It crashes, and comes back as the only member of its group. */
+  /** Crashes the member, and restarts it with force-new-cluster. */
   void goOnAlone(SplittableRandom random) {
     kill(random);
     forced = true;
@@ -247,7 +247,7 @@ final class SimMember {
     }
   }
 
-  /** What its threads do at one moment. */
+  /** Runs each of the member's threads for one step. */
   void turn() {
     if (gone) {
       return;
@@ -274,7 +274,8 @@ final class SimMember {
       return;
     } catch (RaftInvariantException broken) {
       if (!emptied || sim.bug != MetaSim.Bug.EMPTY_FOUNDERS_VOTE) {
-        throw new AssertionError(broken.getMessage(), broken); // not a refusal, to those who wait
+        throw new AssertionError(
+            broken.getMessage(), broken); // so that waiters do not mistake it for an expected error
       }
       exit(); // a leader noticed the loss, which is the harmless outcome of that bug
       return;
@@ -297,7 +298,7 @@ final class SimMember {
     loop.end();
   }
 
-  /** As the leader's cycle does. */
+  /** Mimics {@code LeaderCycle}. */
   private void lead() {
     Leadership now = store.leadership();
     long wanted = now.serving() ? now.term() : 0;
@@ -349,7 +350,7 @@ final class SimMember {
     };
   }
 
-  /** The store, whose writes are waited for by letting the simulation go on. */
+  /** Wraps the store so that its asynchronous calls step the simulation until they complete. */
   private MetaStore waiting(MetaStore real) {
     return (MetaStore)
         Proxy.newProxyInstance(
@@ -365,7 +366,7 @@ final class SimMember {
             });
   }
 
-  /** The whole state, to be compared with that of others that have applied as much. */
+  /** The full state, for comparison with other members at the same applied index. */
   MetaSnapshot image() {
     return loop.machine().snapshot(ConfState.getDefaultInstance());
   }

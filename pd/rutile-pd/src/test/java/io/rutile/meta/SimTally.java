@@ -1,6 +1,6 @@
 package io.rutile.meta;
 
-/** What happened in runs of {@link MetaSim}. */
+/** Event counts from runs of {@link MetaSim}. */
 final class SimTally {
   long seeds = 1;
   long timestamps;

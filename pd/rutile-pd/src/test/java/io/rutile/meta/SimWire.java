@@ -14,9 +14,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network of a simulated group. It carries frames to addresses, and delays, loses and
- * duplicates them. As gRPC does, it tells the sender about refusals, and about the outcome of each
- * snapshot.
+ * The network of a simulated group. It delays, drops and duplicates frames. Like gRPC, it reports
+ * rejections and the outcome of each snapshot to the sender.
  */
 final class SimWire {
   /** A frame with one message, and the file if that is a snapshot. */
@@ -42,7 +41,7 @@ final class SimWire {
     this.listeners = listeners;
   }
 
-  /** Cuts the members whose bits are set off from the others. */
+  /** Partitions the members whose bits are set from the others. */
   void cut(int membersOnOneSide, long untilNanos) {
     side = membersOnOneSide;
     cutUntilNanos = untilNanos;
@@ -75,7 +74,7 @@ final class SimWire {
     return cut ? null : to;
   }
 
-  /** Delivers what has arrived; what arrives across a cut is lost. */
+  /** Delivers the frames that are due, dropping those that cross a partition. */
   void deliver(long nowNanos) {
     while (!flights.isEmpty() && flights.peek().arrivesNanos <= nowNanos) {
       Flight flight = flights.remove();

@@ -31,7 +31,10 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Members that start without their data, and those that only look like it to another cluster. */
+/**
+ * Members that start without their data, and members that another cluster mistakes for one of its
+ * own.
+ */
 class EmptyVolumeTest {
   @TempDir Path directory;
 

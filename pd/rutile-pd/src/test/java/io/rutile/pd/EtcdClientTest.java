@@ -44,8 +44,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The official etcd client for Java on three PD members: keys, transactions, leases, watches,
- * members. It spreads its calls over all of them, so most writes arrive at one that does not lead.
+ * Runs the official etcd Java client against three PD members: keys, transactions, leases, watches
+ * and members. It balances its calls over all three, so most writes arrive at a follower.
  */
 class EtcdClientTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
@@ -276,7 +276,7 @@ class EtcdClientTest {
     }
   }
 
-  /** TiDB and others read it here when they do not ask PD by gRPC. */
+  /** TiDB and other clients may read it from etcd instead of PD's gRPC API. */
   @Test
   void theSafePointIsTheOneOfPd() throws Exception {
     long point = group.timestamp();

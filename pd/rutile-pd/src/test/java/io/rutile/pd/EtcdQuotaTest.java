@@ -26,7 +26,7 @@ import java.util.Map;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients write by etcd's protocol cannot fill the memory of PD. */
+/** Writes through the etcd API cannot exhaust PD's memory. */
 class EtcdQuotaTest {
   private static final String FULL = "etcdserver: mvcc: database space exceeded";
 

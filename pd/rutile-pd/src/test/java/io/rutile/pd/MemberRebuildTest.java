@@ -25,7 +25,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A PD member with corrupt files is replaced by the others, if they can do without it. */
+/**
+ * A PD member with corrupt files is rebuilt from the others, if they have a majority without it.
+ */
 class MemberRebuildTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final String SEGMENT = "raft/00000000000000000001.raftlog";
@@ -57,7 +59,7 @@ class MemberRebuildTest {
     }
   }
 
-  /** The first member founded the cluster alone, so only its files say where the others are. */
+  /** The first member created the cluster alone, so only its files list the others. */
   @Test
   @Tag("night")
   void aMemberIsRebuiltWhicheverFileIsCorrupt() throws IOException {

@@ -52,7 +52,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The quotas as clients of PD's own API, its metrics and its watches meet them. */
+/** How the quotas appear through PD's own API, its metrics and its watches. */
 class PdApiQuotaTest {
   private static final String FULL = "database space exceeded";
   private static final String TOO_MANY = "too many watches";

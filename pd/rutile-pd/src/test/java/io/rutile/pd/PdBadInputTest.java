@@ -27,8 +27,8 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What makes no sense is refused in PD's words, and nothing is changed by it. Illegal placement
- * rules are in {@code RuleRoutesTest}.
+ * Invalid requests are rejected with the messages of TiKV's PD, and change nothing. Invalid
+ * placement rules are covered by {@code RuleRoutesTest}.
  */
 class PdBadInputTest {
   private static final String CONFIG = "/pd/api/v1/config";
@@ -48,7 +48,7 @@ class PdBadInputTest {
     pd.close();
   }
 
-  /** Without the time of the last report, which PD may note a little after it has answered. */
+  /** Omits the last heartbeat time, which PD may record shortly after it has responded. */
   private List<Store> stores() {
     return pd
         .stub()

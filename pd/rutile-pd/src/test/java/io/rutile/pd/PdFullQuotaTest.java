@@ -64,7 +64,7 @@ class PdFullQuotaTest {
     }
   }
 
-  /** The PD process; it ends with its standard input. */
+  /** The PD process, which exits when its standard input closes. */
   public static final class Main {
     private Main() {}
 
@@ -190,7 +190,7 @@ class PdFullQuotaTest {
                       .build())
               .getHeader()
               .getRevision();
-      // Tombstones go only with a later revision, which PD's own writes bring.
+      // Tombstones are compacted only at a later revision, which PD's own writes provide.
       if (revision.compareAndSet(0, deleted) || revision.get() == deleted) {
         return false;
       }

@@ -37,7 +37,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 import org.awaitility.Awaitility;
 
-/** Members of one PD group in this process, over real sockets. Used by one test thread. */
+/**
+ * A test fixture that runs a PD group in this process, over real sockets. Used by one test thread.
+ */
 public final class PdGroup implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -51,7 +53,7 @@ public final class PdGroup implements AutoCloseable {
     this.directory = directory;
   }
 
-  /** Starts founders {@code pd1 .. pdN} and waits for a leader that everybody knows. */
+  /** Starts the initial members {@code pd1 .. pdN}, and waits for a leader. */
   public static PdGroup start(Path directory, int members) {
     PdGroup group = new PdGroup(directory);
     List<String> initial = new ArrayList<>();
@@ -109,12 +111,12 @@ public final class PdGroup implements AutoCloseable {
     }
   }
 
-  /** A new member that joins by the URLs of those that run. */
+  /** Starts a new member that joins through the running ones. */
   PdServer join(String name) {
     return join(name, running.values().stream().map(PdServer::clientUrl).toList());
   }
 
-  /** New members that all ask to join at the same moment, as the pods of a StatefulSet do. */
+  /** Starts new members that all join concurrently, as the pods of a StatefulSet do. */
   void joinTogether(List<String> names) {
     List<String> urls = running.values().stream().map(PdServer::clientUrl).toList();
     for (String name : names) {
@@ -128,7 +130,7 @@ public final class PdGroup implements AutoCloseable {
     }
   }
 
-  /** A new member that joins by the peer URL of another. */
+  /** Starts a new member that joins through another's peer URL. */
   PdServer joinByPeerUrl(String name, String other) {
     return join(name, List.of(configs.get(other).peerUrl()));
   }
@@ -154,7 +156,7 @@ public final class PdGroup implements AutoCloseable {
     return running.get(name);
   }
 
-  /** Waits until a member has heard that it was removed. */
+  /** Waits until a member has stopped with a fatal error, such as its removal. */
   void awaitEnd(String name) {
     Awaitility.await().atMost(PATIENCE).until(() -> ended.contains(name));
   }
@@ -191,7 +193,7 @@ public final class PdGroup implements AutoCloseable {
     return RequestHeader.newBuilder().setClusterId(leader().clusterId()).build();
   }
 
-  /** One timestamp from whoever leads, asked for until it comes. */
+  /** Gets a timestamp from the current leader, retrying until it succeeds. */
   long timestamp() {
     long[] result = new long[1];
     Awaitility.await()
@@ -211,7 +213,7 @@ public final class PdGroup implements AutoCloseable {
     return result[0];
   }
 
-  /** One request and half-close on a timestamp call; fails as the call does. */
+  /** Sends one request on a TSO call, and returns the response. */
   TsoResponse timestamp(ClientCall<TsoRequest, TsoResponse> call)
       throws ExecutionException, InterruptedException, TimeoutException {
     CompletableFuture<TsoResponse> answer = new CompletableFuture<>();

@@ -44,7 +44,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Several members over real sockets: who answers what, and what happens when leaders go. */
+/** Tests several members over real sockets: forwarding, failover and membership changes. */
 class PdGroupTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -145,7 +145,7 @@ class PdGroupTest {
         .hasMessageContaining("is not a PD member");
   }
 
-  /** What clients may ask of any member, that one gets from the leader. */
+  /** A follower forwards the global config calls, which clients may send to any member. */
   private static void sharesSettings(PdGroup group, PdServer leader, PdServer follower) {
     PDGrpc.PDBlockingStub stub = PDGrpc.newBlockingStub(group.channel(follower));
     stub.storeGlobalConfig(
@@ -316,7 +316,7 @@ class PdGroupTest {
       Awaitility.await().atMost(PATIENCE).until(() -> allVote(group));
       long before = group.timestamp();
       group.stop("pd1");
-      group.startForced("pd1"); // the setting was left behind, and must not throw out the new one
+      group.startForced("pd1"); // a leftover setting must not remove the new member
       group.awaitComplete();
       assertThat(group.timestamp()).isGreaterThan(before);
       assertThat(request("GET", group.leader(), "/pd/api/v1/members", "").body())

@@ -32,7 +32,10 @@ import org.awaitility.Awaitility;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A lone PD member over real sockets, with stores and regions that exist only by their reports. */
+/**
+ * A test fixture with one PD member over real sockets. Its stores and regions exist only as
+ * heartbeats.
+ */
 public final class PdHarness implements AutoCloseable {
   private static final long GIB = 1L << 30;
 
@@ -42,7 +45,7 @@ public final class PdHarness implements AutoCloseable {
   private PdServer pd;
   private ChannelPool channels;
 
-  /** Orders that PD sent to the regions' leaders. */
+  /** The scheduling commands that PD sent to region leaders. */
   public final LinkedBlockingQueue<RegionHeartbeatResponse> orders = new LinkedBlockingQueue<>();
 
   public PdHarness(Path directory) {
@@ -63,7 +66,6 @@ public final class PdHarness implements AutoCloseable {
     return pd;
   }
 
-  /** Calls of the service {@code pdpb.PD}. */
   public PDGrpc.PDBlockingStub stub() {
     return PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
   }
@@ -80,7 +82,9 @@ public final class PdHarness implements AutoCloseable {
         .build();
   }
 
-  /** Founds the cluster with so many stores; store 1 holds the first region, which has id 2. */
+  /**
+   * Bootstraps the cluster with this many stores. Store 1 holds the first region, whose ID is 2.
+   */
   public void bootstrap(int stores) {
     stub()
         .bootstrap(
@@ -106,7 +110,6 @@ public final class PdHarness implements AutoCloseable {
     }
   }
 
-  /** A store joins. */
   public void putStore(long id) {
     stub().putStore(PutStoreRequest.newBuilder().setHeader(header()).setStore(store(id)).build());
   }
@@ -124,7 +127,7 @@ public final class PdHarness implements AutoCloseable {
     return region.build();
   }
 
-  /** The regions' leaders report them, on one stream; returns when all are known. */
+  /** Sends region heartbeats on one stream, and waits until PD has the regions. */
   public void report(RegionHeartbeatRequest... reports) {
     StreamObserver<RegionHeartbeatRequest> stream =
         PDGrpc.newStub(channels.channel(pd.clientUrl()))
@@ -154,7 +157,7 @@ public final class PdHarness implements AutoCloseable {
     }
   }
 
-  /** A store reports these buckets, on one stream. */
+  /** Sends bucket reports on one stream. */
   public void reportBuckets(Buckets... reports) {
     StreamObserver<ReportBucketsRequest> stream =
         PDGrpc.newStub(channels.channel(pd.clientUrl()))
@@ -175,7 +178,7 @@ public final class PdHarness implements AutoCloseable {
     }
   }
 
-  /** A report of a healthy region led by its first peer. */
+  /** A heartbeat of a healthy region led by its first peer. */
   public static RegionHeartbeatRequest.Builder healthy(Region region) {
     return RegionHeartbeatRequest.newBuilder()
         .setRegion(region)
@@ -185,7 +188,7 @@ public final class PdHarness implements AutoCloseable {
         .setTerm(6);
   }
 
-  /** The JSON of a page that answers with status 200. */
+  /** Sends a GET, which must return status 200, and parses its JSON. */
   public JsonNode get(String path) {
     HttpResponse<String> response = send("GET", path, "");
     if (response.statusCode() != 200) {
@@ -213,7 +216,7 @@ public final class PdHarness implements AutoCloseable {
     }
   }
 
-  /** The whole response to a GET whose target is sent as it is, as curl sends it. */
+  /** Sends a GET with an unescaped target, as curl does, and returns the raw response. */
   public static String getVerbatim(PdServer member, String target) throws IOException {
     URI server = URI.create(member.clientUrl());
     try (Socket socket = new Socket(server.getHost(), server.getPort())) {

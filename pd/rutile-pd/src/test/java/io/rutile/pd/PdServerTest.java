@@ -66,7 +66,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A lone member over real sockets: the order of calls of a store that starts, and of clients. */
+/** Tests a single member over real sockets, with the calls that stores and clients make. */
 class PdServerTest {
   @TempDir Path directory;
   private PdServer pd;

@@ -74,7 +74,7 @@ class PdSmallHeapTest {
   private static String url;
   private static RequestHeader header;
 
-  /** The PD process; it ends with its standard input. */
+  /** The PD process, which exits when its standard input closes. */
   public static final class Main {
     private Main() {}
 

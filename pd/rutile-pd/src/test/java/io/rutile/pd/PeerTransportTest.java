@@ -60,7 +60,7 @@ class PeerTransportTest {
     final RaftMetaStore store;
     final PeerService service;
 
-    /** Founds a group, or waits to be added to the leader's. */
+    /** Creates a group, or waits to be added to the leader's. */
     Node(long id, long cluster, @Nullable Node leader, int maxRequestBytes) throws IOException {
       Server server =
           NettyServerBuilder.forAddress(new InetSocketAddress("127.0.0.1", 0))

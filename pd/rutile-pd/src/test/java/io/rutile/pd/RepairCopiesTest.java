@@ -35,7 +35,7 @@ class RepairCopiesTest {
     }
   }
 
-  /** Sends every store's heartbeat, and returns what the last one is told. */
+  /** Sends every store's heartbeat, and returns the flag in the last response. */
   private static boolean isRepairing(PdHarness pd, List<Long> corruptOnStore3) {
     boolean repairing = false;
     for (long store = 1; store <= 4; store++) {

@@ -38,7 +38,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What clients keep in PD by {@code meta_storagepb} and {@code resource_manager}. */
+/** Tests the {@code meta_storagepb}, {@code resource_manager} and global config RPCs. */
 class SettingsServicesTest {
   @TempDir Path directory;
   private PdServer pd;

@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Regions split at a client's keys, and are scattered: by gRPC and by HTTP. */
+/** Splits regions at a client's keys and scatters them, over gRPC and HTTP. */
 class SplitAndScatterTest {
   @TempDir Path directory;
   private PdHarness pd;
@@ -52,7 +52,7 @@ class SplitAndScatterTest {
     return Stream.of(keys).map(ByteString::copyFromUtf8).toList();
   }
 
-  /** What the region's leader does when PD tells it to split. */
+  /** Acts as the region's leader: waits for the split command, then reports the new regions. */
   private void splitAtMAndT() {
     Awaitility.await().until(() -> pd.orders.stream().anyMatch(SplitAndScatterTest::splits));
     pd.report(

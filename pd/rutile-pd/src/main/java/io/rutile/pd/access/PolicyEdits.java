@@ -17,7 +17,7 @@ public final class PolicyEdits {
 
   private PolicyEdits() {}
 
-  /** Gives a name this role in place of whatever it had. */
+  /** Sets a name's role, replacing its existing rule. */
   public static Policy setRole(Policy policy, String name, Role role) {
     return with(policy, Rule.newBuilder().setName(name).setRole(role).build());
   }

@@ -2,9 +2,9 @@ package io.rutile.pd.access;
 
 import java.util.List;
 
-/** What a store or PD member answered when asked about access control. */
+/** A store's or PD member's response to a query about access control. */
 public sealed interface ServerReport {
-  /** Which server, for people. */
+  /** A human-readable name of the server. */
   String server();
 
   /**

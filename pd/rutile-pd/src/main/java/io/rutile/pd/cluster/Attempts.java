@@ -2,9 +2,9 @@ package io.rutile.pd.cluster;
 
 import java.util.concurrent.locks.LockSupport;
 
-/** The pauses between attempts at something that the stores' reports may allow soon. Stateless. */
+/** Exponential backoff for operations that may succeed after the next heartbeats. Stateless. */
 final class Attempts {
-  /** Attempts after the first one at most, whatever a caller asks for. */
+  /** Caps the number of retries that a caller can request. */
   private static final int MAX_RETRIES = 30;
 
   private static final long FIRST_PAUSE_NANOS = 100_000_000L;
@@ -12,7 +12,7 @@ final class Attempts {
 
   private Attempts() {}
 
-  /** How many attempts a caller gets who wants so many retries. */
+  /** The total number of attempts for the requested number of retries. */
   static int of(long retries) {
     return 1 + Math.clamp(retries, 0, MAX_RETRIES);
   }

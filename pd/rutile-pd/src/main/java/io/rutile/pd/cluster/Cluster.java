@@ -48,14 +48,16 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A bootstrapped cluster on the leading member: the loop with its map, the stores' registry, the
- * streams back to the stores. Lives as long as the leadership.
+ * A bootstrapped cluster on the PD leader: the cluster loop with its region map, the store registry
+ * and the heartbeat streams. It lives for one leader term.
  */
 public final class Cluster implements AutoCloseable {
-  /** How often a store's heartbeat time is made durable. */
+  /** How often a store's last heartbeat time is persisted. */
   private static final long PERSIST_NANOS = 300_000_000_000L;
 
-  /** A store record beyond this size holds more labels than a full PD has to accept. */
+  /**
+   * Store records up to this size are exempt from the space quota. Only excessive labels exceed it.
+   */
   private static final long STORE_RECORD_BYTES = 8 << 10;
 
   private final Clock clock;
@@ -121,7 +123,7 @@ public final class Cluster implements AutoCloseable {
             loop.image().config().replicationMode());
   }
 
-  /** Where the state of replication is kept. */
+  /** Persists the DR auto-sync state. */
   private final class StoredMode implements ReplicationMode.Storage {
     @Override
     public byte @Nullable [] load() {
@@ -134,7 +136,7 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** The hands of a recovery. */
+  /** The cluster operations that unsafe recovery needs. */
   private final class Recovered implements RecoveryCluster {
     private final IdAllocator ids;
     private final RecoveryGaps gaps;
@@ -186,12 +188,12 @@ public final class Cluster implements AutoCloseable {
     }
   }
 
-  /** Whether the cluster of these paths was ever bootstrapped. */
+  /** Whether the cluster has been bootstrapped. */
   public static boolean exists(MetaKv meta, MetaPaths paths) {
     return meta.get(paths.cluster()) != null;
   }
 
-  /** Loads the cluster from the store; not yet running, see {@link #start}. */
+  /** Loads the cluster from the metadata store. The caller starts its {@link #loop}. */
   public static Cluster load(
       Surroundings surroundings,
       MetaKv meta,
@@ -245,15 +247,15 @@ public final class Cluster implements AutoCloseable {
     return cluster;
   }
 
-  /** The scheduling side; to be touched on the loop's thread only, see {@link ClusterLoop#call}. */
+  /** The scheduling coordinator. Use it only on the loop's thread; see {@link ClusterLoop#call}. */
   public SchedulingCoordinator scheduling() {
     return scheduling;
   }
 
   /**
-   * Makes the first store and the first region durable, if that was not done before.
+   * Persists the first store and the first region.
    *
-   * @throws ClusterException when it was, or when they cannot be the first ones
+   * @throws ClusterException if they are invalid, or the cluster is already bootstrapped
    */
   public static void bootstrap(
       Clock clock,
@@ -340,7 +342,7 @@ public final class Cluster implements AutoCloseable {
     });
   }
 
-  /** Asks the scheduling side on its thread and waits for what it says. */
+  /** Runs {@code work} on the loop's thread and waits for its result. */
   public <T> T schedule(Function<SchedulingCoordinator, T> work) {
     try {
       return loop.call(() -> work.apply(scheduling)).join();
@@ -359,7 +361,7 @@ public final class Cluster implements AutoCloseable {
             coordinator -> Optional.ofNullable(AdminOperators.start(coordinator, image(), order))));
   }
 
-  /** Regions are about to come out of a split; they are not to be merged for a while. */
+  /** Records an upcoming split, so that the resulting regions are not merged for a while. */
   public void noteSplit(long oldRegion, LongStream newRegions) {
     loop.offer(
         new ClusterCommand.Call(
@@ -371,34 +373,29 @@ public final class Cluster implements AutoCloseable {
             () -> {}));
   }
 
-  /** Splits regions at keys that a caller gives. */
   public RegionSplitter splitter() {
     return new RegionSplitter(clock, this);
   }
 
-  /** Scatters regions that a caller names. */
   public ScatterRounds scattering() {
     return new ScatterRounds(this);
   }
 
-  /** Which schedulers there are. */
   public SchedulerTable schedulers() {
     return schedulers;
   }
 
-  /** Builds the map of regions anew from what the stores report when they connect again. */
+  /** Drops the region map. It is rebuilt from heartbeats as the stores reconnect. */
   public void forgetRegions() {
     loop.offer(new ClusterCommand.RegionsForget());
     onLoop(SchedulingCoordinator::prepareAgain);
     streams.endAll();
   }
 
-  /** Where peers belong. */
   public PlacementRules placement() {
     return placement;
   }
 
-  /** What is said about key ranges. */
   public RegionLabeler labeler() {
     return labeler;
   }
@@ -407,7 +404,7 @@ public final class Cluster implements AutoCloseable {
     return minResolvedTs;
   }
 
-  /** The stored description of the cluster. */
+  /** The persisted cluster metadata. */
   public io.rutile.proto.metapb.Cluster description() {
     return Stored.parse(
         io.rutile.proto.metapb.Cluster.parser(), meta.prefix(paths.cluster()).getFirst());
@@ -417,13 +414,15 @@ public final class Cluster implements AutoCloseable {
     meta.limitedAbove(MetaKv.DOCUMENT_BYTES).put(paths.cluster(), changed.toByteArray());
   }
 
-  /** When the cluster was bootstrapped, in nanoseconds since 1970. */
+  /** The bootstrap time, in Unix nanoseconds. */
   public long bootstrapNanos() {
     byte[] stored = meta.get(paths.bootstrapTime());
     return stored == null ? 0 : MetaKv.number(stored);
   }
 
-  /** The store, whose removal is an error. */
+  /**
+   * @throws ClusterException if the store is unknown
+   */
   public StoreInfo store(long storeId) {
     StoreInfo store = image().store(storeId);
     if (store == null) {
@@ -441,9 +440,9 @@ public final class Cluster implements AutoCloseable {
   }
 
   /**
-   * The store, as one that may report.
+   * Looks up the store that sent a heartbeat.
    *
-   * @throws ClusterException when it is unknown or removed
+   * @throws ClusterException if it is unknown or a tombstone
    */
   public StoreInfo reportingStore(long storeId) {
     StoreInfo store = store(storeId);
@@ -457,7 +456,7 @@ public final class Cluster implements AutoCloseable {
     return store;
   }
 
-  /** Takes in a store's report; the store as it was before. */
+  /** Handles a store heartbeat, and returns the store's previous state. */
   public StoreInfo heartbeat(StoreStats stats) {
     StoreInfo store = reportingStore(stats.getStoreId());
     usage.onHeartbeat(stats);
@@ -481,22 +480,20 @@ public final class Cluster implements AutoCloseable {
     return repairCopies.areInFlight(image(), placement.current());
   }
 
-  /** Lowest version of all stores. */
+  /** The cluster version, which is the lowest version of any store. */
   public ReleaseVersion version() {
     return StoreRegistry.clusterVersion(image());
   }
 
-  /** Whether commits wait for one data centre or for two. */
   public ReplicationMode replicationMode() {
     return replicationMode;
   }
 
-  /** How far preparing and leaving stores are. */
   public StoreProgress storeProgress() {
     return storeProgress;
   }
 
-  /** Where traffic was while this member led. */
+  /** The traffic history of this leader term. */
   public HeatHistory heat() {
     return heat;
   }
@@ -505,12 +502,11 @@ public final class Cluster implements AutoCloseable {
     return usage;
   }
 
-  /** Brings back regions that lost their majority. */
   public UnsafeRecovery recovery() {
     return recovery;
   }
 
-  /** What the cluster does by itself every now and then. Called by a virtual thread. */
+  /** Runs the periodic maintenance tasks. Called on a virtual thread. */
   public void housekeep() {
     regionCapacity.check(image().regions().size(), meta.heapBytes());
     stores.advanceStates();

@@ -8,45 +8,45 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreStats;
 import java.util.function.UnaryOperator;
 
-/** What other threads ask of the cluster loop. */
+/** A command that another thread sends to the cluster loop. */
 public sealed interface ClusterCommand {
   /**
-   * A region's leader reports. May be lost with the loop: the next report repeats it.
+   * A region heartbeat. It may be lost when the loop stops, since the next one repeats it.
    *
-   * @param sink where an error goes
-   * @param handled called once the report was taken in, so that the stream may bring more
+   * @param sink receives any error
+   * @param handled called once the heartbeat is processed, so that the stream can deliver more
    */
   record RegionReport(RegionHeartbeatRequest request, OrderSink sink, Runnable handled)
       implements ClusterCommand {}
 
-  /** A store reports. May be lost: the next report repeats it. */
+  /** A store heartbeat. It may be lost, since the next one repeats it. */
   record StoreReport(StoreStats stats, long wallNanos) implements ClusterCommand {}
 
-  /** A store registered or its durable metadata changed. Follows the durable write. */
+  /** A store registered or its metadata changed. Sent after the change is persisted. */
   record StorePut(StoreInfo store) implements ClusterCommand {}
 
-  /** A store's state changes; nothing happens when it is unknown. */
+  /** Updates a store, unless it is unknown. */
   record StoreUpdate(long storeId, UnaryOperator<StoreInfo> change) implements ClusterCommand {}
 
-  /** A removed store's record is gone. Follows the durable write. */
+  /** Drops a tombstone store. Sent after its record is deleted. */
   record StoreForget(long storeId) implements ClusterCommand {}
 
-  /** All regions are forgotten; they come back with the heartbeats. */
+  /** Drops all regions. Heartbeats restore them. */
   record RegionsForget() implements ClusterCommand {}
 
-  /** One region is forgotten; it comes back with its next heartbeat. */
+  /** Drops one region. Its next heartbeat restores it. */
   record RegionForget(long regionId) implements ClusterCommand {}
 
-  /** Settings changed. Follows the durable write. */
+  /** The configuration changed. Sent after the change is persisted. */
   record ConfigChange(PdConfig config) implements ClusterCommand {}
 
-  /** Buckets of a region. May be lost. */
+  /** A region's bucket report. May be lost. */
   record BucketsReport(Buckets buckets) implements ClusterCommand {}
 
   /**
-   * Work for the scheduling side that needs the loop's thread.
+   * A task that must run on the loop's thread.
    *
-   * @param abandoned called instead when the loop ends first
+   * @param abandoned called instead if the loop stops first
    */
   record Call(Runnable work, Runnable abandoned) implements ClusterCommand {}
 }

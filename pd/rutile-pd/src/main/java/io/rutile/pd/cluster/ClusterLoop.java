@@ -26,18 +26,18 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The one thread that changes the map of the cluster and decides about it. It takes commands in
- * order, builds the next image, publishes it, and gives the scheduling side its turns; it never
- * waits for a disk or another machine. A simulation of one thread calls {@link #turn} itself
- * instead of starting the loop's; then {@link #call} does its work at once.
+ * The single thread that updates the cluster's state and makes scheduling decisions. It handles
+ * commands in order, builds and publishes the next image, and ticks the coordinator. It never waits
+ * for a disk or the network. A single-threaded simulation calls {@link #runOnce} instead of
+ * starting the thread, and {@link #call} then runs its task inline.
  *
- * <p>The queue needs no bound of its own: heartbeats {@linkplain #report wait} while it is long,
- * and every other command is one waiting request.
+ * <p>The queue needs no explicit bound: heartbeats {@linkplain #report block} while it is long, and
+ * every other command corresponds to one waiting request.
  */
 public final class ClusterLoop implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterLoop.class);
 
-  /** Commands handled before the image is published and timers get their turn. */
+  /** The maximum number of commands handled before the image is published and timers run. */
   private static final int BATCH = 1024;
 
   private static final int LARGE_REPORT_BYTES = 4 << 10;
@@ -71,18 +71,18 @@ public final class ClusterLoop implements AutoCloseable {
     this.nextKeepAliveNanos = now + KEEP_ALIVE_NANOS;
   }
 
-  /** Sets the scheduling side. Before the first turn. */
+  /** Sets the coordinator. Call before the loop starts. */
   public void coordinator(Coordinator side) {
     this.coordinator = side;
   }
 
-  /** Puts a store that was loaded from disk. Before the first turn. */
+  /** Adds a store that was loaded from disk. Call before the loop starts. */
   public void load(StoreInfo store) {
     building = building.withStore(store);
     image = building;
   }
 
-  /** Seeds the map, unless this member already knows regions. Before the first turn. */
+  /** Seeds the region map, unless it already has regions. Call before the loop starts. */
   public void seed(List<Region> regions) {
     RegionImage seeded = building.regions();
     if (seeded.size() > 0) {
@@ -98,22 +98,21 @@ public final class ClusterLoop implements AutoCloseable {
     image = building;
   }
 
-  /** Starts the thread. */
   public void start() {
     thread = Thread.ofPlatform().name("pd-cluster").daemon().start(this::run);
   }
 
-  /** The map as of the last turn. Any thread. */
+  /** The most recently published image. Thread-safe. */
   public ClusterImage image() {
     return image;
   }
 
-  /** Hands a command to the loop. Any thread. */
+  /** Queues a command. Thread-safe. */
   public void offer(ClusterCommand command) {
     queue.add(command);
   }
 
-  /** Hands over a heartbeat, and waits for it if it is large or many are queued. */
+  /** Queues a heartbeat, and waits until it is handled if it is large or the queue is long. */
   public void report(ClusterCommand heartbeat, int serializedBytes) {
     queue.add(heartbeat);
     if (serializedBytes >= LARGE_REPORT_BYTES || queue.size() > 2 * BATCH) {
@@ -121,7 +120,7 @@ public final class ClusterLoop implements AutoCloseable {
     }
   }
 
-  /** Runs {@code work} on the loop's thread. The stage fails when the loop ends before. */
+  /** Runs {@code work} on the loop's thread. The future fails if the loop stops first. */
   public <T> CompletableFuture<T> call(Supplier<T> work) {
     CompletableFuture<T> result = new CompletableFuture<>();
     ClusterCommand.Call call =
@@ -163,7 +162,7 @@ public final class ClusterLoop implements AutoCloseable {
     }
   }
 
-  /** One round: pending commands, then whatever is due. Whether there was a command. */
+  /** Runs one iteration: pending commands, then due timers. Returns whether there was a command. */
   public boolean turn() {
     int handled = 0;
     ClusterCommand command = queue.poll();

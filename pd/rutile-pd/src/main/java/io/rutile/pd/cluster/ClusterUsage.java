@@ -7,7 +7,7 @@ import io.rutile.proto.pdpb.StoreStats;
 import java.util.function.Supplier;
 
 /**
- * Tells from heartbeats whether the cluster has been written to. Region sizes are estimates that
+ * Detects from heartbeats whether the cluster has been written to. Region sizes are estimates that
  * can miss the first keys, so the stores' write counts are used as well. Thread-safe.
  */
 public final class ClusterUsage {

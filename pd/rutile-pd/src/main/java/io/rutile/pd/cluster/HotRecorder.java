@@ -16,8 +16,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes what is hot into the history, every {@code schedule.hot-regions-write-interval}. Used by
- * the housekeeping thread.
+ * Appends the current hot peers to the history every {@code schedule.hot-regions-write-interval}.
+ * Owned by: the housekeeping thread.
  */
 final class HotRecorder {
   private final Clock clock;

@@ -34,12 +34,11 @@ import java.util.concurrent.locks.ReentrantLock;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that a member does only while it leads, for one term. It is built from the replicated
- * store when leadership begins and thrown away when it ends, so that nothing of an earlier term can
- * leak into a later one.
+ * The state of a PD leader for one term. It is loaded from the replicated store when the term
+ * begins and discarded when it ends, so that nothing leaks from one term into the next.
  */
 public final class LeaderSession implements AutoCloseable {
-  /** How long a caller waits for the bounds of a keyspace; less than its own patience. */
+  /** How long to wait for a keyspace's region boundaries. Shorter than the client's timeout. */
   private static final long BOUNDS_NANOS = 2_000_000_000L;
 
   private static final long BOUNDS_POLL_NANOS = 50_000_000L;
@@ -61,9 +60,9 @@ public final class LeaderSession implements AutoCloseable {
   private volatile @Nullable Cluster cluster;
 
   /**
-   * Loads everything; blocks on the replicated store.
+   * Loads the leader's state, blocking on the replicated store.
    *
-   * @param oracle started already in this term
+   * @param oracle already started for this term
    */
   public LeaderSession(
       Surroundings surroundings,
@@ -110,7 +109,10 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
-  /** Changes placement rules, and with the default rule the section {@code replication}. */
+  /**
+   * Changes placement rules, and keeps the {@code replication} section in sync with the default
+   * rule.
+   */
   public void changeRules(PlacementRules.Change change) {
     PlacementRules rules = cluster().placement();
     config.adopt(current -> {
@@ -135,7 +137,7 @@ public final class LeaderSession implements AutoCloseable {
     return timestamp;
   }
 
-  /** Every keyspace has its boundaries; those that got none when they were made get them now. */
+  /** Adds the boundary label rule of every keyspace that lacks one. */
   private void markKeyspaces(Cluster running) {
     RegionLabels marked = running.labeler().current();
     List<RegionLabelRule> missing = new ArrayList<>();
@@ -149,7 +151,7 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
-  /** Brings back those of the keyspaces that PD has lost. */
+  /** Restores any of these keyspaces that PD has lost. */
   public void restoreKeyspaces(List<KeyspaceMeta> copies) {
     Cluster running = cluster;
     if (running != null) {
@@ -158,7 +160,7 @@ public final class LeaderSession implements AutoCloseable {
     }
   }
 
-  /** Makes a keyspace and sees to it that regions will end at its boundaries. */
+  /** Creates a keyspace, and a label rule that splits regions at its boundaries. */
   public KeyspaceMeta createKeyspace(String name, Map<String, String> items) {
     Cluster running = cluster();
     KeyspaceMeta created = keyspaces.create(name, items);
@@ -166,7 +168,7 @@ public final class LeaderSession implements AutoCloseable {
     return created;
   }
 
-  /** The same with a given ID and state, for restored data. */
+  /** Creates a keyspace with a given ID and state, for restored data. */
   public KeyspaceMeta createKeyspace(
       int id, String name, KeyspaceState state, Map<String, String> items) {
     Cluster running = cluster();
@@ -176,11 +178,11 @@ public final class LeaderSession implements AutoCloseable {
   }
 
   /**
-   * The keyspace of that name, once regions end at its bounds: a client that began to write before
-   * would write into a region that has other keyspaces' keys. A fresh keyspace is waited for a
-   * moment; the caller is a virtual thread.
+   * Loads a keyspace once regions are split at its boundaries. Before that, a client would write to
+   * a region shared with other keyspaces. Blocks briefly for a new keyspace, so call it on a
+   * virtual thread.
    *
-   * @throws ClusterException when there is none, or its bounds do not exist yet
+   * @throws ClusterException if the keyspace or its boundaries do not exist
    */
   public KeyspaceMeta loadKeyspace(String name) {
     KeyspaceMeta keyspace = keyspaces.load(name);
@@ -201,7 +203,6 @@ public final class LeaderSession implements AutoCloseable {
     return KeyspaceBoundaries.exist(keyspace.getId(), raw, regions);
   }
 
-  /** Founds the cluster. */
   public void bootstrap(Store store, Region region) {
     bootstrapLock.lock();
     try {
@@ -276,7 +277,7 @@ public final class LeaderSession implements AutoCloseable {
     return running;
   }
 
-  /** Periodic work, by a virtual thread. */
+  /** Runs the periodic maintenance tasks. Called on a virtual thread. */
   public void housekeep() {
     config.expire();
     Cluster running = cluster;

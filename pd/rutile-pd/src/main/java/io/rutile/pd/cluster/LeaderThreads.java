@@ -1,8 +1,8 @@
 package io.rutile.pd.cluster;
 
-/** Who does what a leadership has to do beside its callers' threads. */
+/** Runs a leader's background work, on real threads or in a simulation. */
 public interface LeaderThreads {
-  /** Threads of their own. */
+  /** Uses dedicated threads. */
   LeaderThreads OWN =
       new LeaderThreads() {
         @Override
@@ -16,9 +16,9 @@ public interface LeaderThreads {
         }
       };
 
-  /** Sees to it that the loop is turned from now on. */
+  /** Starts driving the loop. */
   void start(ClusterLoop loop);
 
-  /** Runs work that may wait for the replicated store, as the cluster loop must not. */
+  /** Runs a task that may block on the replicated store, which the cluster loop must not do. */
   void background(String name, Runnable work);
 }

@@ -7,12 +7,12 @@ import io.rutile.pd.tso.TsoMetrics;
 import java.util.function.Supplier;
 
 /**
- * What a member keeps beside the replicated store, for itself.
+ * A member's local state, which is not replicated.
  *
- * @param regions the region map; used by one leadership at a time
- * @param hotHistory what was hot while it led
- * @param operators what became of operators
- * @param timestamps what happened to timestamps
+ * @param regions the region map; used by one leader term at a time
+ * @param hotHistory the hot regions recorded while this member was the leader
+ * @param operators the outcomes of operators
+ * @param timestamps TSO metrics
  */
 public record LocalRecords(
     Supplier<RegionStorage> regions,

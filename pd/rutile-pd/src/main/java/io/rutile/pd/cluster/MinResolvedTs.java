@@ -9,12 +9,12 @@ import java.util.TreeMap;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The timestamp below which every store has resolved all locks: each store reports its own, and the
- * lowest of all stores that lead regions counts: one that leads none has nothing to report, and
- * would hold the others at what it said last. Never goes back. Safe for use by any thread.
+ * The cluster's minimum resolved ts, which never decreases. Each store reports its own, and only
+ * stores with region leaders count: a store without any has nothing to report, so its last value
+ * would hold the minimum back. Thread-safe.
  */
 public final class MinResolvedTs {
-  /** In PD's answers, the highest number: no timestamp of this store holds anybody back. */
+  /** The maximum unsigned value, reported for a store that does not affect the minimum. */
   public static final long NOTHING = -1;
 
   private final MetaKv meta;
@@ -30,21 +30,16 @@ public final class MinResolvedTs {
     this.cluster = saved == null ? 0 : Long.parseUnsignedLong(saved, 16);
   }
 
-  /** A store's report. */
   public void report(long storeId, long ts) {
     byStore.put(storeId, ts);
   }
 
-  /** What the store reported last, 0 for nothing. */
+  /** The store's last reported value, or 0. */
   public long ofStore(long storeId) {
     return byStore.getOrDefault(storeId, 0L);
   }
 
-  /**
-   * What the named stores reported last; for one that does not count {@link #NOTHING}.
-   *
-   * @param ids those asked for
-   */
+  /** Each store's last reported value, or {@link #NOTHING} for a store that does not count. */
   public Map<Long, Long> ofStores(Collection<Long> ids, ClusterImage image) {
     Map<Long, Long> found = new TreeMap<>();
     for (long id : ids) {
@@ -55,8 +50,8 @@ public final class MinResolvedTs {
   }
 
   /**
-   * While the map is being filled after a change of PD's leader, nobody knows who leads what: then
-   * every store counts that may hold regions.
+   * After a PD leader change, region leaders are unknown until the map is complete. Until then,
+   * every store that may hold regions counts.
    */
   private boolean counts(StoreInfo store, ClusterImage image) {
     boolean leads =
@@ -66,18 +61,18 @@ public final class MinResolvedTs {
     return !store.isRemoved() && !store.isTiFlash() && leads;
   }
 
-  /** Looks at the whole map only until it was complete once. */
+  /** Scans the map only until it is first found complete. */
   private boolean isFilled(ClusterImage image) {
     filled = image.regions().size() > 0 && (filled || image.regions().isComplete());
     return filled;
   }
 
-  /** The cluster's, 0 while a store has not reported. */
+  /** The cluster's minimum, or 0 until every store has reported. */
   public long cluster() {
     return cluster;
   }
 
-  /** Makes a new lowest timestamp durable. */
+  /** Persists the minimum if it has advanced. */
   void persist(ClusterImage image) {
     long lowest = Long.MAX_VALUE;
     for (StoreInfo store : image.liveStores()) {

@@ -10,17 +10,21 @@ import io.rutile.proto.pdpb.RegionHeartbeatRequest;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** From a heartbeat to what the map keeps of it. Stateless. */
+/** Validates region heartbeats and converts them to {@link RegionInfo}. Stateless. */
 final class RegionReports {
   private static final long MIB = 1 << 20;
 
-  /** Longer than any heartbeat interval: the store counts from its start, or from 1970. */
+  /**
+   * Longer than any heartbeat interval. A longer one is measured from the store's start or from
+   * 1970.
+   */
   private static final long MAX_INTERVAL_SECONDS = 600;
 
   private RegionReports() {}
 
   /**
-   * @param known the region as it was, whose size and buckets stand in where the report has none
+   * @param known the region's previous state, which supplies the size and buckets if the report has
+   *     none
    */
   static RegionInfo toRegion(RegionHeartbeatRequest report, @Nullable RegionInfo known) {
     long seconds = intervalSeconds(report, known);
@@ -116,12 +120,12 @@ final class RegionReports {
     return report.getCpuUsage();
   }
 
-  /** Bytes in MiB, at least 1 unless there are none. */
+  /** Converts bytes to MiB. A nonzero size is at least 1. */
   private static long mib(long bytes) {
     return bytes == 0 ? 0 : Math.max(1, bytes / MIB);
   }
 
-  /** Why the report makes no sense, or null. */
+  /** Returns why the heartbeat is invalid, or null if it is valid. */
   static @Nullable String defect(RegionHeartbeatRequest report) {
     if (!report.hasRegion() || report.getRegion().getId() == 0) {
       return "invalid request region, " + report.getRegion().getId();

@@ -17,9 +17,9 @@ import java.util.TreeSet;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Makes given keys boundaries of regions: one operator for each region that has some of them
- * inside, and then the map is watched until it shows the new regions. The caller waits meanwhile,
- * up to a minute for each attempt; it is a virtual thread.
+ * Splits regions at given keys. It starts one operator for each region that contains any of them,
+ * then polls the region map until the new regions appear. It blocks for up to a minute per attempt,
+ * so call it on a virtual thread.
  */
 public final class RegionSplitter {
   private static final long ROUND_NANOS = 60_000_000_000L;
@@ -34,10 +34,11 @@ public final class RegionSplitter {
   }
 
   /**
-   * How far it came.
+   * The result of a split request.
    *
-   * @param finishedPercentage share of the keys that are boundaries now; 0 without keys
-   * @param regionIds the regions that begin at one of the keys
+   * @param finishedPercentage the percentage of keys that are now boundaries; 0 if there are no
+   *     keys
+   * @param regionIds the regions that start at one of the keys
    */
   public record Outcome(int finishedPercentage, List<Long> regionIds) {}
 
@@ -82,7 +83,7 @@ public final class RegionSplitter {
     return ids;
   }
 
-  /** Starts an operator for each region that can split; the keys that wait for it, by region. */
+  /** Starts an operator for each region that can split, and returns their split keys by region. */
   private Map<Long, TreeSet<byte[]>> start(TreeSet<byte[]> open) {
     Map<Long, TreeSet<byte[]>> byRegion = new LinkedHashMap<>();
     open.removeIf(this::isBoundary);
@@ -102,7 +103,10 @@ public final class RegionSplitter {
     return started;
   }
 
-  /** Watches until every region has split or given up; takes the keys that are done out of open. */
+  /**
+   * Waits until every split has finished or failed, and removes the finished keys from {@code
+   * open}.
+   */
   private void await(Map<Long, TreeSet<byte[]>> started, TreeSet<byte[]> open) {
     long deadline = clock.monotonicNanos() + ROUND_NANOS;
     while (!started.isEmpty() && clock.monotonicNanos() - deadline < 0) {

@@ -12,8 +12,8 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Scatters many regions, in rounds: those that cannot be scattered right now are tried again. The
- * caller waits meanwhile; it is a virtual thread.
+ * Scatters a batch of regions, retrying those that cannot be scattered yet. It blocks, so call it
+ * on a virtual thread.
  */
 public final class ScatterRounds {
   /** A region's ID and the reason for its failure, which retries hold for minutes. */
@@ -28,13 +28,15 @@ public final class ScatterRounds {
   }
 
   /**
-   * How far it came.
+   * The result of a scatter request.
    *
-   * @param wanted how many regions were to be scattered
-   * @param failures why not, by region
+   * @param wanted the number of regions to scatter
+   * @param failures the reason for each region that failed
    */
   public record Outcome(int wanted, Map<Long, String> failures) {
-    /** Share of the regions whose scattering runs or was not needed; 100 without regions. */
+    /**
+     * The percentage of regions that are being scattered or need no move; 100 if there are none.
+     */
     public int finishedPercentage() {
       return wanted == 0 ? 100 : (wanted - failures.size()) * 100 / wanted;
     }
@@ -45,7 +47,7 @@ public final class ScatterRounds {
   }
 
   /**
-   * @param group regions of one group are spread against each other
+   * @param group regions in the same group are spread evenly across stores
    * @param retries rounds after the first one
    * @param skipStoreLimit whether stores may gain peers beyond their limit
    */

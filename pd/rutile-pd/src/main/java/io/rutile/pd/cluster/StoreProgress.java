@@ -13,22 +13,24 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The progress of stores that are being filled, rebalanced, removed or repaired. The speed is that
- * of the last ten minutes, so that one large region more or less does not change the outlook. A
- * store that has arrived is no longer listed.
+ * Tracks the progress of stores that are being filled, rebalanced, removed or repaired. Speed is
+ * averaged over ten minutes, so that one large region does not skew the estimate. A store that has
+ * finished is no longer listed.
  *
- * <p>{@link #update} is called by the housekeeping thread alone; all else reads what it published.
+ * <p>Only the housekeeping thread calls {@link #update}; the other methods read the published
+ * result.
  */
 public final class StoreProgress {
-  /** Distance of samples. */
   static final long SAMPLE_NANOS = 10_000_000_000L;
 
-  /** Samples of ten minutes. */
+  /** Ten minutes of samples. */
   static final int SAMPLES_MAX = 61;
 
   private final Map<Long, Track> tracks = new HashMap<>();
 
-  /** New stores' shares by the last forecast, which unlike an even share follows their zones. */
+  /**
+   * New stores' target sizes from the last forecast, which unlike an even share accounts for zones.
+   */
   private final Map<Long, Double> forecastShares = new HashMap<>();
 
   private volatile Map<Long, Progress> published = Map.of();
@@ -54,25 +56,24 @@ public final class StoreProgress {
   }
 
   /**
-   * One store, or the average of several.
+   * The progress of one store, or the average of several.
    *
    * @param done from 0 to 1
-   * @param mibPerSecond speed
-   * @param leftSeconds {@link Double#MAX_VALUE} while nothing moves
+   * @param leftSeconds {@link Double#MAX_VALUE} while the speed is zero
    */
   public record Progress(Action action, double done, double mibPerSecond, double leftSeconds) {}
 
   /**
-   * What is known of a store on its way.
+   * An observation of a store that is gaining or losing data.
    *
-   * @param sizeMib what it holds now
-   * @param shareMib what a receiving store is to hold
+   * @param sizeMib its current size
+   * @param shareMib the target size of a receiving store
    */
   record Journey(long storeId, Action action, double sizeMib, double shareMib) {}
 
   private record Sample(long nanos, double doneMib) {}
 
-  /** A journey from its beginning. */
+  /** The history of one store's current action. */
   private static final class Track {
     private final Action action;
     private final Deque<Sample> samples = new ArrayDeque<>();
@@ -158,17 +159,17 @@ public final class StoreProgress {
     published = now;
   }
 
-  /** Every store that is on its way, by id. */
+  /** The progress of every store with an action in progress, by ID. */
   public Map<Long, Progress> all() {
     return published;
   }
 
-  /** The store's, null when it is not on its way. */
+  /** The store's progress, or null if it has no action in progress. */
   public @Nullable Progress ofStore(long storeId) {
     return published.get(storeId);
   }
 
-  /** The average of all stores that do this, null when none does. */
+  /** The average progress of the stores with this action, or null if there are none. */
   public @Nullable Progress ofAction(String label) {
     List<Progress> found =
         published.values().stream().filter(one -> one.action.label.equals(label)).toList();

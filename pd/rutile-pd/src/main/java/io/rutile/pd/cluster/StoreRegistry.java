@@ -34,17 +34,17 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The stores' durable metadata. Each change is checked, made durable and then told to the cluster
- * loop, one change at a time under a lock; callers are virtual threads.
+ * Manages the stores' persistent metadata. Each change is validated, persisted and then sent to the
+ * cluster loop, one at a time under a lock. Callers are virtual threads.
  */
 public final class StoreRegistry {
-  /** Regions below which a new store serves at once instead of preparing. */
+  /** With fewer regions than this, a new store skips the Preparing state. */
   static final int PREPARING_REGION_COUNT = 100;
 
-  /** In the place of a store's id: the limits of all that have none of their own. */
+  /** A pseudo store ID for the limits of stores that have none of their own. */
   private static final long STORES_TO_COME = 0;
 
-  /** How long removed stores are listed. */
+  /** How long tombstone stores stay listed. */
   private static final long TOMBSTONE_NANOS = Duration.ofDays(30).toNanos();
 
   private static final Set<String> ENGINES = Set.of("", "tikv", "tiflash", "tiflash_compute");
@@ -94,10 +94,10 @@ public final class StoreRegistry {
   }
 
   /**
-   * Registers a store or renews its registration.
+   * Registers a store or updates its registration.
    *
-   * @param replaceLabels whether the labels given replace the stored ones instead of joining them
-   * @throws ClusterException when PD refuses it
+   * @param replaceLabels whether the given labels replace the stored ones instead of being merged
+   * @throws ClusterException if the store is rejected
    */
   void put(Store store, boolean replaceLabels) {
     if (store.getId() == 0) {
@@ -130,9 +130,9 @@ public final class StoreRegistry {
   }
 
   /**
-   * Takes a store from history that PD has lost. Of a known store, only what cannot be canceled is
-   * taken, and the addresses of a later start. Those are not checked against the other stores,
-   * which may have moved too.
+   * Restores a store from a copy of metadata that PD has lost. For a known store, only irreversible
+   * states and the addresses of a later start are restored. Those addresses are not checked against
+   * the other stores, which may have moved too.
    *
    * @throws ClusterException if another store has its address
    */
@@ -169,7 +169,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** The next change must see this one's image. */
+  /** Waits for the loop, so that the next change sees this one in the image. */
   private void awaitLoop() {
     loop.call(() -> Boolean.TRUE).join();
   }
@@ -198,7 +198,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** A new store must be able to exchange regions with those that are here. */
+  /** A new store must be able to exchange regions with the existing stores. */
   private static void checkProgram(Store store, ClusterImage image) {
     ClusterStore joining = describe(store);
     for (StoreInfo other : image.liveStores()) {
@@ -313,7 +313,7 @@ public final class StoreRegistry {
     meta.put(paths.store(store.getId()), store.toByteArray());
   }
 
-  /** Saves what a heartbeat changed in the metadata; nothing happens to an unknown store. */
+  /** Persists the store's last heartbeat time. Ignores an unknown store. */
   void persistHeartbeat(long storeId) {
     lock.lock();
     try {
@@ -328,7 +328,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** Replaces the labels of a store. */
+  /** Replaces a store's labels, or merges into them. */
   public void setLabels(long storeId, List<StoreLabel> labels, boolean replace) {
     StoreInfo store = existing(storeId);
     put(store.meta().toBuilder().clearLabels().addAllLabels(labels).build(), replace);
@@ -342,7 +342,7 @@ public final class StoreRegistry {
     return store;
   }
 
-  /** The refusal of an unknown store; clients look for its words. */
+  /** The error for an unknown store. Clients match on its text. */
   public static ClusterException notFound(long storeId) {
     return ClusterException.unknown(Texts.format("invalid store ID %d, not found", storeId));
   }
@@ -364,7 +364,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** Limits of peers per minute that the store may gain and lose. */
+  /** Changes how many peers per minute the store may gain and lose. */
   public void setLimits(long storeId, UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
@@ -377,11 +377,7 @@ public final class StoreRegistry {
     }
   }
 
-  /**
-   * Limits of all stores, also of those that join later.
-   *
-   * @param change the new limits by those of before
-   */
+  /** Changes the limits of all stores, including those that join later. */
   public void setAllLimits(UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
@@ -403,7 +399,7 @@ public final class StoreRegistry {
     meta.put(paths.storeLimit(storeId), settings.storedLimits());
   }
 
-  /** Moves a store's state; the caller has decided that the transition is legal. */
+  /** The caller must have checked that the transition is legal. */
   private void changeState(long storeId, StoreState state, NodeState node, boolean destroyed) {
     update(
         existing(storeId).meta().toBuilder()
@@ -419,7 +415,7 @@ public final class StoreRegistry {
     awaitLoop();
   }
 
-  /** Begins to move everything away from a store. */
+  /** Takes a store offline, so that its peers are moved away. */
   public void remove(long storeId, boolean physicallyDestroyed) {
     lock.lock();
     try {
@@ -443,7 +439,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** Marks a store as gone for ever, whatever it holds. */
+  /** Marks a store as a tombstone, even if it still has peers. */
   public void bury(long storeId) {
     lock.lock();
     try {
@@ -473,7 +469,6 @@ public final class StoreRegistry {
     }
   }
 
-  /** Takes a removal back. */
   public void cancelRemoval(long storeId) {
     lock.lock();
     try {
@@ -492,8 +487,8 @@ public final class StoreRegistry {
   }
 
   /**
-   * Periodic: a store that holds nothing any more is removed, and forgotten after a month; a
-   * prepared one serves.
+   * Runs periodically. Marks empty offline stores as tombstones, deletes tombstones after a month,
+   * and moves prepared stores to Serving.
    */
   public void advanceStates() {
     forgetTombstones(TOMBSTONE_NANOS);
@@ -516,7 +511,7 @@ public final class StoreRegistry {
     }
   }
 
-  /** Whether a new store carries its share, or has had the time to. */
+  /** Whether a new store has reached its share of the data, or its preparing time has run out. */
   private boolean isPrepared(StoreInfo store, ClusterImage image) {
     if (image.regions().size() < PREPARING_REGION_COUNT) {
       return true;
@@ -528,7 +523,7 @@ public final class StoreRegistry {
     return image.regions().onStore(store.id()).regionSizeMib() >= shareMib(image);
   }
 
-  /** What a new store is to hold before it serves: nine tenths of an even share. */
+  /** The size that a new store must reach to be Serving: 90% of an even share. */
   static long shareMib(ClusterImage image) {
     long stores = image.liveStores().stream().filter(StoreInfo::isUp).count();
     long total =
@@ -538,7 +533,7 @@ public final class StoreRegistry {
     return total / Math.max(1, stores) * 9 / 10;
   }
 
-  /** Forgets removed stores; how many. */
+  /** Deletes the records of tombstone stores, and returns how many. */
   public int forgetTombstones() {
     return forgetTombstones(0);
   }

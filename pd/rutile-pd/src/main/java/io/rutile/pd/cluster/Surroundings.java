@@ -4,11 +4,9 @@ import io.rutile.base.clock.Clock;
 import java.util.random.RandomGenerator;
 
 /**
- * What a member lends to each of its leaderships.
+ * The resources that a member provides to each of its leader terms.
  *
- * @param records what it keeps for itself
- * @param random draws candidates for scheduling; used by one thread at a time
- * @param threads who turns the loop
+ * @param random picks scheduling candidates; used by one thread at a time
  */
 public record Surroundings(
     Clock clock, LocalRecords records, RandomGenerator random, LeaderThreads threads) {}

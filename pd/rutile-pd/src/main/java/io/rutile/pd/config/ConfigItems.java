@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Items as callers of PD name, write and read them. Keys that PD knows and that have no effect here
- * are left out in silence, over HTTP as in the file. Stateless.
+ * Converts between {@link PdConfig} and the items of PD's HTTP API. Keys that TiKV's PD accepts but
+ * that have no effect here are silently ignored, over HTTP as in the file. Stateless.
  */
 final class ConfigItems {
   private static final String WITHOUT_EFFECT = "keys-without-effect.txt";
@@ -25,13 +25,13 @@ final class ConfigItems {
 
   private ConfigItems() {}
 
-  /** The keys that PD knows and Rutile has no use for. */
+  /** The keys of TiKV's PD that have no effect in Rutile. */
   static OtherKeys withoutEffect() {
     InputStream list = ConfigItems.class.getResourceAsStream(WITHOUT_EFFECT);
     return OtherKeys.read(Objects.requireNonNull(list));
   }
 
-  /** Read when the first change comes. */
+  /** Loaded lazily, on the first change. */
   private static final class Known {
     private static final OtherKeys OTHERS = withoutEffect();
   }
@@ -46,9 +46,9 @@ final class ConfigItems {
   }
 
   /**
-   * Changes by whole key, without those that have no effect.
+   * Returns the changes by fully qualified key, omitting those that have no effect.
    *
-   * @throws ConfigException when there is no such item
+   * @throws ConfigException if an item is unknown
    */
   static Map<String, String> resolve(Map<String, ?> changes) {
     Map<String, String> items = new LinkedHashMap<>();
@@ -68,7 +68,8 @@ final class ConfigItems {
   }
 
   /**
-   * The single values of a section by whole key. Lists, and maps that are no section, are left out.
+   * Collects a section's scalar values by fully qualified key. Skips lists, and maps that are not
+   * sections.
    */
   static void flatten(String section, Map<?, ?> items, Map<String, Object> into) {
     items.forEach((item, value) -> {
@@ -88,7 +89,7 @@ final class ConfigItems {
     return KEYS.contains(key) || entry != null && !entry.renamed();
   }
 
-  /** The section of an item that is named without it. */
+  /** Finds the section of an unqualified item. */
   private static String owner(String item) {
     return KEYS.stream()
         .filter(key -> key.contains("."))
@@ -100,7 +101,7 @@ final class ConfigItems {
   }
 
   /**
-   * JSON has whole numbers with a fraction of zero, and lists that are otherwise written as text.
+   * Formats a JSON value. Integers may arrive as doubles, and lists become comma-separated text.
    */
   private static String text(Object value) {
     return switch (value) {
@@ -110,7 +111,7 @@ final class ConfigItems {
     };
   }
 
-  /** All items in their sections; a truth value is written as text, as PD does. */
+  /** Returns all items by section. Booleans are strings, as in TiKV's PD. */
   static Map<String, Object> toMap(PdConfig config) {
     return MAPPER.tree(
         config,

@@ -15,10 +15,9 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The settings: those of the start, with the stored changes over them, and over those the ones that
- * hold for a while only. A change is checked by rules and guard, made durable as PD's JSON,
- * published, and told to the listener, in this order and one at a time; callers are virtual
- * threads.
+ * The cluster's settings, in three layers: the startup values, the persisted changes, and temporary
+ * (TTL) overrides. A change is validated, passed to the guard, persisted as JSON, published and
+ * passed to the listener, in this order and one at a time. Callers are virtual threads.
  */
 public final class ConfigStore {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -35,9 +34,9 @@ public final class ConfigStore {
   private volatile Consumer<PdConfig> listener = config -> {};
 
   /**
-   * Loads what is stored.
+   * Loads the persisted settings.
    *
-   * @param initial the settings of the start
+   * @param initial the startup settings
    */
   public ConfigStore(Clock clock, MetaKv meta, MetaPaths paths, PdConfig initial) {
     this.clock = clock;
@@ -70,10 +69,10 @@ public final class ConfigStore {
   }
 
   /**
-   * The items of a section that another PD stored and that can be settings here. Some are right
-   * only beside others, so what does not fit is tried again after each one that does.
+   * Selects the items of a section imported from another PD that are valid here. Some are valid
+   * only in combination, so rejected items are retried until no more are accepted.
    *
-   * @param left is told what cannot, in a sentence
+   * @param left receives a warning for each rejected item
    */
   public static Map<String, Object> usable(
       PdConfig initial, String section, Map<?, ?> items, Consumer<String> left) {
@@ -106,34 +105,34 @@ public final class ConfigStore {
     }
   }
 
-  /** What an administrator set for good. Any thread. */
+  /** The settings without temporary overrides. Thread-safe. */
   public PdConfig current() {
     return current;
   }
 
-  /** What holds at present. Any thread. */
+  /** The effective settings, including temporary overrides. Thread-safe. */
   public PdConfig inForce() {
     return temporary.over(current);
   }
 
   /**
-   * May refuse a change, given the settings before and after it, by throwing; called before the
-   * change is made durable, on the changing thread.
+   * Sets a check that receives the old and new settings, and throws to reject the change. It runs
+   * on the changing thread, before the change is persisted.
    */
   public void guard(BiConsumer<PdConfig, PdConfig> judge) {
     this.guard = judge;
   }
 
-  /** Hears what is in force from now on, on the changing thread. */
+  /** Sets a listener for the effective settings. It runs on the changing thread. */
   public void onChange(Consumer<PdConfig> hearer) {
     this.listener = hearer;
   }
 
   /**
-   * Changes some items. Keys may be nested maps or dotted: {@code schedule.leader-schedule-limit};
-   * a bare item name means the section that has it.
+   * Changes items, all or none. Keys may be nested maps, dotted ({@code
+   * schedule.leader-schedule-limit}) or unqualified.
    *
-   * @throws ConfigException when one is unknown, wrong or set for a while; nothing changed then
+   * @throws ConfigException if an item is unknown, invalid or temporarily overridden
    */
   public void change(Map<String, ?> changes) {
     lock.lock();
@@ -149,7 +148,7 @@ public final class ConfigStore {
     }
   }
 
-  /** Takes over values that are durable elsewhere. No other change runs during {@code source}. */
+  /** Adopts values that are persisted elsewhere. No other change runs during {@code source}. */
   public void adopt(UnaryOperator<PdConfig> source) {
     lock.lock();
     try {
@@ -164,10 +163,10 @@ public final class ConfigStore {
   }
 
   /**
-   * Lets some items hold for a while only.
+   * Overrides items temporarily, all or none.
    *
-   * @param seconds how long; 0 ends what was set so before
-   * @throws ConfigException when one cannot be set so, or is wrong; nothing changed then
+   * @param seconds the TTL; 0 removes the overrides
+   * @throws ConfigException if an item is invalid or does not support a TTL
    */
   public void changeFor(Map<String, ?> changes, long seconds) {
     lock.lock();
@@ -181,7 +180,7 @@ public final class ConfigStore {
     }
   }
 
-  /** Drops what held for a while and no longer does. Called every now and then. */
+  /** Removes expired overrides. Called periodically. */
   public void expire() {
     lock.lock();
     try {

@@ -5,8 +5,8 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 
 /**
- * PD's section {@code replication-mode.dr-auto-sync}: two data centres, of which the second follows
- * the first synchronously while that works.
+ * PD's section {@code replication-mode.dr-auto-sync}: synchronous replication from a primary to a
+ * DR data center, for as long as both are available.
  */
 @Section("replication-mode.dr-auto-sync")
 public record DrAutoSyncConfig(
@@ -39,7 +39,7 @@ public record DrAutoSyncConfig(
             byDefault = "false")
         boolean pauseRegionSplit) {
 
-  /** A data centre without a name or without voters could never be in sync. */
+  /** A data center without a name or without voters could never be in sync. */
   void check() {
     if (labelKey.isEmpty() || primary.isEmpty() || dr.isEmpty()) {
       throw new IllegalArgumentException("dr-auto-sync needs label-key, primary and dr");

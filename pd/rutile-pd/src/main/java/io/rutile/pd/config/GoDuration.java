@@ -3,7 +3,7 @@ package io.rutile.pd.config;
 import io.rutile.base.text.Texts;
 import java.time.Duration;
 
-/** The text of durations in PD's answers, which is Go's: {@code "1h0m0s"}, {@code "10ms"}. */
+/** Formats durations as Go does, for PD's responses: {@code "1h0m0s"}, {@code "10ms"}. */
 public final class GoDuration {
   private GoDuration() {}
 

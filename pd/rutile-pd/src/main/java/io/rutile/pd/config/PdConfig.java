@@ -6,7 +6,7 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.util.Map;
 
-/** Everything that is configurable in PD and not only at start, in PD's own sections. */
+/** The cluster settings that can change at runtime, in the sections of TiKV's PD. */
 @Section("")
 public record PdConfig(
     ScheduleConfig schedule,
@@ -34,16 +34,16 @@ public record PdConfig(
   }
 
   /**
-   * The same with some items changed.
+   * Returns a copy with some items changed.
    *
-   * @param changes keys may be nested maps, dotted, or bare item names
-   * @throws ConfigException when one is unknown or wrong
+   * @param changes keys may be nested maps, dotted, or unqualified
+   * @throws ConfigException if an item is unknown or invalid
    */
   public PdConfig with(Map<String, ?> changes) {
     return ConfigItems.with(this, changes);
   }
 
-  /** All items as PD shows them. */
+  /** All items, as the HTTP API shows them. */
   public Map<String, Object> toMap() {
     return ConfigItems.toMap(this);
   }

@@ -21,16 +21,15 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A PD member's configuration file, by PD's keys. Every item here has an effect; keys that PD knows
- * and that have none in Rutile are accepted too, so that an existing file works: they are listed in
- * the resource {@code keys-without-effect.txt}. All others are refused with file, line and what is
- * allowed.
+ * A PD member's configuration file, with the keys of TiKV's PD. Every item here has an effect. The
+ * keys in the resource {@code keys-without-effect.txt} are also accepted, so that an existing file
+ * works. Any other key is reported with the file, the line and what is allowed.
  *
- * <p>The sections schedule, replication and pd-server count when the cluster is founded; what is
- * changed while running is kept by the cluster and has precedence.
+ * <p>The schedule, replication and pd-server sections apply when the cluster is created. Changes
+ * made at runtime are persisted in the cluster and take precedence.
  *
- * @param name null for one made of the host's name
- * @param dataDir null for one made of the member's name
+ * @param name null to derive it from the host name
+ * @param dataDir null to derive it from the member name
  */
 public record PdFile(
     @Setting(about = "Name of this PD member, unique in the cluster.", derived = true)
@@ -112,7 +111,7 @@ public record PdFile(
       }
     }
 
-    /** The files, when TLS is on. */
+    /** The certificate files, if TLS is on. */
     public Optional<TlsFiles> tls() {
       return cacertPath.isEmpty()
           ? Optional.empty()
@@ -141,7 +140,7 @@ public record PdFile(
         return;
       }
     } catch (IllegalArgumentException e) {
-      // Refused below, as every other address that is none.
+      // Reported below, like any other invalid URL.
     }
     throw new io.rutile.base.config.ConfigException(
         item
@@ -153,18 +152,17 @@ public record PdFile(
             + (scheme.equals("https") ? ", since [security] turns TLS on" : ""));
   }
 
-  /** Reads and describes files of this kind. */
   public static ConfigMapper<PdFile> mapper() {
     return new ConfigMapper<>(PdFile.class, ConfigItems.withoutEffect());
   }
 
   /**
-   * A complete configuration.
+   * Loads and completes the configuration.
    *
    * @param file the configuration file, or null for none
-   * @param items what the command line sets, by key
-   * @param hostName of this machine, for a member without a name
-   * @throws io.rutile.base.config.ConfigException with everything that is wrong in either
+   * @param items command-line overrides, by key
+   * @param hostName used to derive a missing member name
+   * @throws io.rutile.base.config.ConfigException listing every error in the file and the overrides
    */
   public static PdFile load(@Nullable Path file, Map<String, String> items, String hostName) {
     ConfigMapper<PdFile> mapper = mapper();
@@ -172,9 +170,9 @@ public record PdFile(
   }
 
   /**
-   * The same for a member that starts: a key that nobody knows is passed over.
+   * Loads the configuration at startup, when unknown keys are ignored.
    *
-   * @param warnings gets a line for each of them, and for what is set without effect
+   * @param warnings receives a line for each unknown key and each key without effect
    */
   public static PdFile load(
       @Nullable Path file, Map<String, String> items, String hostName, Consumer<String> warnings) {
@@ -189,7 +187,7 @@ public record PdFile(
     return draft.complete(Map.of("name", name, "data-dir", "default." + name));
   }
 
-  /** The scheme follows from the certificates, which may stand in the file or in flags. */
+  /** The scheme depends on the certificates, which may be set in the file or by flags. */
   private void checkUrls() {
     String scheme = security.tls().isPresent() ? "https" : "http";
     checkUrl("client-urls", clientUrls, scheme);

@@ -23,7 +23,7 @@ public record ReplicationModeConfig(
     }
   }
 
-  /** Whether a commit may have to wait for both data centres. */
+  /** Whether a commit may have to wait for both data centers. */
   public boolean isDrAutoSync() {
     return replicationMode.equals("dr-auto-sync");
   }

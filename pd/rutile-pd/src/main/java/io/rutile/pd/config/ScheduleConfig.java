@@ -4,7 +4,7 @@ import io.rutile.base.config.ReadableDuration;
 import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 
-/** PD's section {@code schedule}. Limits count operators under way unless said otherwise. */
+/** PD's section {@code schedule}. Unless stated otherwise, limits count running operators. */
 @Section("schedule")
 public record ScheduleConfig(
     @Setting(
@@ -149,7 +149,7 @@ public record ScheduleConfig(
     }
   }
 
-  /** Keys above which a region is not merged away. */
+  /** The maximum number of keys in a region that is merged into a neighbor. */
   public long effectiveMaxMergeRegionKeys() {
     return maxMergeRegionKeys == 0 ? maxMergeRegionSize * 10_000 : maxMergeRegionKeys;
   }

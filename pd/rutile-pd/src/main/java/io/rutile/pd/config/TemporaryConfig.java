@@ -11,8 +11,8 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Items of the section schedule that hold for a while instead of the stored ones. Tools that bring
- * much data set limits so: whatever becomes of the tool, the limits come back. Immutable.
+ * Temporary (TTL) overrides of the {@code schedule} section. Bulk import tools set limits this way,
+ * so that the limits are restored even if the tool crashes. Immutable.
  *
  * @param items by key within the section
  */
@@ -21,7 +21,7 @@ record TemporaryConfig(Map<String, Item> items) {
 
   private static final String SECTION = "schedule.";
 
-  /** Those that PD lets hold for a while. */
+  /** The items that support a TTL in TiKV's PD. */
   private static final Set<String> ALLOWED =
       Set.of(
           "max-snapshot-count",
@@ -40,9 +40,7 @@ record TemporaryConfig(Map<String, Item> items) {
   private static final TypeReference<Map<String, Item>> ITEMS = new TypeReference<>() {};
 
   /**
-   * One item.
-   *
-   * @param untilMillis when it ends, wall clock
+   * @param untilMillis the expiry time, by the wall clock
    */
   record Item(String value, long untilMillis) {}
 
@@ -62,7 +60,7 @@ record TemporaryConfig(Map<String, Item> items) {
     return JSON.writeValueAsBytes(new TreeMap<>(items));
   }
 
-  /** What is in force: the stored settings with these over them. */
+  /** Applies the overrides to the persisted settings. */
   PdConfig over(PdConfig stored) {
     Map<String, String> values = new LinkedHashMap<>();
     items.forEach((key, item) -> values.put(SECTION + key, item.value));
@@ -70,10 +68,10 @@ record TemporaryConfig(Map<String, Item> items) {
   }
 
   /**
-   * With these items set anew.
+   * Returns a copy with these overrides added or renewed.
    *
    * @param changes values by full key, such as {@code schedule.leader-schedule-limit}
-   * @throws ConfigException when one cannot hold for a while
+   * @throws ConfigException if an item does not support a TTL
    */
   TemporaryConfig with(Map<String, ?> changes, long untilMillis) {
     Map<String, Item> changed = new LinkedHashMap<>(items);
@@ -96,7 +94,7 @@ record TemporaryConfig(Map<String, Item> items) {
     return item;
   }
 
-  /** Without those that have ended. */
+  /** Returns a copy without the expired overrides. */
   TemporaryConfig at(long wallMillis) {
     Map<String, Item> left = new LinkedHashMap<>(items);
     left.values().removeIf(item -> item.untilMillis <= wallMillis);
@@ -104,7 +102,7 @@ record TemporaryConfig(Map<String, Item> items) {
   }
 
   /**
-   * @throws ConfigException when the item is set here: another change would not show
+   * @throws ConfigException if the item is overridden, which would hide a change to it
    */
   void checkFree(String key) {
     if (key.startsWith(SECTION) && items.containsKey(key.substring(SECTION.length()))) {

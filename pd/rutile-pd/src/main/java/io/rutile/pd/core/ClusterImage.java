@@ -9,13 +9,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything that decisions are made from, at one moment. Immutable: schedulers and checkers are
- * functions of it, and readers on other threads see one whole.
+ * A snapshot of all the state that scheduling depends on. It is immutable, so schedulers and
+ * checkers are functions of it, and other threads get a consistent view.
  *
- * @param config the settings in force
- * @param stores every store by id, removed ones too
- * @param regions every region
- * @param nowNanos monotonic time of the image
+ * @param config the effective settings
+ * @param stores every store by ID, including tombstones
+ * @param nowNanos the monotonic time of the snapshot
  */
 public record ClusterImage(
     PdConfig config, LongTree<StoreInfo> stores, RegionImage regions, long nowNanos) {
@@ -24,14 +23,14 @@ public record ClusterImage(
     return stores.get(id);
   }
 
-  /** All stores in order of their ids. */
+  /** All stores, in ID order. */
   public List<StoreInfo> storeList() {
     List<StoreInfo> list = new ArrayList<>(stores.size());
     stores.forEach((id, store) -> list.add(store));
     return list;
   }
 
-  /** Stores that are not removed, in order of their ids. */
+  /** The stores that are not tombstones, in ID order. */
   public List<StoreInfo> liveStores() {
     List<StoreInfo> list = new ArrayList<>(stores.size());
     stores.forEach((id, store) -> {
@@ -43,9 +42,9 @@ public record ClusterImage(
   }
 
   /**
-   * Whether the store certainly holds no region: the map has none there, and the store said so
-   * itself or, when it is silent, the map lacks nothing. A map that was just taken over is empty
-   * for every store.
+   * Whether the store is known to hold no regions. The map must show none on it, which alone proves
+   * nothing because a new PD leader's map starts empty. So the store must also have reported none,
+   * or be disconnected while the map is complete.
    */
   public boolean isEmptied(StoreInfo store) {
     if (regions.onStore(store.id()).regionCount() > 0) {
@@ -56,14 +55,14 @@ public record ClusterImage(
   }
 
   /**
-   * Whether the peer does its part: it keeps up, and its store is heard of. What the leader says of
-   * it is late by minutes, and a new leader begins to count anew.
+   * Whether the peer is neither {@linkplain #isLost lost} nor pending. The store's state matters
+   * because a leader takes minutes to report a down peer, and a new leader restarts that timer.
    */
   public boolean works(RegionInfo region, Peer peer) {
     return !isLost(region, peer) && !region.isPending(peer.getId());
   }
 
-  /** Whether nothing is heard of the peer, by its leader or by PD. */
+  /** Whether the peer's leader reports it down, or its store is unknown or disconnected. */
   public boolean isLost(RegionInfo region, Peer peer) {
     StoreInfo store = store(peer.getStoreId());
     return store == null || store.isDisconnected(nowNanos) || region.isDown(peer.getId());

@@ -1,9 +1,9 @@
 package io.rutile.pd.core;
 
 /**
- * Free space of a store over its last reports. Balance goes by a mean of them: stores that share a
- * disk, or compact at different moments, would else seem fuller and emptier by turns, and regions
- * would follow. Immutable.
+ * A moving average of a store's free space. Balancing uses it because stores that share a disk, or
+ * compact at different times, would otherwise alternate between looking fuller and emptier, and
+ * regions would move back and forth. Immutable.
  */
 public final class FreeSpace {
   static final FreeSpace UNKNOWN = new FreeSpace(new long[0]);
@@ -29,7 +29,7 @@ public final class FreeSpace {
     return new FreeSpace(extended);
   }
 
-  /** Mean in bytes, in which a report weighs the more the newer it is; 0 before the first one. */
+  /** The mean in bytes, weighted toward newer reports; 0 before the first report. */
   public double meanBytes() {
     return meanBytes;
   }

@@ -47,7 +47,7 @@ public final class LongTree<V> {
     return changed == tree ? this : new LongTree<>(changed);
   }
 
-  /** The key that has {@code rank} smaller ones. */
+  /** The key at position {@code rank}, counting from 0. */
   public long keyAt(int rank) {
     return Numbers.getLong(tree.at(rank).key, 0);
   }

@@ -2,7 +2,7 @@ package io.rutile.pd.core;
 
 import io.rutile.proto.metapb.Region;
 
-/** Keeps nothing: for clusters that exist only in memory. */
+/** A no-op storage, for clusters that exist only in memory. */
 public final class NoRegionStorage implements RegionStorage {
   @Override
   public RegionImage load() {

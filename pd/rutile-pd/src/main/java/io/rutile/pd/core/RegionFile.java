@@ -20,10 +20,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * {@link RegionStorage} in one append-only file: records of length, CRC32C, region id and the
- * metadata, an empty one meaning deleted. When more than half of the file is out of date it is
- * rewritten beside and renamed over. A torn or corrupt tail is cut: it costs the regions in it a
- * heartbeat.
+ * A {@link RegionStorage} in one append-only file. A record holds a length, a CRC32C, the region ID
+ * and the metadata, which is empty for a deletion. When more than half of the file is obsolete, it
+ * is rewritten and atomically replaced. A torn or corrupt tail is truncated, and heartbeats restore
+ * the regions in it.
  */
 public final class RegionFile implements RegionStorage {
   private static final Logger LOG = LoggerFactory.getLogger(RegionFile.class);

@@ -8,8 +8,8 @@ import org.jspecify.annotations.Nullable;
  * Size and traffic of a region, as reported for one interval.
  *
  * @param sizeMib approximate size; at least 1 once reported
- * @param measured false if the leader has reported no size yet, so that an earlier one stands in
- * @param intervalSeconds length of the interval that the traffic belongs to, 0 when unknown
+ * @param measured false if the leader has reported no size yet, so that an earlier one is used
+ * @param intervalSeconds length of the interval, or 0 if unknown
  * @param cpuPercent CPU use of the region's reads, in percent of one core
  */
 public record RegionFlow(

@@ -15,11 +15,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All regions, by key, by id and by store. Immutable; a change gives a new image in O(peers log n).
+ * The region map, indexed by key, ID and store. Immutable; a change returns a new image in O(peers
+ * log n).
  *
- * @param tree regions by start key, none overlapping another
- * @param byId the same regions by id
- * @param byStore what each store holds
+ * @param tree non-overlapping regions, by start key
  * @param totalSizeMib sum of the approximate sizes
  * @param superseded regions from before a split that is only partly reported
  */
@@ -114,7 +113,7 @@ public record RegionImage(
     return previous == null ? superseded.before(region) : previous;
   }
 
-  /** Whether {@code key} lies in a hole that the remaining heartbeats of a split should fill. */
+  /** Whether {@code key} is in a hole that the remaining heartbeats of a split should fill. */
   public boolean awaitsSplitReport(byte[] key) {
     return tree.find(key) == null && superseded.find(key) != null;
   }
@@ -125,8 +124,8 @@ public record RegionImage(
   }
 
   /**
-   * Whether every key belongs to a region whose leader has reported. Until then a region that is
-   * not known, or known from disk only, may be anywhere.
+   * Whether every key belongs to a region whose leader has reported. Until then, a region that is
+   * unknown or only loaded from disk may be on any store.
    */
   public boolean isComplete() {
     int[] led = {0};
@@ -140,12 +139,11 @@ public record RegionImage(
   }
 
   /**
-   * Why {@code report} must not replace what is known, or null when it may. It is stale when a
-   * newer region covers part of its range, or when the same region was seen with a later term or
-   * epoch.
+   * Returns why {@code report} is stale, or null if it is not. It is stale if a newer region
+   * overlaps it, or if the same region was seen with a later term or epoch.
    *
    * <p>A heartbeat is compared only with other heartbeats. An inherited region may look newer than
-   * the truth, because unsafe recovery can move epochs back.
+   * it is, because unsafe recovery can move epochs back.
    */
   public @Nullable String staleness(RegionInfo report) {
     RegionInfo known = byId.get(report.id());
@@ -171,7 +169,7 @@ public record RegionImage(
     return known.isReported() || !report.isReported();
   }
 
-  /** Regions of other ids that give way when {@code region} is put. */
+  /** The other regions that putting {@code region} would remove. */
   public List<RegionInfo> displacedBy(RegionInfo region) {
     List<RegionInfo> displaced = new ArrayList<>();
     RegionInfo known = byId.get(region.id());
@@ -186,7 +184,7 @@ public record RegionImage(
     return displaced;
   }
 
-  /** With {@code region} put and all that it overlaps removed. */
+  /** Returns an image with {@code region} added and the regions that it overlaps removed. */
   public RegionImage put(RegionInfo region) {
     RegionImage image = this;
     RegionInfo known = byId.get(region.id());

@@ -91,12 +91,12 @@ public final class RegionInfo {
     return meta;
   }
 
-  /** Not to be changed. */
+  /** The caller must not modify the array. */
   public byte[] startKey() {
     return startKey;
   }
 
-  /** Empty for "to the last key". Not to be changed. */
+  /** Empty if unbounded. The caller must not modify the array. */
   public byte[] endKey() {
     return endKey;
   }
@@ -105,7 +105,7 @@ public final class RegionInfo {
     return Bytes.inRange(key, startKey, endKey);
   }
 
-  /** Whether a key that is not before the region is in it. */
+  /** Whether {@code key} is before the end key. */
   boolean endsAfter(byte[] key) {
     return endKey.length == 0 || Bytes.compare(key, endKey) < 0;
   }
@@ -165,7 +165,7 @@ public final class RegionInfo {
     return flow.sizeMib();
   }
 
-  /** Whether it has no keys, and the least size that can be reported. */
+  /** Whether the region has no keys and the minimum reportable size. */
   public boolean isEmpty() {
     return flow.sizeMib() <= 1 && flow.keys() == 0;
   }
@@ -238,7 +238,6 @@ public final class RegionInfo {
     return learners;
   }
 
-  /** Whether a membership change is between its two steps. */
   public boolean inJointState() {
     for (Peer peer : meta.getPeersList()) {
       if (peer.getRole() == PeerRole.IncomingVoter || peer.getRole() == PeerRole.DemotingVoter) {
@@ -262,7 +261,7 @@ public final class RegionInfo {
         meta, leader(), term, downPeers, pendingPeers, changed, replicationStatus);
   }
 
-  /** Whether the metadata, which is kept on disk, differs. */
+  /** Whether the persisted metadata differs. */
   public boolean metaDiffers(RegionInfo other) {
     return !meta.equals(other.meta);
   }

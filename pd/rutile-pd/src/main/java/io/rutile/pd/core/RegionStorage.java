@@ -7,17 +7,17 @@ import io.rutile.proto.metapb.Region;
  * as soon as it becomes leader. Best effort: heartbeats restore whatever is lost.
  */
 public interface RegionStorage extends AutoCloseable {
-  /** The regions kept, none of them {@linkplain RegionInfo#isReported reported}. */
+  /** Loads the stored regions, none of which is {@linkplain RegionInfo#isReported reported}. */
   RegionImage load();
 
   void save(Region region);
 
   void delete(long regionId);
 
-  /** Hands buffered changes to the operating system. */
+  /** Writes buffered changes to the operating system. */
   void flush();
 
-  /** Called when a leadership ends, with its last map. */
+  /** Called with the final map when a leader term ends. */
   default void release(RegionImage last) {}
 
   @Override

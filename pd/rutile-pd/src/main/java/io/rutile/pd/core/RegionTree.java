@@ -29,12 +29,12 @@ public final class RegionTree {
     return byStartKey.size();
   }
 
-  /** With {@code region} in place of one of the same start key, if any. */
+  /** Adds {@code region}, replacing any region with the same start key. */
   public RegionTree put(RegionInfo region) {
     return new RegionTree(byStartKey.put(region.startKey(), region));
   }
 
-  /** Without the region of that start key, if any. */
+  /** Removes the region with this start key, if any. */
   public RegionTree remove(byte[] startKey) {
     return new RegionTree(byStartKey.remove(startKey));
   }
@@ -87,10 +87,9 @@ public final class RegionTree {
   }
 
   /**
-   * Regions from the one containing {@code start} (or the next one) while they start before {@code
-   * end}.
+   * Returns the regions that overlap [start, end), in order.
    *
-   * @param limit at most so many, 0 or less for all
+   * @param limit the maximum number of regions; 0 or less for no limit
    */
   public List<RegionInfo> scan(byte[] start, byte[] end, int limit) {
     List<RegionInfo> found = new ArrayList<>();

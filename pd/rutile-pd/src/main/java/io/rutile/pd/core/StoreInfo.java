@@ -13,15 +13,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One store: what it registered and last reported. Immutable.
+ * A store's registered metadata and last heartbeat. Immutable.
  *
  * @param damagedRegions the regions whose replicas it reported as corrupt
  * @param constraints null for a store that does not report them, such as TiKV
- * @param freeSpace what it said of that lately
- * @param heardNanos monotonic time of the last heartbeat; for a store not heard since this process
- *     started, the time that corresponds to the heartbeat its metadata tells
- * @param persistedNanos monotonic time at which the metadata was last made durable
- * @param settings what an administrator set
+ * @param freeSpace its recent reports of free space
+ * @param heardNanos monotonic time of the last heartbeat; derived from the persisted metadata until
+ *     the store sends one to this process
+ * @param persistedNanos monotonic time at which the metadata was last persisted
+ * @param settings the weights and limits that an administrator set
  */
 public record StoreInfo(
     Store meta,
@@ -61,7 +61,7 @@ public record StoreInfo(
     return meta.getId();
   }
 
-  /** Whether the store has reported since this process took its map over. */
+  /** Whether the store has sent a heartbeat to this PD leader. */
   public boolean hasReported() {
     return stats.getStoreId() != 0;
   }
@@ -70,7 +70,7 @@ public record StoreInfo(
     return meta.getState() == StoreState.Up;
   }
 
-  /** Whether the store is on its way out: its peers are being moved away. */
+  /** Whether the store is offline, so that its peers are being moved away. */
   public boolean isRemoving() {
     return meta.getState() == StoreState.Offline;
   }
@@ -141,9 +141,9 @@ public record StoreInfo(
   }
 
   /**
-   * Whether so little space is left that nothing more should come. A store with few regions and
-   * some GiB free takes what comes, however full others have made its disk: else a small cluster on
-   * such disks would keep one copy of everything.
+   * Whether the store is too full to receive peers. A store with few regions and several GiB free
+   * is exempt, however full other programs have made its disk. Otherwise a small cluster on such
+   * disks would never get beyond one replica.
    */
   public boolean isLowSpace(double lowSpaceRatio, StoreRegions held) {
     boolean begins = held.regionCount() < FEW_REGIONS && stats.getAvailable() > ROOM_TO_BEGIN;

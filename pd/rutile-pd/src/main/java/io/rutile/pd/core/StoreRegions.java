@@ -6,15 +6,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one store holds: the ids of its regions by the role of its peer, and sums. Immutable.
+ * The regions on one store, indexed by the role of its peer, and their total sizes. Immutable.
  *
- * @param leaders regions led from here
- * @param followers regions with a voter here that does not lead
- * @param learners regions with a learner here
- * @param pending regions whose peer here lags behind, by the leader's word
+ * @param followers regions whose peer here is a voter but not the leader
+ * @param pending regions whose leader reports the peer here as pending
  * @param leaderSizeMib approximate size of the regions led from here
  * @param regionSizeMib approximate size of all regions here
- * @param witnesses peers here without data
+ * @param witnesses the number of witness peers, which have no data
  */
 public record StoreRegions(
     LongTree<Boolean> leaders,
@@ -58,7 +56,7 @@ public record StoreRegions(
     return leaders.size() + followers.size() + learners.size();
   }
 
-  /** How a region counts on a store; at most one of the first three is true. */
+  /** The role of a region's peer on a store. At most one of the first three is true. */
   record Share(
       boolean leader, boolean follower, boolean learner, boolean pending, boolean witness) {
     static @Nullable Share of(RegionInfo region, long storeId) {
@@ -73,7 +71,9 @@ public record StoreRegions(
     }
   }
 
-  /** With a region's share on this store changed from {@code old} to {@code now}. */
+  /**
+   * Returns a copy in which one region's contribution has changed from {@code old} to {@code now}.
+   */
   StoreRegions change(
       long regionId, @Nullable Share old, long oldSize, @Nullable Share now, long newSize) {
     long leaderSize = leaderSizeMib;

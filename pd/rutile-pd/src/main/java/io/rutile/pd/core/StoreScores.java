@@ -2,18 +2,16 @@ package io.rutile.pd.core;
 
 import io.rutile.pd.config.ScheduleConfig;
 
-/**
- * How loaded a store counts, by PD's formulas. The balance schedulers even these out. Stateless.
- */
+/** The leader and region scores of TiKV's PD, which the balance schedulers equalize. Stateless. */
 public final class StoreScores {
   private static final double MIN_WEIGHT = 1e-6;
   private static final double GIB = 1 << 30;
   private static final double MIB = 1 << 20;
 
-  /** Free space, in GiB, that is kept in any case. */
+  /** The minimum free space to reserve. */
   private static final double RESERVED_GIB = 50;
 
-  /** Amplifies size where space matters. */
+  /** How strongly a shortage of space amplifies the size. */
   private static final double SPACE_FACTOR = 256;
 
   private static final double MAX_SCORE = 1 << 30;
@@ -22,7 +20,7 @@ public final class StoreScores {
   private StoreScores() {}
 
   /**
-   * @param delta change that is under way, in the policy's unit
+   * @param delta the influence of running operators, in the policy's unit
    */
   public static double leaderScore(
       StoreInfo store, StoreRegions held, ScheduleConfig config, long delta) {
@@ -32,7 +30,7 @@ public final class StoreScores {
   }
 
   /**
-   * @param deltaMib change that is under way
+   * @param deltaMib the influence of running operators
    */
   public static double regionScore(
       StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib) {
@@ -47,7 +45,10 @@ public final class StoreScores {
         : scoreBySpace(store, held, config, deltaMib, freeBytes);
   }
 
-  /** Size while there is room, the room itself when there is little, a blend between. */
+  /**
+   * Formula v1: scores by size while space is ample, by free space when it is low, and interpolates
+   * in between.
+   */
   private static double scoreByThresholds(
       StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
     double available = freeBytes / MIB;
@@ -72,7 +73,7 @@ public final class StoreScores {
     return score / Math.max(store.settings().regionWeight(), MIN_WEIGHT);
   }
 
-  /** The less free space beyond the reserve, the steeper size counts. */
+  /** Formula v2: weights the size more heavily as free space approaches the reserve. */
   private static double scoreBySpace(
       StoreInfo store, StoreRegions held, ScheduleConfig config, long deltaMib, double freeBytes) {
     double available = freeBytes / GIB;

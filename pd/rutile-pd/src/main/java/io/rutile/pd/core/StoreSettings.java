@@ -3,12 +3,12 @@ package io.rutile.pd.core;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an administrator set for one store.
+ * An administrator's settings for one store.
  *
- * @param leaderWeight share of leaders it should carry, against other stores
- * @param regionWeight share of data it should carry, against other stores
- * @param addPeerPerMinute peers it may gain in a minute; null if PD chooses
- * @param removePeerPerMinute peers it may lose in a minute; null if PD chooses
+ * @param leaderWeight its share of leaders, relative to other stores
+ * @param regionWeight its share of data, relative to other stores
+ * @param addPeerPerMinute null for an automatic limit
+ * @param removePeerPerMinute null for an automatic limit
  */
 public record StoreSettings(
     double leaderWeight,

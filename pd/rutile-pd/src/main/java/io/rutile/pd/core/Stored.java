@@ -8,15 +8,15 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.mvccpb.KeyValue;
 import java.util.List;
 
-/** Reading messages back from the store. */
+/** Helpers for protobuf messages in the metadata store. */
 public final class Stored {
-  /** For a record that every request about it parses. */
+  /** The size limit of a record that is parsed on every request for it. */
   public static final int RECORD_BYTES_MAX = 1 << 20;
 
   private Stored() {}
 
   /**
-   * @throws CorruptionException when the value is not such a message; the text names the key
+   * @throws CorruptionException naming the key, if the value does not parse
    */
   public static <T> T parse(Parser<T> parser, KeyValue pair) {
     try {

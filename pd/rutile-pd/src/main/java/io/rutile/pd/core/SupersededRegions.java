@@ -37,8 +37,8 @@ public final class SupersededRegions {
   /**
    * Accounts for a new key range in the map.
    *
-   * @param replaced the entries that were removed to make room for {@code fresh}
-   * @param current the map, including {@code fresh}
+   * @param replaced the entries that were removed to make room for {@code added}
+   * @param current the map, including {@code added}
    */
   SupersededRegions update(RegionInfo fresh, List<RegionInfo> replaced, RegionTree current) {
     RegionTree kept = tree;
@@ -66,7 +66,7 @@ public final class SupersededRegions {
     return current.firstHole(old.startKey(), old.endKey()) == null;
   }
 
-  /** An ancestor that is still kept already answers for the keys of {@code old}. */
+  /** An ancestor that is still kept already covers the keys of {@code old}. */
   private static RegionTree add(RegionTree kept, RegionInfo old) {
     RegionTree changed = kept;
     for (RegionInfo other : kept.overlaps(old.startKey(), old.endKey())) {

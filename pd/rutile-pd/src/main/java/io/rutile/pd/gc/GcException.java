@@ -3,7 +3,7 @@ package io.rutile.pd.gc;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A safe point or barrier that cannot be set. Nothing changed. */
+/** An invalid update of a safe point or barrier. Nothing was changed. */
 public final class GcException extends RutileException {
   GcException(String code, String message) {
     super("PD:gc:" + code, ErrorCategory.CALLER, message);

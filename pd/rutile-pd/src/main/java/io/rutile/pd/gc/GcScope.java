@@ -4,10 +4,10 @@ import io.rutile.base.text.Texts;
 import io.rutile.pd.meta.MetaPaths;
 
 /**
- * Where the points of one scope are stored. The transaction safe point lies in the very cell that
- * TiDB reads and writes through etcd, so that both see one value.
+ * A set of keys that share safe points, and the paths where those are stored. The txn safe point
+ * uses the same etcd key that TiDB reads and writes, so that both see one value.
  *
- * @param keyspaceId a keyspace, or {@link #UNIFIED} for all that have no points of their own
+ * @param keyspaceId a keyspace, or {@link #UNIFIED} for all that do not use keyspace-level GC
  */
 public record GcScope(long keyspaceId) {
   /** The null keyspace. */
@@ -15,7 +15,7 @@ public record GcScope(long keyspaceId) {
 
   private static final long MAX_KEYSPACE = 0xFFFFFFL;
 
-  /** Ids outside the 24 bits of a keyspace mean the unified scope. */
+  /** An ID outside the 24-bit keyspace range means the unified scope. */
   public static GcScope of(long keyspaceId) {
     return new GcScope(keyspaceId < 0 || keyspaceId > MAX_KEYSPACE ? UNIFIED : keyspaceId);
   }

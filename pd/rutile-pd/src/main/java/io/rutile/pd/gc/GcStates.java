@@ -25,16 +25,17 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Safe points and barriers of all scopes. Timestamps are compared unsigned.
+ * The safe points and GC barriers of all scopes. Timestamps are compared unsigned.
  *
- * <p>A keyspace has points of its own only when its config says {@code gc_management_type =
- * keyspace_level}; else user calls for it mean the unified scope, and administrative ones fail.
+ * <p>A keyspace has its own safe points only if its config has {@code gc_management_type =
+ * keyspace_level}. Otherwise user calls for it apply to the unified scope, and administrative calls
+ * fail.
  */
 public final class GcStates {
-  /** The barrier name that the garbage collector itself has in the older calls. */
+  /** The GC worker's service ID in the legacy API. */
   public static final String GC_WORKER = "gc_worker";
 
-  /** The older name under which backup holds the whole cluster. */
+  /** The legacy service ID with which a backup holds back GC in the whole cluster. */
   private static final String NATIVE_BR = "native_br";
 
   /** BR and TiCDC need barriers even when PD is full: it accepts this many, of this size. */
@@ -61,15 +62,15 @@ public final class GcStates {
     this.startNanos = clock.monotonicNanos();
   }
 
-  /** One scope at one moment; expired barriers are left out. */
+  /** A snapshot of one scope, without expired barriers. */
   public record State(
       GcScope scope, long txnSafePoint, long gcSafePoint, List<GcBarrier> barriers) {}
 
   /**
-   * Outcome of {@link #advanceTxnSafePoint}.
+   * The result of {@link #advanceTxnSafePoint}.
    *
-   * @param blocker what holds the point back, for people; empty for nothing
-   * @param blockerId the same by its name alone
+   * @param blocker a description of what holds the safe point back; empty if nothing does
+   * @param blockerId the blocker's ID
    */
   public record TxnAdvance(long old, long now, String blocker, String blockerId) {}
 
@@ -84,7 +85,7 @@ public final class GcStates {
     return barrier.isExpired(Math.min(nowSeconds(), steadyMillis / 1000));
   }
 
-  /** The scope that a user's call for this keyspace means. */
+  /** Resolves the scope of a user call for this keyspace. */
   public GcScope userScope(long keyspaceId) {
     GcScope scope = GcScope.of(keyspaceId);
     return scope.isUnified() || isKeyspaceLevel(scope) ? scope : GcScope.of(GcScope.UNIFIED);
@@ -98,7 +99,7 @@ public final class GcStates {
     return keyspace != null && Keyspaces.hasOwnGc(keyspace);
   }
 
-  /** The scope that an administrative call names. */
+  /** Resolves the scope of an administrative call. */
   private GcScope adminScope(long keyspaceId) {
     GcScope scope = GcScope.of(keyspaceId);
     if (!scope.isUnified() && !isKeyspaceLevel(scope)) {
@@ -112,8 +113,8 @@ public final class GcStates {
   }
 
   /**
-   * Like {@link Keyspaces#changeConfig}. A keyspace that switches between the unified safe points
-   * and its own takes its points and barriers along.
+   * Like {@link Keyspaces#changeConfig}. A keyspace that switches between unified and
+   * keyspace-level GC carries its safe points and barriers over.
    */
   public KeyspaceMeta changeKeyspaceConfig(
       String name, Map<String, @Nullable String> changes, Map<String, @Nullable String> expected) {
@@ -157,7 +158,7 @@ public final class GcStates {
             "keyspace %s cannot switch to unified GC while %s", keyspace.getName(), reason));
   }
 
-  /** Where both scopes have a barrier of one name, the copy covers both. */
+  /** If both scopes have a barrier with the same ID, the copy covers both. */
   private void copyBarriers(GcScope from, GcScope to) {
     Map<String, GcBarrier> present = new LinkedHashMap<>();
     barriers(to).forEach(barrier -> present.put(barrier.id(), barrier));
@@ -175,7 +176,7 @@ public final class GcStates {
     return new State(scope, txnSafePoint(scope), gcSafePoint(scope), barriers(scope));
   }
 
-  /** All scopes that have points of their own, the unified one first. */
+  /** The unified scope, followed by every keyspace with keyspace-level GC. */
   public List<State> allStates() {
     List<State> all = new ArrayList<>();
     all.add(state(GcScope.of(GcScope.UNIFIED)));
@@ -248,10 +249,10 @@ public final class GcStates {
   }
 
   /**
-   * Raises the point below which no transaction may start, as far as barriers and running
-   * transactions allow.
+   * Advances the txn safe point, below which no transaction may start, as far as barriers and
+   * running transactions allow.
    *
-   * @throws GcException when {@code target} is below the present one
+   * @throws GcException if {@code target} is below the current value
    */
   public TxnAdvance advanceTxnSafePoint(long keyspaceId, long target) {
     lock.lock();
@@ -338,13 +339,13 @@ public final class GcStates {
     }
   }
 
-  /** Old and new GC safe point. */
+  /** The old and new GC safe point. */
   public record GcAdvance(long old, long now) {}
 
   /**
-   * Raises the point below which versions may be removed.
+   * Advances the GC safe point, below which old versions may be removed.
    *
-   * @throws GcException when it would go back or pass the transaction safe point
+   * @throws GcException if it would decrease or pass the txn safe point
    */
   public GcAdvance advanceGcSafePoint(long keyspaceId, long target) {
     lock.lock();
@@ -376,7 +377,7 @@ public final class GcStates {
     }
   }
 
-  /** Raises both safe points to one that a store has collected up to, whatever holds them. */
+  /** Raises both safe points to one that a store has already collected up to, ignoring barriers. */
   public void restoreSafePoint(GcScope scope, long collected) {
     lock.lock();
     try {
@@ -391,7 +392,7 @@ public final class GcStates {
     }
   }
 
-  /** Holds every scope where it is, with a global barrier. */
+  /** Pauses GC in every scope with a global barrier. */
   public void pause(String id, long ttlSeconds) {
     lock.lock();
     try {
@@ -410,10 +411,11 @@ public final class GcStates {
   }
 
   /**
-   * The older call. Its clients do not know the transaction safe point, so this raises both, as far
-   * as barriers and running transactions allow; it never goes back. The one in force.
+   * The legacy update, whose clients are unaware of the txn safe point. It advances both safe
+   * points as far as barriers and running transactions allow, never decreases them, and returns the
+   * resulting GC safe point.
    *
-   * @throws GcException for a keyspace without points of its own: those of all others would move
+   * @throws GcException for a keyspace with unified GC, since all others would be affected
    */
   public long updateGcSafePoint(long keyspaceId, long target) {
     lock.lock();
@@ -436,9 +438,9 @@ public final class GcStates {
   }
 
   /**
-   * Holds the transaction safe point at {@code ts}.
+   * Keeps the txn safe point from passing {@code ts}.
    *
-   * @throws GcException when that point has passed it, or the name or time is not allowed
+   * @throws GcException if it already has, or the ID or TTL is invalid
    */
   public GcBarrier setBarrier(long keyspaceId, String id, long ts, long ttlSeconds) {
     lock.lock();
@@ -497,7 +499,7 @@ public final class GcStates {
     meta.limitedAbove(needed ? EXEMPT_BARRIER_BYTES : 0).put(path, text(barrier));
   }
 
-  /** Removes a hold; what it was, null when there was none. */
+  /** Deletes a barrier and returns it, or null if there was none. */
   public @Nullable GcBarrier deleteBarrier(long keyspaceId, String id) {
     return deleteUnder(userScope(keyspaceId).barrierPrefix(paths), id);
   }
@@ -524,12 +526,12 @@ public final class GcStates {
     }
   }
 
-  /** Answer of the older service safe point calls. */
+  /** The response of the legacy service safe point API. */
   public record ServiceSafePoint(String serviceId, long ttlSeconds, long minSafePoint) {}
 
   /**
-   * The older way to hold: one name for each service. A hold that comes too late is no error; the
-   * caller sees it by comparing the answer's safe point with its own.
+   * The legacy barrier API, with one safe point per service. One that comes too late is not an
+   * error: the caller detects it by comparing the returned safe point with its own.
    */
   public ServiceSafePoint updateService(
       long keyspaceId, String serviceId, long ttlSeconds, long safePoint) {
@@ -561,8 +563,8 @@ public final class GcStates {
   }
 
   /**
-   * Backup of the whole cluster holds all keyspaces. It is told the highest point of any, so that
-   * it sees when its hold comes too late for one of them.
+   * A cluster backup holds back all keyspaces. The response has the highest txn safe point of any,
+   * so that the caller notices if it is too late for one of them.
    */
   private ServiceSafePoint holdEverywhere(String serviceId, long ttlSeconds, long safePoint) {
     long highest = 0;

@@ -28,7 +28,7 @@ final class RetentionClock {
   /** The TSO's milliseconds at the last round, then those at the start and end of each gap. */
   static final String PATH = "/rutile/gc/tso-gaps";
 
-  /** The TSO follows the wall clock in steps, and late when PD is busy. */
+  /** The TSO follows the wall clock in steps, and lags when PD is busy. */
   private static final long TOLERANCE_MILLIS = 1_000;
 
   private static final int MAX_GAPS = 64;
@@ -79,7 +79,7 @@ final class RetentionClock {
     return TimeStamp.compose(Math.max(0, targetMillis), 0);
   }
 
-  /** For when the retention is turned off. */
+  /** Called when the retention is turned off. */
   void reset() {
     meta.delete(PATH);
   }

@@ -10,12 +10,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Does for {@code gc.retention} what TiDB's GC worker does for its tables, in every scope that has
- * no TiDB. It first has the old locks resolved, because a lock whose primary has been collected
- * could no longer be. Then it raises both safe points, as far as barriers and the scope's running
- * transactions allow. A lock that is written after the pass commits above the new safe point.
+ * One round of GC for {@code gc.retention}, which does the job of TiDB's GC worker in every scope
+ * that has no TiDB. It first resolves old locks, because a lock cannot be resolved once its primary
+ * has been collected. Then it advances both safe points, as far as barriers and the scope's running
+ * transactions allow. A lock that is written after the scan commits above the new safe point.
  *
- * <p>Owned by: the retention worker, during one leadership.
+ * <p>Owned by: the retention worker, during one leader term.
  */
 public final class RetentionRound {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionRound.class);
@@ -42,7 +42,7 @@ public final class RetentionRound {
     this.locks = locks;
   }
 
-  /** Tells the stores whether to refuse reads below the safe point; zero for no. */
+  /** Publishes the retention. Unless it is zero, stores reject reads below the safe point. */
   public void publish(Duration retention) {
     String published = meta.text(RetentionKey.PATH);
     String wanted = Long.toString(retention.toMillis());

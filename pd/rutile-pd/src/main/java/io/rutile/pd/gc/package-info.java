@@ -1,8 +1,8 @@
 /**
- * Garbage collection points: how far back transactions may read and versions may be removed, and
- * who holds them. Changes are made durable under one lock by virtual threads; reads come from the
- * replicated store. Invariant: neither point of a scope ever goes back, and the GC safe point never
- * passes the transaction safe point when it is advanced by the newer calls.
+ * GC safe points and barriers, which bound how far back transactions may read and which versions
+ * may be removed. Virtual threads persist changes under one lock; reads come from the replicated
+ * store. Invariants: neither safe point of a scope ever decreases, and the GC state API never
+ * advances the GC safe point past the txn safe point.
  */
 @NullMarked
 package io.rutile.pd.gc;

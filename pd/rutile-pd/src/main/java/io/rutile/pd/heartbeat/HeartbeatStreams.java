@@ -10,8 +10,8 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * The heartbeat stream bound for each store. A store that reconnects rebinds; the old stream gets
- * nothing more. An order that cannot be sent is dropped: the operator that made it sends it again.
+ * The region heartbeat stream of each store. When a store reconnects, its new stream replaces the
+ * old one. A command that cannot be sent is dropped, and its operator sends it again.
  */
 public final class HeartbeatStreams implements AutoCloseable {
   private final long clusterId;
@@ -29,7 +29,7 @@ public final class HeartbeatStreams implements AutoCloseable {
     }
   }
 
-  /** Ends all streams: a store that connects anew reports every region that it leads. */
+  /** Ends all streams. A store that reconnects reports every region that it leads. */
   public void endAll() {
     for (Map.Entry<Long, OrderSink> bound : sinks.entrySet()) {
       sinks.remove(bound.getKey(), bound.getValue());
@@ -37,22 +37,22 @@ public final class HeartbeatStreams implements AutoCloseable {
     }
   }
 
-  /** The leadership is over: the new leader knows the leaders of regions only from reports. */
+  /** Called on step-down, because the new PD leader learns region leaders only from heartbeats. */
   @Override
   public void close() {
     closed = true;
     endAll();
   }
 
-  /** Forgets {@code sink} wherever it is bound. */
+  /** Removes every binding of {@code sink}. */
   public void unbind(OrderSink sink) {
     sinks.values().removeIf(bound -> bound == sink);
   }
 
   /**
-   * Sends an order to the region's leader. Whether it went out.
+   * Sends a command to the region's leader, and returns whether it was sent.
    *
-   * @param order carries the step; header, region, epoch and target are filled in here
+   * @param order carries the step; the header, region, epoch and target are filled in here
    */
   public boolean send(Region region, Peer leader, RegionHeartbeatResponse.Builder order) {
     OrderSink sink = sinks.get(leader.getStoreId());
@@ -66,7 +66,7 @@ public final class HeartbeatStreams implements AutoCloseable {
                 .build());
   }
 
-  /** Tells the sender of a report why it was refused. */
+  /** Tells the sender of a heartbeat why it was rejected. */
   public void sendError(OrderSink sink, Peer target, String message) {
     sink.offer(
         RegionHeartbeatResponse.newBuilder()
@@ -77,7 +77,7 @@ public final class HeartbeatStreams implements AutoCloseable {
             .build());
   }
 
-  /** An empty message to every bound store, so that a broken stream is noticed. */
+  /** Sends an empty message to every store, to detect broken streams. */
   public void keepAlive() {
     for (Map.Entry<Long, OrderSink> bound : sinks.entrySet()) {
       if (!bound

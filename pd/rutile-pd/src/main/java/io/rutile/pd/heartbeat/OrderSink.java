@@ -2,11 +2,13 @@ package io.rutile.pd.heartbeat;
 
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 
-/** Where orders to a store go: the response side of its heartbeat stream. */
+/** The response side of a store's region heartbeat stream, which carries scheduling commands. */
 public interface OrderSink {
-  /** Sends without blocking. Returns false when the stream is closed or does not keep up. */
+  /** Sends without blocking. Returns false if the stream is closed or backed up. */
   boolean offer(RegionHeartbeatResponse order);
 
-  /** Ends the stream: the store should look for the leader, connect anew and report everything. */
+  /**
+   * Ends the stream, so that the store finds the leader, reconnects and reports all its regions.
+   */
   default void end() {}
 }

@@ -1,6 +1,6 @@
 /**
- * The way back to the stores: one bound response stream for each store, on which orders are pushed.
- * Safe for use by any thread; sends to one store are serialised by its lock.
+ * The heartbeat response streams, one per store, on which PD pushes scheduling commands.
+ * Thread-safe; sends to one store are serialized by its lock.
  */
 @NullMarked
 package io.rutile.pd.heartbeat;

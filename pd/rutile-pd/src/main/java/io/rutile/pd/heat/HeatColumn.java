@@ -8,16 +8,15 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The traffic of one span of time along the keys. Immutable.
+ * One column of the heat map: the traffic by key range during one interval. Immutable.
  *
- * @param endMillis when the span ended, in milliseconds since 1970
- * @param rates of each range of the axis
+ * @param endMillis the end of the interval, in Unix milliseconds
+ * @param rates a value for each range of the axis
  */
 record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
-  /** Ranges that a column has at most. */
   static final int MAX_RANGES = 256;
 
-  /** What the regions' leaders reported last. */
+  /** Builds a column from the regions' latest heartbeats. */
   static HeatColumn of(RegionImage regions, long endMillis) {
     List<byte[]> starts = new ArrayList<>(regions.size());
     List<RegionInfo> found = new ArrayList<>(regions.size());
@@ -34,7 +33,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
               return true;
             });
     KeyAxis axis = new KeyAxis(starts);
-    int shift = axis.size() - found.size(); // 1 while the first region is not reported
+    int shift = axis.size() - found.size(); // 1 if the first region is missing
     Map<Traffic, double[]> rates = new EnumMap<>(Traffic.class);
     for (Traffic kind : Traffic.values()) {
       double[] values = new double[axis.size()];
@@ -46,7 +45,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     return new HeatColumn(endMillis, axis, rates).reduced(MAX_RANGES);
   }
 
-  /** The mean of columns that follow one another. */
+  /** The mean of consecutive columns. */
   static HeatColumn mean(List<HeatColumn> columns) {
     KeyAxis axis = KeyAxis.union(columns.stream().map(HeatColumn::axis).toList());
     Map<Traffic, double[]> rates = new EnumMap<>(Traffic.class);
@@ -75,7 +74,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
     return values;
   }
 
-  /** The same on fewer ranges. */
+  /** Downsamples to at most {@code most} ranges. */
   HeatColumn reduced(int most) {
     double[] traffic = new double[axis.size()];
     for (int i = 0; i < traffic.length; i++) {

@@ -10,10 +10,10 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * The traffic of the last two days: a column a minute for three hours, and one for each quarter of
- * an hour before. That is 372 columns of at most 256 ranges, some 8 MB when all are full.
+ * The traffic of the last two days: one column per minute for three hours, and one per 15 minutes
+ * before that. That is 372 columns of at most 256 ranges, or about 8 MB.
  *
- * <p>{@link #tick} is called by the housekeeping thread, {@link #map} by any.
+ * <p>The housekeeping thread calls {@link #tick}; {@link #map} is thread-safe.
  */
 public final class HeatHistory {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
@@ -33,7 +33,7 @@ public final class HeatHistory {
     this.lastNanos = clock.monotonicNanos();
   }
 
-  /** Takes down the traffic once a minute. */
+  /** Samples the traffic once a minute. */
   public void tick() {
     long now = clock.monotonicNanos();
     if (now - lastNanos < MINUTE_NANOS) {
@@ -60,7 +60,7 @@ public final class HeatHistory {
     return HeatColumn.of(image.get().regions(), clock.wallMillis());
   }
 
-  /** What was recorded since then, and what is reported at present. */
+  /** Builds a heat map from the samples since {@code sinceMillis} and the current traffic. */
   public HeatMap map(Traffic kind, long sinceMillis) {
     List<HeatColumn> columns = new ArrayList<>();
     synchronized (this) {

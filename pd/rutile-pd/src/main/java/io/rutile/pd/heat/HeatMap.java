@@ -8,16 +8,16 @@ import java.util.Map;
 import java.util.stream.IntStream;
 
 /**
- * Traffic over keys and time, ready to be drawn. Immutable.
+ * Traffic by key and time, ready to render. Immutable.
  *
- * @param kind what the values are, a second
- * @param endMillis when each column ended
- * @param startKeys where each row begins
+ * @param kind the metric, as a rate per second
+ * @param endMillis the end time of each column
+ * @param startKeys the start key of each row
  * @param values by column, then by row
  */
 public record HeatMap(
     Traffic kind, List<Long> endMillis, List<byte[]> startKeys, List<long[]> values) {
-  /** Rows that are drawn at most; more could not be told apart on a screen. */
+  /** More rows would be indistinguishable on a screen. */
   private static final int MAX_ROWS = 192;
 
   static HeatMap of(Traffic kind, List<HeatColumn> columns) {

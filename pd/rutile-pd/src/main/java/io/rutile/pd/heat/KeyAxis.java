@@ -6,14 +6,12 @@ import java.util.Collection;
 import java.util.List;
 import java.util.TreeSet;
 
-/**
- * Key ranges side by side that cover all keys: a range ends where the next one begins. Immutable.
- */
+/** A partition of the whole key space into contiguous ranges. Immutable. */
 final class KeyAxis {
   private final byte[][] starts;
 
   /**
-   * @param starts rising, the first one empty
+   * @param starts in ascending order, beginning with the empty key
    */
   KeyAxis(List<byte[]> starts) {
     this.starts = starts.toArray(byte[][]::new);
@@ -27,7 +25,7 @@ final class KeyAxis {
     return starts[range];
   }
 
-  /** An axis with every bound of the others. */
+  /** An axis with the boundaries of all these axes. */
   static KeyAxis union(Collection<KeyAxis> axes) {
     TreeSet<byte[]> all = new TreeSet<>(Bytes::compare);
     all.add(new byte[0]);
@@ -38,8 +36,8 @@ final class KeyAxis {
   }
 
   /**
-   * The values of these ranges on another axis. A range that lies over several there is shared out
-   * evenly, since nobody knows better.
+   * Projects per-range values onto another axis. The value of a range that spans several there is
+   * divided evenly among them.
    */
   double[] spread(double[] values, KeyAxis onto) {
     double[] result = new double[onto.size()];
@@ -63,8 +61,8 @@ final class KeyAxis {
   }
 
   /**
-   * An axis of at most so many ranges, with bounds of this one: neighbours with little traffic are
-   * taken together, a busy range stays alone.
+   * Returns an axis of at most {@code most} ranges. Quiet neighbors are merged, and a busy range
+   * stays separate.
    */
   KeyAxis reduced(double[] traffic, int most) {
     if (size() <= most) {
@@ -74,8 +72,8 @@ final class KeyAxis {
     for (double value : traffic) {
       sum += value;
     }
-    // Half of the weight is the traffic's, half the ranges' own. Two neighbours of the result weigh
-    // more than a step together, so that there are not more than are wanted.
+    // Half of the weight comes from traffic, and half from the number of ranges. Any two adjacent
+    // output ranges together weigh more than one step, which bounds their number.
     double step = 2.0 * 2 / (most - 1);
     List<byte[]> kept = new ArrayList<>();
     double weight = 0;

@@ -4,7 +4,7 @@ import io.rutile.pd.core.RegionFlow;
 import java.util.Locale;
 import java.util.function.ToLongFunction;
 
-/** What a heat map shows, each as a rate a second. */
+/** The metrics that a heat map can show, each as a rate per second. */
 public enum Traffic {
   WRITTEN_BYTES(RegionFlow::bytesWritten),
   READ_BYTES(RegionFlow::bytesRead),
@@ -17,12 +17,12 @@ public enum Traffic {
     this.reported = reported;
   }
 
-  /** As pages and requests name it. */
+  /** The name used in the dashboard and in requests. */
   public String label() {
     return name().toLowerCase(Locale.ROOT);
   }
 
-  /** Of the last report; 0 when the length of its interval is unknown. */
+  /** The rate in the last heartbeat, or 0 if its interval is unknown. */
   double perSecond(RegionFlow flow) {
     return flow.intervalSeconds() == 0
         ? 0

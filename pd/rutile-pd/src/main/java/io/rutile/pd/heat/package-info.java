@@ -1,7 +1,7 @@
 /**
- * Where in the key space traffic was, and when: what a heat map is drawn from.
+ * The history of traffic by key range, for the dashboard's heat map.
  *
- * <p>Owned by the leading member and gone with its leadership; bounded, and kept in memory only.
+ * <p>It is bounded, kept only in the PD leader's memory, and discarded when the leader steps down.
  */
 @NullMarked
 package io.rutile.pd.heat;

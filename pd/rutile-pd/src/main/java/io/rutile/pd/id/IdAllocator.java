@@ -9,16 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * IDs for stores, regions, peers and operators, from 1 upwards. Blocks of {@link #STEP} are made
- * durable ahead, so that most calls touch no disk; what is left of a block is lost with the
- * leadership.
+ * Allocates IDs for stores, regions, peers and operators, starting at 1. Blocks of {@link #STEP}
+ * are reserved in advance, so that most calls need no write. The rest of a block is lost when the
+ * leader changes.
  *
- * <p>The stored counter may come from an old copy of PD's data, and an ID that is given twice makes
- * stores destroy a region. So a PD that starts asks the stores how far IDs have come ({@link
- * #continueAfter}). For stores that are down or cannot say, there are two more defenses. A leader
- * skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last saw a leader, which for a
- * copy is its age. And when a store reports an ID that this history never gave, the counter moves
- * {@link #MARGIN} beyond it, which covers bursts above that rate.
+ * <p>The stored counter may come from an old copy of PD's data, and a duplicate ID makes stores
+ * destroy a region. So a starting PD asks the stores for their highest IDs ({@link
+ * #continueAfter}). Two more defenses cover stores that are down or do not support that. A leader
+ * skips {@link #IDS_PER_DOWNTIME_MILLI} for the time since its data last had a leader, which for a
+ * copy is its age. And when a store reports an ID that this history never allocated, the counter
+ * moves {@link #MARGIN} beyond it, which covers bursts above that rate.
  *
  * <p>Thread-safe.
  */
@@ -54,9 +54,9 @@ public final class IdAllocator {
   }
 
   /**
-   * Starts behind everything that was ever reserved. Call when leadership begins.
+   * Skips past every ID that was ever reserved. Call on becoming leader.
    *
-   * @param downtimeMillis since the stored data last had a leader
+   * @param downtimeMillis the time since the stored data last had a leader
    */
   public void rebase(long downtimeMillis) {
     lock.lock();
@@ -87,9 +87,9 @@ public final class IdAllocator {
   }
 
   /**
-   * Continues above the highest ID that a store knows. May block on a commit.
+   * Continues above the highest ID that a store has seen. May block on a commit.
    *
-   * @param incomplete whether higher ones may exist that the store has not heard of
+   * @param incomplete whether higher IDs may exist that the store has not seen
    */
   public void continueAfter(long highest, boolean incomplete) {
     if ((incomplete || highest > inheritedEnd) && highest <= MAX_CREDIBLE) {
@@ -118,7 +118,7 @@ public final class IdAllocator {
     return allocate(1);
   }
 
-  /** The last of {@code count} consecutive new ids. May block on a commit. */
+  /** Allocates {@code count} consecutive IDs and returns the last. May block on a commit. */
   public long allocate(long count) {
     if (count <= 0) {
       throw new IllegalArgumentException("count must be positive, but is " + count);

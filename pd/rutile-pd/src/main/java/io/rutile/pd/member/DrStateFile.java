@@ -14,17 +14,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The file {@code DR_STATE} in this member's data directory: the state of replication between two
- * data centres as the group stored it last. Who is left with the second data centre alone reads
- * there, without a running PD, whether its data is whole. Every member, leading or not, looks every
- * second and puts a changed state in the file's place.
- *
- * <p>One virtual thread follows the state.
+ * Mirrors the DR auto-sync state to the file {@code DR_STATE} in this member's data directory. If
+ * only the DR data center survives, an operator can read there whether its data is complete,
+ * without a running PD. Every member polls the replicated state once a second, on a virtual thread.
  */
 public final class DrStateFile implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(DrStateFile.class);
 
-  /** What the file is called. */
   public static final String NAME = "DR_STATE";
 
   private static final long PERIOD_MILLIS = 1_000;
@@ -37,8 +33,7 @@ public final class DrStateFile implements AutoCloseable {
   private byte @Nullable [] written;
 
   /**
-   * @param clusterId 0 while it is not known
-   * @param directory where the file is
+   * @param clusterId supplies 0 until the ID is known
    */
   public DrStateFile(MetaKv meta, LongSupplier clusterId, Path directory) {
     this.meta = meta;
@@ -80,7 +75,7 @@ public final class DrStateFile implements AutoCloseable {
     written = stored;
   }
 
-  /** Puts this in the file's place, until the group's state changes. Any thread. */
+  /** Overwrites the file, until the replicated state next changes. Thread-safe. */
   public synchronized void replace(byte[] state) throws IOException {
     AtomicFile.replace(file, state);
   }

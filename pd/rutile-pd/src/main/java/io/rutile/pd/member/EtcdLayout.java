@@ -8,9 +8,9 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 
 /**
- * {@code member/wal} in PD's data directory, where TiKV's PD keeps etcd's log. TiDB Operator takes
- * a pod without that directory for a new member, and does not start it until the discovery service
- * has told it which cluster to join.
+ * Manages {@code member/wal} in PD's data directory, where TiKV's PD keeps etcd's log. TiDB
+ * Operator treats a pod without that directory as a new member, and does not start it until the
+ * discovery service has told it which cluster to join.
  */
 public final class EtcdLayout {
   private static final String LOG = "member/wal";
@@ -27,7 +27,7 @@ public final class EtcdLayout {
   }
 
   /**
-   * Call it before founding a cluster. Swapping the binary or the image of a running TiKV cluster
+   * Call before creating a cluster. Swapping the binary or the image of a running TiKV cluster
    * would otherwise replace its PD with an empty one.
    *
    * @throws MetaStoreException MEMBER if the directory holds the data of TiKV's PD

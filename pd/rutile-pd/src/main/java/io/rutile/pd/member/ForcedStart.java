@@ -10,10 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The setting {@code force-new-cluster}, which has its effect at one start. Left behind in a file
- * or a script, it would throw out the members that have joined since, each time this one restarts.
- * So the member's identity says that it had its effect, and it has none again until a start without
- * it.
+ * Applies {@code force-new-cluster} at most once. Left behind in a file or script, the setting
+ * would remove the members that have joined since, on every restart. So the identity file records
+ * that it was applied, and it is ignored until the member has started without it.
  */
 public final class ForcedStart {
   private static final Logger LOG = LoggerFactory.getLogger(ForcedStart.class);
@@ -23,7 +22,7 @@ public final class ForcedStart {
   private final boolean wanted;
 
   /**
-   * @param directory of the member's data
+   * @param directory the member's data directory
    * @param wanted whether the setting is on
    */
   public ForcedStart(Path directory, boolean wanted) {
@@ -33,10 +32,10 @@ public final class ForcedStart {
   }
 
   /**
-   * Call before the member may found or join a cluster.
+   * Call before the member creates or joins a cluster.
    *
-   * @throws io.rutile.meta.MetaStoreException MEMBER when the setting is on and there is no
-   *     member's data
+   * @throws io.rutile.meta.MetaStoreException MEMBER if the setting is on and the member has no
+   *     data
    */
   public void check() {
     if (wanted && file.load() == null) {
@@ -47,7 +46,7 @@ public final class ForcedStart {
   /**
    * Call before the store is opened.
    *
-   * @throws io.rutile.meta.MetaStoreException MEMBER when this member has nothing to go on with
+   * @throws io.rutile.meta.MetaStoreException MEMBER if this member has no state to continue from
    */
   public void run(MetaStoreOptions options) {
     MemberIdentity identity = file.load();

@@ -14,8 +14,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Copies the group's members into the identity file whenever the transport hears of a change. With
- * that second copy, a {@link MemberRebuild} finds the others even if the snapshot is lost.
+ * A transport decorator that copies the member list into the identity file whenever it changes.
+ * With that second copy, a {@link MemberRebuild} finds the other members even if the snapshot is
+ * lost.
  *
  * <p>Owned by: the store's thread.
  */
@@ -27,7 +28,7 @@ public final class KnownMembers implements PeerTransport {
   private MemberIdentity saved;
 
   /**
-   * @param directory of a member that has its identity
+   * @param directory the member's directory, which must have an identity file
    */
   public KnownMembers(Path directory, PeerTransport transport) {
     this.transport = transport;
@@ -35,7 +36,7 @@ public final class KnownMembers implements PeerTransport {
     this.saved = Objects.requireNonNull(file.load());
   }
 
-  /** Whether the member has taken part in its group, which alone gives it client URLs. */
+  /** Whether the member has participated in its group, which is the only way to get client URLs. */
   static boolean hasRun(MemberIdentity identity) {
     return identity.getContactsList().stream()
         .anyMatch(

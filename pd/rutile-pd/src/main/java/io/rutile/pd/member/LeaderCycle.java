@@ -31,27 +31,26 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Follows the leadership of the replicated store: begins a {@link LeaderSession} when this member
- * serves in a new term, ends it when it no longer does. Timestamps come first: they are given while
- * the session is still loading its regions, and whatever that takes. Only the first leader after a
- * start of all members waits, until it has asked the stores whether its data is an old copy.
+ * Follows the leadership of the replicated store: starts a {@link LeaderSession} when this member
+ * becomes leader, and closes it when the member steps down. The TSO starts first, and serves while
+ * the session is still loading regions. The exception is the first leader after a full restart,
+ * which first asks the stores whether its data is an old copy.
  *
- * <p>One thread begins and ends, so that never overlaps; one keeps the oracle on time and one does
- * periodic work. {@link #session} and {@link #timestamps} are for any thread.
+ * <p>One thread starts and closes sessions, so that they never overlap. A second updates the TSO,
+ * and a third does periodic work. {@link #session} and {@link #timestamps} are thread-safe.
  */
 public final class LeaderCycle implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderCycle.class);
 
-  /** When the beginning of a leadership failed, until it is tried again. */
+  /** The delay before retrying a failed session start. */
   private static final long RETRY_MILLIS = 50;
 
-  /** The attempts in a row that count as {@linkplain #isLoading loading}. */
+  /** The number of consecutive attempts that count as {@linkplain #isLoading loading}. */
   private static final int PATIENT_LOADS = 3;
 
-  /** Periodic work of the leader. */
   private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;
 
-  /** How often a leader looks whether another member is preferred. */
+  /** How often the leader checks for a member with a higher leader priority. */
   private static final long PRIORITY_CHECK_NANOS = 5_000_000_000L;
 
   private final Clock clock;
@@ -73,27 +72,26 @@ public final class LeaderCycle implements AutoCloseable {
   private long wantedTerm;
   private long loadAttempts;
 
-  /** The oracle of this term, also before it serves. */
+  /** This term's oracle, set even before it serves. */
   private @Nullable Timestamps started;
 
   /** Whether this process has yet to see a leader, so that its data may be an old copy. */
   private boolean coldStart = true;
 
   /**
-   * Where a leader's data comes from, besides the replicated store.
+   * The sources of a leader's data, besides the replicated store.
    *
-   * @param founding fills a store that knows no cluster yet, or leaves it empty
-   * @param stores asked by the first leader after a start of all members, before it serves
+   * @param founding imports initial data, if there is any, into a store without a cluster ID
+   * @param stores queried by the first leader after a full restart, before it serves
    */
   public record Origins(long memberId, Consumer<MetaKv> founding, StoreCopies stores) {}
 
-  /** The oracle of a leader, before and while there is a session. One for each term. */
+  /** The TSO of one leader term, which is available before the session is. */
   public record Timestamps(long term, long clusterId, TimestampOracle oracle) {}
 
   /**
-   * @param lease whether this member surely leads in a term
-   * @param random source of the cluster id and of what scheduling draws; used by one thread at a
-   *     time
+   * @param lease whether this member holds the leader lease in a term
+   * @param random for the cluster ID and for scheduling; used by one thread at a time
    */
   public LeaderCycle(
       Clock clock,
@@ -122,7 +120,7 @@ public final class LeaderCycle implements AutoCloseable {
     meta.store().onLeadershipChange(changes::add);
   }
 
-  /** The present session, null while this member does not serve as leader. */
+  /** The current session, or null unless this member is serving as leader. */
   public @Nullable LeaderSession session() {
     LeaderSession now = session;
     return now != null && lease.isValid(now.term()) ? now : null;
@@ -136,18 +134,17 @@ public final class LeaderCycle implements AutoCloseable {
     return loading;
   }
 
-  /** The oracle that serves, null while this member does not lead for certain. */
+  /** The serving oracle, or null unless this member holds the leader lease. */
   public @Nullable Timestamps timestamps() {
     Timestamps now = timestamps;
     return now != null && lease.isValid(now.term) ? now : null;
   }
 
-  /** What happens to timestamps, whoever leads. */
   public TsoMetrics tsoMetrics() {
     return records.timestamps();
   }
 
-  /** The cluster id, 0 while none is known here. */
+  /** The cluster ID, or 0 if this member does not have it yet. */
   public long clusterId() {
     long known = clusterId;
     if (known == 0) {
@@ -191,7 +188,7 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  /** What is expected to fail is tried again; after anything else another member should lead. */
+  /** Expected failures are retried. After any other failure, this member resigns. */
   private void guarded(String failed, Runnable step) {
     try {
       step.run();

@@ -8,8 +8,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Which members an operator would rather have as leader: an integer for each, 0 if none is set, the
- * greatest wins. Kept as decimal text beside PD's other member data. Stateless.
+ * The members' leader priorities. The default is 0, and the highest wins. They are stored as
+ * decimal text with PD's other member data. Stateless.
  */
 public final class LeaderPriorities {
   private static final Logger LOG = LoggerFactory.getLogger(LeaderPriorities.class);
@@ -29,7 +29,7 @@ public final class LeaderPriorities {
     return new MetaPaths(clusterId).memberPriority(memberId);
   }
 
-  /** Hands over when another voter is preferred to this leader. */
+  /** Transfers leadership if another voter has a higher priority. */
   static void check(MetaKv meta, long clusterId) {
     MetaStore store = meta.store();
     long leader = store.leadership().leaderId();

@@ -15,13 +15,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Stops a second cluster that was founded by accident. The first member of a cluster that grew by
- * joins founds one if it restarts on an empty volume, and learns of that only when the others dial
- * it.
+ * Stops a second cluster that was created by accident. The first member of a cluster that grew by
+ * joins creates one if it restarts on an empty volume, and finds out only when the others dial it.
  *
  * <p>An unrelated cluster may list the same name and peer URL. So the member stops only if this
- * process founded its cluster from nothing, and it has no store and no other member. Otherwise it
- * logs a warning. The keys of etcd clients prove nothing, since those of the first cluster write
+ * process created its cluster from scratch, and it has no store and no other member. Otherwise it
+ * logs a warning. The keys of etcd clients prove nothing, since clients of the first cluster write
  * here too.
  *
  * <p>A marker file keeps the member from starting again: the others stop dialing once the operator
@@ -40,7 +39,7 @@ public final class LoneFounder {
   private volatile boolean stopping;
 
   /**
-   * @param founded whether this process is founding a cluster, without imported data
+   * @param founded whether this process is creating a cluster, without imported data
    */
   public LoneFounder(Path directory, long memberId, boolean founded, Clock clock) {
     this.directory = directory;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
-/** The members as clients are told of them. Any member answers; any thread may ask. */
+/** The member list in the form that clients see. Available on every member. Thread-safe. */
 public final class MemberDirectory {
   private final MetaKv meta;
   private final String selfName;
@@ -17,7 +17,7 @@ public final class MemberDirectory {
   private final LongSupplier clusterId;
 
   /**
-   * @param clusterId 0 while none is known here
+   * @param clusterId supplies 0 until the ID is known
    */
   public MemberDirectory(MetaKv meta, String selfName, long selfId, LongSupplier clusterId) {
     this.meta = meta;
@@ -56,7 +56,7 @@ public final class MemberDirectory {
     return member.build();
   }
 
-  /** The member that leads, null while none is known. */
+  /** The leader, or null if none is known. */
   public @Nullable Member leader() {
     long leaderId = meta.store().leadership().leaderId();
     for (MemberRecord record : meta.store().members()) {

@@ -17,12 +17,11 @@ import java.nio.file.Path;
 /**
  * The data directory of a PD member. A first start writes the identity, then the Raft log, then a
  * snapshot, so a snapshot without the other two means that they were lost. A member that started
- * anyway would forget its votes and hand out ids and timestamps a second time.
+ * anyway would forget its votes and allocate duplicate IDs and timestamps.
  */
 public final class MemberFiles {
   private MemberFiles() {}
 
-  /** Where the member in that directory keeps its Raft log. */
   public static Path raftLog(Path directory) {
     return directory.resolve("raft");
   }
@@ -84,8 +83,8 @@ public final class MemberFiles {
   }
 
   /**
-   * Whether a failed start is due to a file that is lost or fails its checksum. Intact files that
-   * make no sense may be a bug or a mix of old and new, and are left to the operator.
+   * Whether a failed start is due to a file that is missing or fails its checksum. Intact but
+   * inconsistent files may be a bug or a mix of old and new, and are left to the operator.
    */
   public static boolean areCorrupt(Path directory, CorruptionException failure) {
     try {
@@ -105,7 +104,7 @@ public final class MemberFiles {
     return directory.resolve(MetaStoreOptions.SNAPSHOT_FILE);
   }
 
-  /** Whether no member has founded or joined a cluster from that directory. */
+  /** Whether no member has created or joined a cluster from this directory. */
   public static boolean isNew(Path directory) {
     return MemberSetup.identityFile(directory).load() == null;
   }

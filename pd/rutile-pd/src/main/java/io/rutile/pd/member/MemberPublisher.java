@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Sees to it that the group's record of this member says what is true: its name and where clients
- * and members reach it. Tries with each leader until it does. A virtual thread of its own.
+ * Publishes this member's name and URLs to the replicated member list. It retries with each leader
+ * until the record is current, on its own virtual thread.
  *
  * <p>The peer URL is published only once per start. After that it belongs to the operator, who
  * changes it before moving the member.
@@ -46,7 +46,7 @@ public final class MemberPublisher implements AutoCloseable {
     thread.start();
   }
 
-  /** Whether the group knows this member as it is. */
+  /** Whether the replicated record of this member is current. */
   public boolean isPublished() {
     MemberRecord recorded = recorded();
     if (recorded.getPeerUrlsList().equals(self.getPeerUrlsList())) {
@@ -62,7 +62,7 @@ public final class MemberPublisher implements AutoCloseable {
         .orElse(MemberRecord.getDefaultInstance());
   }
 
-  /** Publishing such a record keeps the peer URLs that the group has. */
+  /** Publishing such a record leaves the recorded peer URLs unchanged. */
   private static MemberRecord withoutPeerUrls(MemberRecord member) {
     return member.toBuilder().clearPeerUrls().build();
   }
@@ -97,8 +97,8 @@ public final class MemberPublisher implements AutoCloseable {
   }
 
   /**
-   * Makes one attempt, if one is needed and possible. A blank founder waits: the others take its
-   * record as proof that its log has entries.
+   * Makes one attempt, if one is needed and possible. An initial member with an empty log waits,
+   * because the others treat its record as proof that its log has entries.
    */
   public CompletionStage<Void> publish() {
     Leadership now = store.leadership();

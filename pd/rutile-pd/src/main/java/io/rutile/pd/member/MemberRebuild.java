@@ -28,16 +28,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Replaces a member whose files are corrupt by a new one with the same name and URLs.
+ * Replaces a member whose files are corrupt with a new one that has the same name and URLs.
  *
  * <ol>
  *   <li>The others remove the member. It takes no part in that, so the commit proves that they have
- *       a majority and every entry, and makes its lost votes irrelevant. Until then its files stay
- *       as they are. It first records the request in {@code removing}, so that a start after a
- *       crash can tell this removal from one by an operator, which is final.
+ *       a majority and every entry, and makes its lost votes irrelevant. Until then its files are
+ *       untouched. It first records the request in {@code removing}, so that a start after a crash
+ *       can distinguish this removal from one by an operator, which is final.
  *   <li>Its identity becomes {@link #RETIRED}, so that a start after a crash resumes here instead
- *       of founding a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
- *   <li>It joins under a new ID, as a learner that gets its vote once it has caught up.
+ *       of creating a cluster. The old files move to {@code corrupt}, replacing any earlier ones.
+ *   <li>It joins under a new ID, as a learner that is promoted once it has caught up.
  * </ol>
  *
  * <p>See {@code specs/Rebuild.tla}. Used once, by the thread that starts the member. It blocks
@@ -52,13 +52,13 @@ public final class MemberRebuild {
   private static final Duration RETRY = Duration.ofMillis(300);
   private static final Duration LOG_INTERVAL = Duration.ofSeconds(30);
 
-  /** With fewer, the others are no majority. */
+  /** With fewer members, the others cannot form a majority. */
   private static final int MEMBERS_MIN = 3;
 
   /**
-   * The member as it is configured.
+   * The member's configuration.
    *
-   * @param seeds URLs of members, for when the files name none
+   * @param seeds member URLs, in case the files list none
    */
   public record Self(Path directory, String name, String peerUrl, List<String> seeds) {}
 
@@ -72,10 +72,10 @@ public final class MemberRebuild {
   /** Null if it cannot be read. */
   private final @Nullable MemberIdentity identity;
 
-  /** The members that the files name. */
+  /** The members listed in the files. */
   private final List<MemberRecord> known;
 
-  /** What is being removed; the answer to the removal may get lost. */
+  /** The identity whose removal was requested, kept because the response may be lost. */
   private @Nullable MemberIdentity removing;
 
   public MemberRebuild(
@@ -105,7 +105,7 @@ public final class MemberRebuild {
     }
   }
 
-  /** Forgets an interrupted rebuild, for a member that has started. */
+  /** Deletes the record of an interrupted rebuild, once the member has started. */
   public static void onStarted(Path directory) {
     try {
       Files.deleteIfExists(directory.resolve(REMOVING_FILE));
@@ -115,7 +115,7 @@ public final class MemberRebuild {
   }
 
   /**
-   * Leaves a directory from which the new member starts.
+   * Prepares the directory for the new member to start from.
    *
    * @throws MetaStoreException MEMBER if a rebuild is impossible or unsafe
    */

@@ -13,25 +13,25 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who this member is and what it begins with: as founder by the initial cluster, as one that joins
- * by the cluster's answer, after a restart by the identity written then, whatever the flags say.
+ * A member's identity and bootstrap configuration. An initial member derives them from {@code
+ * initial-cluster}, and a joining member gets them from the cluster. After a restart, the identity
+ * file takes precedence over the flags.
  *
- * @param groupId tells this group's frames from those of another
- * @param memberId id of this member in the group
- * @param founding what the store begins with if it has nothing yet
+ * @param groupId distinguishes this group's messages from another's
+ * @param founding the store's initial state, used if it has no data yet
  */
 public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
   static final String IDENTITY_FILE = "identity";
 
-  /** The settings that a founder takes its identity from. */
+  /** The settings from which an initial member derives its identity. */
   public record Flags(String name, String peerUrl, List<String> initialCluster, String token) {}
 
   /**
-   * Finds out, and writes the identity down when it is new. Blocks while it joins.
+   * Loads the identity, or creates and persists one. Blocks while joining.
    *
-   * @param joins whether a member without identity joins by {@code join}
-   * @param founds whether one that does not join may found a cluster
-   * @throws MetaStoreException MEMBER when it has no identity and may get none
+   * @param joins whether a new member joins by calling {@code join}
+   * @param founds whether a new member that does not join may create a cluster
+   * @throws MetaStoreException MEMBER if the member has no identity and may do neither
    */
   public static MemberSetup establish(
       Path directory, Flags flags, boolean joins, boolean founds, Supplier<MemberIdentity> join) {
@@ -61,7 +61,10 @@ public record MemberSetup(long groupId, long memberId, Bootstrap founding) {
         directory.resolve(IDENTITY_FILE), MessageFile.IDENTITY, MemberIdentity.parser());
   }
 
-  /** Several founders must agree on their IDs without talking. A lone founder's is random. */
+  /**
+   * Several initial members must agree on their IDs without communicating. A single member's ID is
+   * random.
+   */
   private static List<MemberRecord> founders(Flags flags, @Nullable MemberIdentity known) {
     if (flags.initialCluster().size() > 1) {
       return MemberIds.parse(flags.initialCluster());

@@ -10,8 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Warns while this member does not count toward the quorum. Hearing from a leader proves too
- * little, so the test is a linearizable read, which needs both directions and a current log.
+ * Logs a warning while this member does not count toward the quorum. Receiving a leader's
+ * heartbeats proves too little, so the check is a linearizable read, which needs both directions
+ * and a current log.
  *
  * <p>Owned by: its timer thread.
  */

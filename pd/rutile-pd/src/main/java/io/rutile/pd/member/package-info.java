@@ -1,6 +1,6 @@
 /**
- * The members of PD: who they are, who leads, and the life of a leadership on this one. One virtual
- * thread starts and ends leaderships, in order; everyone else reads the session it published.
+ * PD membership and leadership: a member's identity, files and leader terms. One virtual thread
+ * starts and ends leader sessions, in order; other threads read the session that it published.
  */
 @NullMarked
 package io.rutile.pd.member;

@@ -9,16 +9,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Ids in PD's keys have ASCII digits. A release before this one took those of the language that the
- * process was started in, such as Persian or Bengali, and so did not find what it had written under
- * another language. Whoever begins to lead moves such keys to their right names. Stateless.
+ * Migrates metadata keys whose IDs have non-ASCII digits. An earlier release formatted IDs with the
+ * digits of the process's locale, such as Persian or Bengali, and could not find those keys under
+ * another locale. Each new leader renames them. Stateless.
  */
 public final class KeyDigits {
   private static final Logger LOG = LoggerFactory.getLogger(KeyDigits.class);
 
   private KeyDigits() {}
 
-  /** Where a value has two names, the one changed last stays. */
+  /** If a key exists under two names, the more recently modified value wins. */
   public static void putRight(MetaKv meta, MetaPaths paths) {
     int moved = 0;
     for (String prefix : paths.numberedPrefixes()) {
@@ -56,7 +56,7 @@ public final class KeyDigits {
             .build());
   }
 
-  /** Changes the id only; what follows it may be a name that somebody gave. */
+  /** Converts only the ID, because the rest may be a user-supplied name. */
   private static String inAscii(String path) {
     int slash = path.indexOf('/');
     String id = slash < 0 ? path : path.substring(0, slash);

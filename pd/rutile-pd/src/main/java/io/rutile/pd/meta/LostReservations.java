@@ -9,14 +9,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Timestamps and ids that members who are lost may have reserved. Neither may be given twice, so
- * both go on a good way above what the surviving member knows of.
+ * Skips the timestamps and IDs that lost members may have reserved. Neither may be allocated twice,
+ * so both resume well above the values that the surviving member has.
  */
 public final class LostReservations implements ForceNewCluster.Reservations {
-  /** How far timestamps go on above the clock and above the last window known here. */
+  /** How far the TSO jumps beyond both the clock and the last known window. */
   private static final long TIMESTAMP_GAP_MILLIS = 10_000;
 
-  /** Ids that are left out. */
+  /** The number of IDs to skip. */
   private static final long ID_GAP = 1_000_000;
 
   private final Clock clock;

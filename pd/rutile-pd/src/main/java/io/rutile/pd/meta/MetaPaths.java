@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Where PD keeps what: its own key layout under {@code /pd/<cluster id>}. */
+/** PD's key layout in the replicated store, under {@code /pd/<cluster id>}. */
 public final class MetaPaths {
   /** The cluster id, 8 bytes. */
   public static final String CLUSTER_ID = "/pd/cluster_id";
@@ -29,7 +29,7 @@ public final class MetaPaths {
     return root + ParsedCopies.CONFIG;
   }
 
-  /** Settings that hold for a while. */
+  /** The TTL overrides of the configuration. */
   public String temporaryConfig() {
     return root + ParsedCopies.CONFIG + "_ttl";
   }
@@ -102,7 +102,7 @@ public final class MetaPaths {
     return ruleGroupPrefix() + hex(id);
   }
 
-  /** Ids may have any characters. */
+  /** Rule and group IDs may contain any characters. */
   private static String hex(String id) {
     return HexFormat.of().formatHex(id.getBytes(StandardCharsets.UTF_8));
   }
@@ -151,7 +151,7 @@ public final class MetaPaths {
     return root + ParsedCopies.KEYSPACE_BARRIERS;
   }
 
-  /** Prefixes that a formatted id follows. */
+  /** The prefixes that are followed by a formatted ID. */
   List<String> numberedPrefixes() {
     return List.of(
         storePrefix(),

@@ -1,4 +1,4 @@
-/** Where PD keeps what in its replicated store ({@code io.rutile.meta}). */
+/** PD's key layout in its replicated store ({@code io.rutile.meta}). */
 @NullMarked
 package io.rutile.pd.meta;
 

@@ -7,10 +7,10 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * What the recorder last saw. It is stored, so that the next PD leader notices what changed while
- * there was none, and reports nothing twice.
+ * The recorder's last observation. It is persisted, so that the next PD leader notices what changed
+ * while there was no leader, and reports nothing twice.
  *
- * @param storeStarts the start time of each store by ID, in seconds since 1970
+ * @param storeStarts the start time of each store by ID, in Unix seconds
  * @param garbageSinceMillis see {@link GcStatus#finding}
  */
 record Baseline(Map<Long, Long> storeStarts, long safePointMillis, long garbageSinceMillis) {

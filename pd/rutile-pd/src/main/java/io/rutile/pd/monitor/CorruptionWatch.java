@@ -60,7 +60,7 @@ final class CorruptionWatch {
     return soundTicks < MEMORY_TICKS ? State.REPAIRED : State.NONE;
   }
 
-  /** The store replaces a corrupt one. */
+  /** Marks a store that replaces a corrupt one as suspect. */
   void inherit() {
     soundTicks = 0;
   }

@@ -39,7 +39,7 @@ public record Diagnosis(
     return sorted.stream().anyMatch(finding -> finding.kind() == Kind.UNKNOWN) ? "unknown" : "ok";
   }
 
-  /** What a member answers when it can get no diagnosis from a leader. */
+  /** The response of a member that cannot get a diagnosis from a leader. */
   public static Diagnosis withoutLeader(long millis, String reason) {
     Finding finding =
         Finding.of(
@@ -53,7 +53,7 @@ public record Diagnosis(
     return of(millis, List.of(finding.withDetails(List.of(reason)).since(millis)), Map.of(), 0);
   }
 
-  /** What a leader answers before its first check. */
+  /** The response of a leader before its first check. */
   static Diagnosis pending(long millis) {
     Finding finding =
         Finding.of(

@@ -5,9 +5,9 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * One problem, with what to do about it. The JSON of this record is a public API.
+ * A problem and the advice for it. The JSON of this record is a public API.
  *
- * @param subject tells findings of one kind apart: a store ID, a member or a task; may be empty
+ * @param subject distinguishes findings of one kind: a store ID, a member or a task; may be empty
  * @param advice marks commands and settings with backticks; it contains no text from users
  * @param details further lines, such as errors that stores reported
  * @param regions the number of affected regions
@@ -80,7 +80,7 @@ public record Finding(
         kind, severity, subject.toString(), summary, advice, List.of(), 0, List.of(), 0);
   }
 
-  /** The same for as long as the problem lasts, although its summary may change. */
+  /** A key that is stable for as long as the problem lasts, although the summary may change. */
   String identity() {
     return kind + "/" + severity + "/" + subject;
   }

@@ -12,11 +12,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether GC makes progress. The age of the safe point does not tell, because it trails by a
- * retention that PD may not know, and a cluster without transactions needs no GC at all.
+ * Detects whether GC makes progress. The age of the safe point is no indicator, because it trails
+ * by a retention that PD may not know, and a cluster without transactions needs no GC at all.
  *
  * @param safePointMillis the newest GC safe point of any keyspace; 0 if GC has never run
- * @param blocker the oldest hold that a safe point has run into
+ * @param blocker the oldest hold that a safe point has reached
  * @param hasTidb whether a TiDB server is registered
  */
 record GcStatus(long safePointMillis, GcStates.@Nullable Hold blocker, boolean hasTidb) {

@@ -37,7 +37,7 @@ final class HealthCheck {
    */
   private static final int REGIONS_PER_TICK = 25_000;
 
-  /** For stores that report no vitals: what TiKV's default flush interval explains. */
+  /** The lag to expect with TiKV's default flush interval, for stores that report no vitals. */
   private static final long LOG_LAG_LIMIT_MILLIS = 385_000;
 
   private final LeaderSession session;
@@ -47,7 +47,7 @@ final class HealthCheck {
   private final LongSupplier garbageSinceMillis;
   private final MemberWatch members;
 
-  /** Where corruption was seen lately. A rebuilt store has a new ID, but the same disk. */
+  /** Addresses with recent corruption. A rebuilt store has a new ID, but the same disk. */
   private final Set<String> suspectAddresses = new HashSet<>();
 
   private Map<Long, StoreWatch> stores = Map.of();

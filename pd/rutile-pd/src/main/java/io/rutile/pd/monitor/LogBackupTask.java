@@ -81,7 +81,7 @@ public record LogBackupTask(
   /**
    * The lag is checked here as well as on the stores, since a store that is down reports nothing.
    *
-   * @param lagLimitMillis the lag that regular flushes explain
+   * @param lagLimitMillis the lag to expect from regular flushes
    */
   Optional<Finding> finding(long lagLimitMillis, long nowMillis) {
     if (errors.stream().anyMatch(error -> error.code.equals(GC_PASSED))) {

@@ -31,7 +31,7 @@ public final class Monitor implements AutoCloseable {
   private final Servers servers;
   private final Clock clock;
 
-  /** Outlives a term: what a member could not write before it lost its lease, it writes later. */
+  /** Outlives a term, so that events still unwritten when the lease was lost are written later. */
   private final Timeline timeline = new Timeline();
 
   private final List<Thread> threads;

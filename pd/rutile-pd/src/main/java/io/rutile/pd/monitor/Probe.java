@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
 final class Probe {
   static final Duration TICK = Duration.ofMillis(500);
 
-  /** Three seconds, of which a request has been waiting for at least two. */
+  /** Three seconds, during at least two of which a request has been outstanding. */
   static final int SILENT_TICKS = 6;
 
   private static final String NO_ANSWER = "no answer";

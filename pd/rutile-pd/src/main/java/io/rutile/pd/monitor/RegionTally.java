@@ -9,8 +9,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * The regions that have one problem: all are counted, the first few are named. Filled in key order
- * by a {@link RegionSurvey}, and not changed afterwards.
+ * The regions that share a problem. It counts all of them, and lists the first few. Filled in key
+ * order by a {@link RegionSurvey}, and not changed afterwards.
  */
 final class RegionTally {
   private static final int RANGES_MAX = 5;
@@ -24,7 +24,7 @@ final class RegionTally {
   private int count;
 
   /**
-   * @param failedStores the stores that are to blame
+   * @param failedStores the stores that cause the problem
    */
   void add(RegionInfo region, List<Long> failedStores) {
     count++;

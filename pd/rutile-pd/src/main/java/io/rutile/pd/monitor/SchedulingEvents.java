@@ -13,8 +13,8 @@ import java.util.Set;
 import java.util.stream.Collectors;
 
 /**
- * Turns operators and Raft elections into events. Those of one round are summed up, because a large
- * cluster has thousands of them. Owned by: the recorder's thread.
+ * Turns operators and Raft elections into events. They are aggregated per round, because a large
+ * cluster has thousands. Owned by: the recorder's thread.
  */
 final class SchedulingEvents {
   private RegionImage previous = RegionImage.EMPTY;

@@ -26,7 +26,7 @@ final class SchedulingFindings {
         findings.add(moving(storeId, one));
       }
     });
-    // A rebalance may involve every store, so its slowest receiver stands for all.
+    // A rebalance may involve every store, so only its slowest receiver is reported.
     progress.values().stream()
         .filter(one -> one.action() == Action.BALANCING && one.mibPerSecond() > 0)
         .max(Comparator.comparingDouble(Progress::leftSeconds))

@@ -2,10 +2,10 @@ package io.rutile.pd.monitor;
 
 import java.util.Locale;
 
-/** How a store is doing right now. PD's own store states take 20 seconds or more to change. */
+/** A store's current health. PD's own store states take 20 seconds or more to change. */
 public enum StoreCondition {
   UP,
-  /** This PD leader has not heard from it yet. */
+  /** It has not reported to this PD leader yet. */
   UNKNOWN,
   DISK_SLOW,
   DISK_STALLED,

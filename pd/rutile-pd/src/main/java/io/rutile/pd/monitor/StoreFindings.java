@@ -12,7 +12,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.stream.Stream;
 
-/** Puts the problems of one store into words. */
+/** Builds the findings about one store. */
 final class StoreFindings {
   /** More than a heartbeat can have spent in retries. */
   private static final long SKEW_MILLIS = 60_000;

@@ -9,13 +9,13 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Judges one store from probes of its status port and from its heartbeats.
+ * Assesses one store from probes of its status port and from its heartbeats.
  *
- * <p>Heartbeats are ten seconds apart, so only the probe can notice a failure quickly. But a
+ * <p>Heartbeats are ten seconds apart, so only the probe can detect a failure quickly. But a
  * firewall or a wrong address silences the probe too. A heartbeat that arrives while the probe is
- * silent reveals that, and the store is then judged by its heartbeats alone until it answers again.
- * Any HTTP reply counts as an answer, since TiKV and earlier releases have no vitals. A store
- * judges its own disks; without that verdict, its slow score stands in.
+ * silent reveals that, and only heartbeats are then used until the store answers again. Any HTTP
+ * reply counts as an answer, since TiKV and earlier releases have no vitals. A store assesses its
+ * own disks; if it does not, its slow score is used.
  *
  * <p>Owned by: the health check's thread.
  */

@@ -5,7 +5,7 @@ import java.time.Duration;
 import java.util.Collection;
 import java.util.List;
 
-/** Counts, lists and durations as findings and events spell them. */
+/** Formats counts, lists and durations for findings and events. */
 final class Words {
   private static final int LISTED_MAX = 8;
 

@@ -1,5 +1,5 @@
 /**
- * Finds what is wrong with the cluster, and records its history, for the dashboard.
+ * Diagnoses problems in the cluster and records its history, for the dashboard.
  *
  * <p>It only observes. Store states in PD's API and all scheduling still follow heartbeats, as in
  * TiKV's PD, so a wrong finding can never move data.

@@ -8,35 +8,34 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * When replication between two data centres changes its state.
+ * The DR auto-sync state machine, as a pure function.
  *
  * <ul>
- *   <li>sync: a commit needs both. When one of them fails and a majority is still there:
- *       async_wait. When one has only corrupt voters of a region: sync_recover, since async would
- *       keep the new replica from it.
- *   <li>async_wait: the stores that go on alone learn of it; when all have said so: async.
- *   <li>async: a commit needs a majority. When both data centres are there again: sync_recover.
- *   <li>sync_recover: new commits need both again; when every region has caught up, since all
- *       stores knew of this state: sync.
+ *   <li>sync: a commit needs both data centers. If one fails and a majority remains, the next state
+ *       is async_wait. If one has only corrupt voters of a region, it is sync_recover, since async
+ *       would keep the new replica from that data center.
+ *   <li>async_wait: once all surviving stores have acknowledged this state, the next is async.
+ *   <li>async: a commit needs only a majority. Once both data centers are back, the next state is
+ *       sync_recover.
+ *   <li>sync_recover: new commits need both again. Once all stores have acknowledged this state and
+ *       every region has then caught up, the next is sync.
  * </ul>
- *
- * A function: nothing is kept here.
  */
 final class DrAutoSync {
   private DrAutoSync() {}
 
   /**
-   * A change.
+   * A state transition.
    *
-   * @param stores the stores that go on alone
+   * @param stores the stores that continue without the other data center
    */
   record Change(DRAutoSyncState state, List<Long> stores) {}
 
   /**
-   * What there is to decide from.
+   * The inputs of a decision.
    *
-   * @param reported what stores said of themselves, by store
-   * @param allRecovered whether every region has caught up under the present state id
+   * @param reported the state that each store last reported
+   * @param allRecovered whether every region has caught up under the current state ID
    */
   record Facts(
       SiteView sites,
@@ -44,7 +43,7 @@ final class DrAutoSync {
       boolean allRecovered,
       long wallMillis) {}
 
-  /** The next state, null to stay. */
+  /** Returns the next transition, or null for none. */
   static @Nullable Change next(DrState now, DrAutoSyncConfig config, Facts facts) {
     SiteView sites = facts.sites();
     boolean canSync = sites.canSync(config);
@@ -89,7 +88,7 @@ final class DrAutoSync {
     };
   }
 
-  /** Whether all of these stores have said that they follow the state. */
+  /** Whether all these stores have acknowledged the state. */
   static boolean allKnow(
       List<Long> stores, DrState now, Map<Long, StoreDRAutoSyncStatus> reported) {
     for (long store : stores) {

@@ -9,12 +9,12 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * Where two data centres stand to each other. Immutable. Stored as PD writes it, since operators
- * read that in the file {@code DR_STATE}.
+ * The DR auto-sync state. Immutable. It is stored in the JSON format of TiKV's PD, because
+ * operators read it in the file {@code DR_STATE}.
  *
- * @param stateId a new one with each change, given out by PD's allocator; 0 for none yet
- * @param availableStores the stores that go on alone, in states other than sync
- * @param sinceMillis when the state began, wall clock; only kept of async and sync_recover
+ * @param stateId allocated for each transition; 0 before the first
+ * @param availableStores the stores that continue without the other data center
+ * @param sinceMillis the wall-clock start time, persisted only for async and sync_recover
  */
 public record DrState(
     DRAutoSyncState state, long stateId, List<Long> availableStores, long sinceMillis) {
@@ -24,7 +24,7 @@ public record DrState(
     availableStores = List.copyOf(availableStores);
   }
 
-  /** PD's word for it, for example {@code sync_recover}. */
+  /** The state's name in PD's API, such as {@code sync_recover}. */
   public String word() {
     return state.name().toLowerCase(Locale.ROOT);
   }
@@ -43,7 +43,7 @@ public record DrState(
     return json;
   }
 
-  /** PD's item with the begin of the state; empty for states without one. */
+  /** The JSON field with the state's start time, or empty if it has none. */
   private static String beginItem(DRAutoSyncState state) {
     return switch (state) {
       case ASYNC -> "async_start";
@@ -53,8 +53,8 @@ public record DrState(
   }
 
   /**
-   * @throws IllegalArgumentException when it is no such state
-   * @throws DateTimeException when its begin is no time
+   * @throws IllegalArgumentException if the state is unknown
+   * @throws DateTimeException if the start time is invalid
    */
   static DrState fromJson(Map<String, ?> json) {
     List<Long> stores =

@@ -9,10 +9,10 @@ import io.rutile.proto.replicationmodepb.RegionReplicationState;
 import java.util.List;
 
 /**
- * How many regions have caught up under one state id. All regions before the cursor have; since a
- * region that has will not fall back under the same id, none is looked at twice. That holds once
- * all stores know the id: a leader on one that does not would commit by a majority alone.
- * Corruption is the exception: the owner starts over when a data center's copy is corrupt.
+ * Tracks how many regions have caught up under one state ID. All regions before the cursor have,
+ * and they cannot fall back under the same ID, so none is checked twice. That holds once all stores
+ * have the ID: a leader on one that does not would commit with only a majority. Corruption is the
+ * exception: the owner starts over when a data center's copy is corrupt.
  *
  * <p>Guarded by its owner.
  */
@@ -29,7 +29,7 @@ final class RecoverProgress {
     this.stateId = stateId;
   }
 
-  /** Moves the cursor over the regions that have caught up, up to the first one that has not. */
+  /** Advances the cursor to the first region that has not caught up. */
   void advance(ClusterImage image, DrAutoSyncConfig config) {
     RegionImage regions = image.regions();
     total = regions.size();
@@ -54,7 +54,7 @@ final class RecoverProgress {
     }
   }
 
-  /** Whether the region lies at the cursor without a gap, and has caught up. */
+  /** Whether the region covers the cursor, leaving no hole, and has caught up. */
   private boolean hasRecovered(RegionInfo region) {
     return Bytes.compare(region.startKey(), cursor) <= 0
         && region.replicationStatus().getStateId() == stateId

@@ -24,14 +24,14 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The replication mode in force, told to stores with each answer to a heartbeat. In the mode
- * dr-auto-sync a tick looks at the stores of both data centres and changes the state as {@link
- * DrAutoSync} says; a state is durable before it is told.
+ * Manages the replication mode, which stores receive in every heartbeat response. In dr-auto-sync
+ * mode, each tick checks the stores of both data centers and applies the transitions of {@link
+ * DrAutoSync}. A state is persisted before it is published.
  *
- * <p>For a minute after this member began to lead nothing is changed: stores that have not reported
- * to it yet would look lost. Only reported corruption ends sync during that time.
+ * <p>The state does not change in the first minute of a leader term, because stores that have not
+ * reported yet would appear down. Only reported corruption ends sync during that time.
  *
- * <p>Changes are made under a lock by virtual threads; the status is one published value.
+ * <p>Virtual threads make changes under a lock; the status is published as one immutable value.
  */
 public final class ReplicationMode {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicationMode.class);
@@ -39,22 +39,22 @@ public final class ReplicationMode {
   private static final TypeReference<Map<String, Object>> OBJECT = new TypeReference<>() {};
   private static final long SETTLE_NANOS = 60_000_000_000L;
 
-  /** How long a store waits for the second data centre before it says so. */
+  /** A hint of how long stores should wait for synchronous replication. */
   private static final int SYNC_TIMEOUT_HINT_SECONDS = 60;
 
   /**
-   * How the mode begins: the second data centre has everything only when every region has said so,
-   * and that is what {@code acid_consistent} promises.
+   * The initial state. {@code acid_consistent} promises that the DR data center has all data, which
+   * is known only once every region has reported so.
    */
   private static final DrAutoSync.Change CATCH_UP =
       new DrAutoSync.Change(DRAutoSyncState.SYNC_RECOVER, List.of());
 
-  /** Where the state is kept. May block. */
+  /** Persists the state. May block. */
   public interface Storage {
-    /** What was saved last, null when nothing was. */
+    /** The last saved state, or null. */
     byte @Nullable [] load();
 
-    /** Returns when it is durable. */
+    /** Returns once the state is durable. */
     void save(byte[] state);
   }
 
@@ -101,22 +101,22 @@ public final class ReplicationMode {
     }
   }
 
-  /** What stores are told. Any thread. */
+  /** The status sent to stores. Thread-safe. */
   public ReplicationStatus status() {
     return status;
   }
 
-  /** Whether regions must not split at present. Any thread. */
+  /** Thread-safe. */
   public boolean isSplitPaused() {
     return status.getDrAutoSync().getPauseRegionSplit();
   }
 
-  /** A store says which state it knows. Any thread. */
+  /** Records the state that a store reported. Thread-safe. */
   public void heard(long storeId, StoreDRAutoSyncStatus said) {
     reported.put(storeId, said);
   }
 
-  /** Goes on with changed settings. */
+  /** Applies a configuration change. */
   public void follow(ReplicationModeConfig changed) {
     lock.lock();
     try {
@@ -131,7 +131,7 @@ public final class ReplicationMode {
     }
   }
 
-  /** Changes the state if the stores call for it. */
+  /** Makes the next state transition, if there is one. */
   public void tick(ClusterImage image) {
     lock.lock();
     try {
@@ -200,12 +200,12 @@ public final class ReplicationMode {
         .build();
   }
 
-  /** Whether the second data centre surely has every commit that was answered. */
+  /** Whether the DR data center is guaranteed to have every acknowledged commit. */
   private static boolean isWhole(DRAutoSyncState state) {
     return state == DRAutoSyncState.SYNC || state == DRAutoSyncState.ASYNC_WAIT;
   }
 
-  /** PD's page about it. */
+  /** The status as the HTTP API shows it. */
   public Map<String, Object> show() {
     lock.lock();
     try {

@@ -10,11 +10,11 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Which stores are up in the two data centers. A rebuilding store is down. Stores of neither, and
- * columnar ones, do not count.
+ * The stores that are up in each of the two data centers. A rebuilding store counts as down.
+ * TiFlash stores and stores in neither data center are ignored.
  *
- * @param primaryUp ids, in order
- * @param drUp ids, in order
+ * @param primaryUp store IDs, in order
+ * @param drUp store IDs, in order
  * @param corruptCopy whether corruption leaves a region with no intact, working voter in one data
  *     center
  */
@@ -72,7 +72,7 @@ record SiteView(
     return false;
   }
 
-  /** Whether every region surely has a living voter in both data centres. */
+  /** Whether every region is guaranteed to have a live voter in both data centers. */
   boolean canSync(DrAutoSyncConfig config) {
     return primaryDown < config.primaryReplicas()
         && drDown < config.drReplicas()
@@ -80,7 +80,7 @@ record SiteView(
         && !drUp.isEmpty();
   }
 
-  /** Whether every region surely has a majority of its voters alive. */
+  /** Whether every region is guaranteed to have a live majority. */
   boolean hasMajority(DrAutoSyncConfig config) {
     int alive =
         Math.max(0, config.primaryReplicas() - primaryDown)
@@ -88,12 +88,12 @@ record SiteView(
     return alive * 2 > config.primaryReplicas() + config.drReplicas();
   }
 
-  /** The stores of both. */
+  /** The live stores of both data centers. */
   List<Long> up() {
     return Stream.concat(primaryUp.stream(), drUp.stream()).toList();
   }
 
-  /** The data centre that goes on alone: the first one, unless nothing of it is left. */
+  /** The stores that continue alone: the primary's, unless all of them are down. */
   List<Long> survivors() {
     return primaryUp.isEmpty() ? drUp : primaryUp;
   }

@@ -1,11 +1,10 @@
 /**
- * The replication mode: commit by majority, or by both of two data centres while the second one
- * keeps up.
+ * The replication mode: commit by majority, or in both of two data centers while both are available
+ * (DR auto-sync).
  *
- * <p>{@code DrAutoSync} is a function from a state and what is seen of the stores to the next
- * state; {@code ReplicationMode} keeps the state durable, under its lock, and is called by virtual
- * threads. Invariant: stores hear of a state only after it is durable, and each change has a new
- * id.
+ * <p>{@code DrAutoSync} computes the next state from the current one and the stores' health. {@code
+ * ReplicationMode} persists it under its lock, and is called by virtual threads. Invariant: stores
+ * see a state only after it is durable, and each transition has a new ID.
  */
 @NullMarked
 package io.rutile.pd.replication;

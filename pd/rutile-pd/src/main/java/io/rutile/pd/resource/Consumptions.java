@@ -3,7 +3,7 @@ package io.rutile.pd.resource;
 import com.google.protobuf.Descriptors.FieldDescriptor;
 import io.rutile.proto.resourcemanager.Consumption;
 
-/** Sums of what was consumed: every field is a number that adds up. Stateless. */
+/** Adds up {@link Consumption} messages, whose fields are all additive counters. Stateless. */
 final class Consumptions {
   private Consumptions() {}
 

@@ -9,12 +9,11 @@ import java.util.Map;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What clients that keep to resource groups go by: prices of requests in request units, and how
- * long to wait for tokens. They read it from its key in the replicated store, and watch that key; a
- * client that finds none does not start. Stateless.
+ * The settings of the clients' resource controller: request costs in request units (RU), and how
+ * long to wait for tokens. Clients read and watch them in the replicated store, and fail to start
+ * if the key is missing. Stateless.
  */
 public final class ControllerSettings {
-  /** Where clients look. */
   public static final String KEY = "resource_group/controller";
 
   private static final String PRICES = "request-unit";
@@ -22,14 +21,14 @@ public final class ControllerSettings {
 
   private ControllerSettings() {}
 
-  /** Writes what holds unless somebody set something else. */
+  /** Writes the defaults, unless the key exists. */
   public static void establish(MetaKv meta) {
     if (meta.get(KEY) == null) {
       meta.exempt().putIfAbsent(KEY, JsonMapper.shared().writeValueAsBytes(defaults()));
     }
   }
 
-  /** What holds now. */
+  /** The stored settings, merged over the defaults. */
   public static Map<String, Object> read(MetaKv meta) {
     Map<String, Object> settings = defaults();
     byte[] stored = meta.get(KEY);
@@ -41,9 +40,9 @@ public final class ControllerSettings {
   }
 
   /**
-   * Changes some settings, all or none. Prices are named with their section or without it.
+   * Changes settings, all or none. Costs may be named with or without their section.
    *
-   * @throws ConfigException when there is no such setting, or its value is of another kind
+   * @throws ConfigException if a setting is unknown, or its value has the wrong type
    */
   public static void change(MetaKv meta, Map<String, Object> changes) {
     Map<String, Object> settings = read(meta);
@@ -73,7 +72,7 @@ public final class ControllerSettings {
     throw new ConfigException(name + " must be a non-negative number, not " + value);
   }
 
-  /** Keeps the kind of the present value: a duration, true or false, or any text. */
+  /** Validates a value against the type of the current one: duration, boolean or string. */
   private static String text(String name, String now, Object value) {
     String text = String.valueOf(value);
     if (now.equals("true") || now.equals("false")) {
@@ -102,7 +101,7 @@ public final class ControllerSettings {
     return settings;
   }
 
-  /** One request unit is 8 reads, 64 KiB read, one write, 1 KiB written, or 3 ms of processor. */
+  /** One request unit is 8 reads, 64 KiB read, one write, 1 KiB written, or 3 ms of CPU time. */
   private static Map<String, Double> prices() {
     Map<String, Double> prices = new LinkedHashMap<>();
     prices.put("read-base-cost", 1.0 / 8);

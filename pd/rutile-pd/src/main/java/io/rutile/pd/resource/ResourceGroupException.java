@@ -3,7 +3,7 @@ package io.rutile.pd.resource;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A resource group that cannot be had, made or removed. */
+/** A resource group that is missing, invalid or reserved. */
 public final class ResourceGroupException extends RutileException {
   private ResourceGroupException(String code, String message) {
     super("PD:resourcemanager:" + code, ErrorCategory.CALLER, message);

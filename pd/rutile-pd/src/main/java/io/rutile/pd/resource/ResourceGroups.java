@@ -25,16 +25,17 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of one leadership. Settings lie in the replicated store, one key each, where clients
- * and stores watch them. The group {@code default} of no keyspace is always there, without limit.
+ * The resource groups and their token buckets, for one leader term. Each group's settings are one
+ * key in the replicated store, which clients and stores watch. The {@code default} group always
+ * exists, and is unlimited by default.
  *
- * <p>Safe for use by any thread; writes block on the commit.
+ * <p>Thread-safe; writes block on the commit.
  */
 public final class ResourceGroups {
-  /** The group of requests that name none. */
+  /** The group for requests that do not specify one. */
   public static final String DEFAULT = "default";
 
-  /** The id of no keyspace. */
+  /** The null keyspace. */
   public static final long NO_KEYSPACE = 0xFFFFFFFFL;
 
   private static final String ROOT = "resource_group/settings/";
@@ -51,7 +52,7 @@ public final class ResourceGroups {
    */
   static final long ACCOUNTS_MAX = Share.PD_METADATA.bytes() / (16 << 10);
 
-  /** What a group has consumed and may consume now. Guarded by itself. */
+  /** A group's consumption and token bucket. Guarded by its own monitor. */
   private static final class Account {
     private final TokenBucket bucket;
     private Consumption consumed = Consumption.getDefaultInstance();
@@ -61,7 +62,7 @@ public final class ResourceGroups {
     }
   }
 
-  /** Of all groups together. Further clients of a group share one part of its tokens. */
+  /** The limit across all groups. Further clients of a group share one slot. */
   private static final long CLIENTS_MAX = Share.PD_METADATA.bytes() >> 10;
 
   private final AtomicLong clients = new AtomicLong();
@@ -92,7 +93,7 @@ public final class ResourceGroups {
     return group.build();
   }
 
-  /** All groups, by name. Each is parsed when it is read from the list. */
+  /** Lists all groups. Elements are parsed on access. */
   public List<ResourceGroup> list(long keyspaceId, boolean withStatistics) {
     return Lists.transform(
         encoded(keyspaceId, withStatistics), group -> parse(group.toByteArray()));
@@ -121,7 +122,7 @@ public final class ResourceGroups {
     }
   }
 
-  /** The group, null when there is none of that name. */
+  /** Returns the group, or null if it does not exist. */
   public @Nullable ResourceGroup get(long keyspaceId, String name, boolean withStatistics) {
     ResourceGroup group = stored(keyspaceId, name);
     return group == null ? null : described(keyspaceId, group, withStatistics);
@@ -154,9 +155,9 @@ public final class ResourceGroups {
   }
 
   /**
-   * Adds a group, or replaces one of the same name.
+   * Adds or replaces a group.
    *
-   * @throws ResourceGroupException when name or priority are out of bounds
+   * @throws ResourceGroupException if the group is invalid
    */
   public void add(long keyspaceId, ResourceGroup group) {
     boolean invalid =
@@ -174,7 +175,7 @@ public final class ResourceGroups {
   /**
    * Replaces a group.
    *
-   * @throws ResourceGroupException when there is none of that name
+   * @throws ResourceGroupException if it does not exist
    */
   public void modify(long keyspaceId, ResourceGroup group) {
     if (stored(keyspaceId, group.getName()) == null) {
@@ -214,11 +215,11 @@ public final class ResourceGroups {
   }
 
   /**
-   * Accounts for what was consumed and grants what is asked for.
+   * Records a client's consumption and grants it tokens.
    *
-   * @param client who asks; each has its part of the group's tokens
-   * @param periodMillis until the caller asks again
-   * @return null when there is no such group, or it is not limited by request units
+   * @param client the client's ID; each client has its own share of the group's tokens
+   * @param periodMillis the time until the client's next request
+   * @return null if the group does not exist or is not in RU mode
    */
   public @Nullable List<GrantedRUTokenBucket> acquire(
       long keyspaceId, TokenBucketRequest request, long client, long periodMillis) {

@@ -4,11 +4,10 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Tokens of a group that come in at a steady rate, and are shared by its clients: each has a part
- * of the rate, the same for all, and what some do not need goes to those who want more. Who asks
- * for more than it has gets what will come in during the period that it plans for, to be spent over
- * that period; what it was promised so it owes. However much that is, it goes on with half its
- * rate: none of its users waits for ever.
+ * A resource group's token bucket, shared by its clients. Each client gets an equal share of the
+ * fill rate, and what one does not need goes to those that want more. A client that requests more
+ * than it has borrows what will accrue during its period, to be spent over that period. However
+ * large its debt, it still gets half its rate, so that its users never starve.
  *
  * <p>Not thread-safe: guarded by its group.
  */
@@ -16,27 +15,27 @@ final class TokenBucket {
   private static final double MILLIS = 1_000.0;
   private static final double NANOS = 1_000_000_000.0;
 
-  /** A client that was silent for so long has no part any more. */
+  /** A client that has been idle for this long loses its slot. */
   private static final long GONE_NANOS = 600_000_000_000L;
 
-  /** Burst limit of groups that may go beyond their rate, but not without bound. */
+  /** The burst limit that marks a group which may exceed its rate by a bounded amount. */
   private static final long MODERATED = -2;
 
-  /** Tokens a second by which such a group may exceed its rate. */
+  /** Tokens per second by which such a group may exceed its rate. */
   private static final double MODERATED_EXCESS = 10_000;
 
-  /** Part of its rate that a client gets whatever it owes. */
+  /** The fraction of its rate that a client gets regardless of its debt. */
   private static final double LEAST_PART = 0.5;
 
   /**
-   * What was granted.
+   * Tokens granted to a client.
    *
-   * @param trickleMillis over how long to spend it, 0 for at once
-   * @param burstLimit most tokens that the client may gather
+   * @param trickleMillis the period over which to spend them; 0 for immediately
+   * @param burstLimit the most tokens that the client may accumulate
    */
   record Grant(double tokens, long trickleMillis, long burstLimit) {}
 
-  /** One client's part. */
+  /** One client's share of the bucket. */
   private static final class Part {
     private double tokens;
     private double rate;
@@ -48,15 +47,15 @@ final class TokenBucket {
   private double fillRate;
   private long burstLimit;
 
-  /** Tokens that belong to no client yet. */
+  /** Tokens not yet assigned to a client. */
   private double free;
 
   private long filledNanos;
 
   /**
-   * @param fillRate tokens a second
-   * @param burstLimit most tokens that gather, 0 for those of a second; -1 for no limit at all, -2
-   *     for a bounded excess over the rate
+   * @param fillRate tokens per second
+   * @param burstLimit the capacity; 0 for one second's tokens, -1 for unlimited, -2 for a bounded
+   *     excess over the rate
    */
   TokenBucket(double fillRate, long burstLimit, double tokens, long nowNanos) {
     this.free = tokens;
@@ -64,16 +63,13 @@ final class TokenBucket {
     change(fillRate, burstLimit);
   }
 
-  /** Goes on with other limits and the tokens that there are. */
+  /** Changes the limits, keeping the current tokens. */
   void change(double rate, long burst) {
     boolean moderated = burst == MODERATED;
     fillRate = moderated ? rate + MODERATED_EXCESS : rate;
     burstLimit = moderated ? (long) fillRate : burst;
   }
 
-  /**
-   * @param client who asks
-   */
   Grant take(long client, double wanted, long periodMillis, long nowNanos) {
     fill(nowNanos);
     if (wanted <= 0) {
@@ -143,7 +139,7 @@ final class TokenBucket {
     free = 0;
   }
 
-  /** Most tokens that gather for the client. */
+  /** The client's share of the capacity. */
   private double room(Part part) {
     return capacity() * part.rate / fillRate;
   }
@@ -152,7 +148,7 @@ final class TokenBucket {
     return burstLimit > 0 ? burstLimit : fillRate;
   }
 
-  /** Gives each client its part of the rate, and those that are new what belongs to nobody. */
+  /** Divides the fill rate among the clients, and distributes the unassigned tokens. */
   private void share() {
     double even = fillRate / Math.max(1, parts.size());
     double left = fillRate;
@@ -172,7 +168,7 @@ final class TokenBucket {
     free = parts.isEmpty() ? free : 0;
   }
 
-  /** What all clients together could take at once; negative when they owe. */
+  /** The total balance, which is negative if the clients are in debt. */
   double tokens() {
     double sum = free;
     for (Part part : parts.values()) {

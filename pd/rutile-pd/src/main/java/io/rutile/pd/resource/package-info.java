@@ -1,6 +1,6 @@
 /**
- * Resource groups: how many request units each group of users may consume. Settings are replicated,
- * token buckets and statistics are the leader's and begin anew with each leadership.
+ * Resource groups, which limit the request units that each group of users may consume. Settings are
+ * replicated. Token buckets and statistics exist only on the leader, and reset with each term.
  */
 @NullMarked
 package io.rutile.pd.resource;

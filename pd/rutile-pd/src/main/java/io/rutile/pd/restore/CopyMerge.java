@@ -31,14 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes from a store's copy of the metadata what must never go back: IDs, timestamps, the access
- * policy, keyspaces, GC safe points, and added, moved or removed stores. Each only moves forward,
- * so copies may come in any order, late or twice. Settings stay as PD has them, because a late copy
- * would undo an operator's changes; the log names those that differ.
+ * Merges the state that must never regress from a store's copy of the metadata: IDs, timestamps,
+ * the access policy, keyspaces, GC safe points, and added, moved or removed stores. Each only moves
+ * forward, so copies may arrive in any order, late or twice. PD keeps its own settings, because a
+ * late copy would undo an operator's changes; those that differ are logged.
  *
- * <p>When the copy shows that PD has lost history, the store may have missed its last seconds. IDs
- * of all kinds then get a margin, and GC pauses, since barriers and {@code gc.retention} may be
- * old.
+ * <p>If the copy shows that PD has lost history, the store may have missed its last seconds. IDs of
+ * all kinds then get a margin, and GC pauses, since barriers and {@code gc.retention} may be stale.
  *
  * <p>Used by one thread of the leader at a time; blocks on commits.
  */

@@ -33,17 +33,18 @@ import org.slf4j.LoggerFactory;
 public final class Rebuild {
   private static final Logger LOG = LoggerFactory.getLogger(Rebuild.class);
 
-  /** A store that has not heard from PD for this long has lost it, not just its leader. */
+  /** A store without contact to PD for this long has lost all of PD, not just its leader. */
   private static final Duration SILENCE = Duration.ofSeconds(10);
 
   private Rebuild() {}
 
   /**
-   * Does nothing where it has succeeded before.
+   * Does nothing if an earlier run succeeded.
    *
-   * @param directory of the new member's data
+   * @param directory the new member's data directory
    * @param seeds the status address of at least one store; the others are found through its copy
-   * @throws MetaStoreException if the directory is in use, no store has a copy, or PD still runs
+   * @throws MetaStoreException if the directory is in use, no store has a copy, or PD is still
+   *     running
    */
   public static void run(Path directory, List<String> seeds, StoreCopies stores, Clock clock) {
     Inheritance inheritance = new Inheritance(directory);
@@ -124,7 +125,9 @@ public final class Rebuild {
         .orElseThrow();
   }
 
-  /** The TSO window dates the pairs, which are older than the rest of a copy. */
+  /**
+   * The TSO window shows the age of the key-value pairs, which are older than the rest of a copy.
+   */
   private static long windowOf(MetadataCopy copy) {
     ByteString window = copy.pairs().get(new MetaPaths(copy.clusterId()).timestamp());
     return window == null ? 0 : MetaKv.number(window.toByteArray());

@@ -26,13 +26,13 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Asks the status ports of stores for their copies of PD's metadata, all at once. Blocks.
+ * Fetches the stores' copies of PD's metadata from their status ports, in parallel. Blocks.
  *
- * @param tls null for plain text
+ * @param tls null for plaintext
  */
 public record StoreCopies(@Nullable TlsIdentity tls, Duration timeout) {
   /**
-   * @param failures the reason, by the address that gave no copy
+   * @param failures the error for each address that returned no copy
    */
   public record Answers(List<MetadataCopy> copies, Map<String, String> failures) {}
 

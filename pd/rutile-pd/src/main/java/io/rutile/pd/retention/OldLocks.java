@@ -54,7 +54,7 @@ final class OldLocks {
   private final Map<GcScope, Long> targets;
   private final Set<Owner> running = new HashSet<>();
 
-  /** No lock of a scope is left below its value, as far as the pass has come. */
+  /** For each scope, no lock below its value remains in the keys scanned so far. */
   private final Map<GcScope, Long> clearUpTo;
 
   /** The highest of those values. */

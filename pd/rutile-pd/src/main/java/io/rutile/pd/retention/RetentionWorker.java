@@ -22,7 +22,7 @@ import org.slf4j.LoggerFactory;
 public final class RetentionWorker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RetentionWorker.class);
 
-  /** TiDB's default. A round asks every region, so it wakes those that hibernate. */
+  /** TiDB's default. A round scans every region, so it wakes hibernated ones. */
   private static final Duration MAX_INTERVAL = Duration.ofMinutes(10);
 
   private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(10);

@@ -20,18 +20,19 @@ import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an administrator asks for by hand. It replaces whatever is under way for the region, and no
- * limit holds it back; rules and checkers may undo it later. Stateless; called on the cluster loop.
+ * Builds the operators that an administrator requests. They replace any running operator of the
+ * region and ignore the schedule limits, but checkers may later undo them. Stateless; called on the
+ * cluster loop.
  */
 public final class AdminOperators {
   private AdminOperators() {}
 
-  /** One wish. */
+  /** An administrator's request. */
   public sealed interface Order {}
 
   public record TransferLeader(long regionId, long toStore) implements Order {}
 
-  /** The region's voters shall be on exactly these stores. */
+  /** Places the region's voters on exactly these stores. */
   public record TransferRegion(long regionId, List<Long> toStores) implements Order {}
 
   public record TransferPeer(long regionId, long fromStore, long toStore) implements Order {}
@@ -52,7 +53,7 @@ public final class AdminOperators {
 
   public record Scatter(long regionId, String group, boolean skipStoreLimit) implements Order {}
 
-  /** Why the wish cannot be fulfilled; an expected outcome, not a failure of the program. */
+  /** Rejects a request. It is an expected outcome, so it has no stack trace. */
   private static final class Refusal extends RuntimeException {
     private static final long serialVersionUID = 1;
 
@@ -61,7 +62,7 @@ public final class AdminOperators {
     }
   }
 
-  /** Starts it; why not, or null when it runs. */
+  /** Starts the request's operators. Returns null on success, or else the reason. */
   public static @Nullable String start(
       SchedulingCoordinator coordinator, ClusterImage image, Order order) {
     try {

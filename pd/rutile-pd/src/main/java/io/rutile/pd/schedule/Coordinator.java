@@ -5,15 +5,15 @@ import io.rutile.pd.core.RegionInfo;
 import io.rutile.proto.metapb.Buckets;
 import io.rutile.proto.pdpb.StoreStats;
 
-/** The scheduling side of the cluster loop. Called on the loop's thread only; never blocks. */
+/** The scheduling callbacks of the cluster loop. They run on its thread and must not block. */
 public interface Coordinator {
-  /** A report was accepted and {@code image} contains it. */
+  /** Called after a region heartbeat was applied to {@code image}. */
   void onRegion(ClusterImage image, RegionInfo region);
 
-  /** A store's report was accepted and {@code image} contains it. */
+  /** Called after a store heartbeat was applied to {@code image}. */
   void onStore(ClusterImage image, StoreStats stats);
 
-  /** Newer buckets of a known region were reported. */
+  /** Called when a known region reports newer buckets. */
   void onBuckets(Buckets buckets);
 
   /** Called every few milliseconds. */

@@ -11,13 +11,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Whether a new leader knows enough of the region map to schedule.
+ * Tracks whether a new leader's region map is complete enough for scheduling.
  *
- * <p>Nothing is decided until most regions of each store have reported, or some minutes have
- * passed: what a store holds beyond the map would look like room for more. Balancing waits for all
- * regions while their reports keep arriving, because one that has not reported has no size and no
- * leader. If the stores have restarted too, their first reports have no sizes either, and whatever
- * goes by size waits for those in the same way.
+ * <p>Nothing is scheduled until most regions of each store have reported, or five minutes have
+ * passed, because replicas missing from the map would look like spare capacity. Balancing waits for
+ * all regions while their reports keep arriving, because one that has not reported has no size and
+ * no leader. If the stores have restarted too, their first reports have no sizes either, and
+ * size-based scheduling waits for those in the same way.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -111,8 +111,8 @@ final class MapReadiness {
   }
 
   /**
-   * Whether that share of the map was reported, and of each store that share of the regions that it
-   * says it has. Stores that are silent are not waited for once they had the time to be heard.
+   * Whether at least {@code share} of the map's regions have reported, and the map has that share
+   * of each store's own region count. Disconnected stores are ignored after a grace period.
    */
   private static boolean isHeard(ClusterImage image, double share, long sinceNanos) {
     boolean early = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;

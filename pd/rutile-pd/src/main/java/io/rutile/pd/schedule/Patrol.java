@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.function.Predicate;
 
 /**
- * Goes over all regions again and again, a slice at a time. A small cluster is through in one
- * slice, and would be checked a hundred times a second to no end: so a round that finds nothing
- * lasts at least {@value #QUIET_ROUND_INTERVALS} intervals.
+ * Scans all regions repeatedly, one slice at a time. A small cluster fits in one slice, and would
+ * be checked a hundred times a second for nothing, so a round that finds no work lasts at least
+ * {@value #QUIET_ROUND_INTERVALS} intervals.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -18,14 +18,14 @@ final class Patrol {
 
   static final int MIN_SLICE = 128;
 
-  /** A round has about this many slices at most. */
+  /** The approximate maximum number of slices per round. */
   private static final int MAX_SLICES = 1000;
 
   private byte[] cursor = Bytes.EMPTY;
   private long lastNanos;
   private int intervalsToWait = 1;
 
-  /** Of the round so far. */
+  /** The slices checked in the current round. */
   private int slices;
 
   private boolean found;
@@ -37,7 +37,7 @@ final class Patrol {
   /**
    * Checks the next slice, if it is due.
    *
-   * @param check says whether there is something to do for the region
+   * @param check returns whether the region needs an operator
    */
   void onTick(long nowNanos, long intervalNanos, RegionImage regions, Predicate<RegionInfo> check) {
     if ((nowNanos - lastNanos) / intervalsToWait < intervalNanos) {

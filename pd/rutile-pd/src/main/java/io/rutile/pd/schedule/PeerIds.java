@@ -12,15 +12,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * IDs for new peers, without blocking the cluster loop. Each is above all earlier IDs, because
- * stores take the higher of two peer IDs for the successor. More are reserved in the background;
- * while none is left the answer is 0 and the plan has to wait.
+ * Supplies IDs for new peers without blocking the cluster loop. Each is above all earlier IDs,
+ * because stores treat the higher of two peer IDs as the successor. More are reserved in the
+ * background. While none is available it returns 0, and the plan has to wait.
  */
 public final class PeerIds implements LongSupplier {
   private static final Logger LOG = LoggerFactory.getLogger(PeerIds.class);
   private static final int LOW = 256;
 
-  /** Splits take from the same reserve, and may use it up again before a plan runs. */
+  /** Splits draw on the same reserve, and may exhaust it again before a plan runs. */
   private static final int ATTEMPTS = 5;
 
   private final IdAllocator ids;
@@ -29,7 +29,7 @@ public final class PeerIds implements LongSupplier {
   private final AtomicLong misses = new AtomicLong();
 
   /**
-   * @param background runs what may wait for the replicated store
+   * @param background runs tasks that may block on the replicated store
    */
   public PeerIds(IdAllocator ids, Executor background) {
     this.ids = ids;

@@ -7,7 +7,7 @@ import io.rutile.pd.schedule.schedulers.Scheduler;
 import java.util.List;
 
 /**
- * One scheduler and its pace: fast while it finds work, slower and slower while it does not.
+ * Runs one scheduler at an adaptive interval, which grows exponentially while it finds no work.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -38,25 +38,25 @@ public final class SchedulerRun {
     return scheduler;
   }
 
-  /** Goes on with the same scheduler, set in another way. */
+  /** Replaces the scheduler with a reconfigured instance. */
   void replace(Scheduler changed) {
     scheduler = changed;
   }
 
   /**
-   * How it is, in PD's words: {@code pending} while it could propose but may not start, {@code
-   * scheduling}, {@code normal} while there is nothing to do, {@code paused}, {@code halted}.
+   * The diagnostic status, as in TiKV's PD: {@code scheduling}, {@code pending} if its operators
+   * cannot start, {@code normal} if there is nothing to do, {@code paused} or {@code halted}.
    */
   public String status(long nowNanos, boolean halted) {
     return halted ? "halted" : isPaused(nowNanos) ? "paused" : status;
   }
 
-  /** Why the last round did nothing; empty otherwise. */
+  /** Why the last round started no operator; empty if it did. */
   public String summary() {
     return summary;
   }
 
-  /** When the last round was, monotonic. */
+  /** The monotonic time of the last round. */
   public long diagnosedNanos() {
     return diagnosedNanos;
   }

@@ -26,16 +26,16 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Which schedulers there are and how they are set. Each change is made durable first and then told
- * to the coordinator on its loop, one change at a time under a lock, from virtual threads.
+ * The registry of schedulers and their settings. Each change is persisted and then applied to the
+ * coordinator on its loop. Virtual threads make changes one at a time, under a lock.
  *
- * <p>A default scheduler runs unless it is stored as removed; any other one while it is stored.
+ * <p>A default scheduler runs unless it is stored as removed. Any other runs only if it is stored.
  */
 public final class SchedulerTable {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Object>> OBJECT = new TypeReference<>() {};
 
-  /** What is stored of a default scheduler that does not run. */
+  /** The stored value of a default scheduler that was removed. */
   public static final Map<String, Object> REMOVED = Map.of("disable", true);
 
   private static final String STORES = "store-id-ranges";
@@ -83,11 +83,11 @@ public final class SchedulerTable {
   }
 
   /**
-   * Adds a scheduler, or a store to one that is for named stores, which may have it already.
+   * Adds a scheduler, or adds or updates a store of a per-store scheduler.
    *
-   * @param storeId the store, 0 for none
-   * @param ranges the keys it is for
-   * @throws SchedulerException when it exists already, lacks a store, or is always for all keys
+   * @param storeId the store, or 0 for none
+   * @param ranges the keys that it applies to
+   * @throws SchedulerException if it already exists, needs a store, or does not support key ranges
    */
   public void add(String name, long storeId, KeyRanges ranges) {
     lock.lock();
@@ -116,9 +116,9 @@ public final class SchedulerTable {
   }
 
   /**
-   * Adds a scheduler that has to be told its settings.
+   * Adds a scheduler that requires settings.
    *
-   * @throws SchedulerException when it exists already, or the settings are wrong
+   * @throws SchedulerException if it already exists, or the settings are invalid
    */
   public void addWith(String name, Map<String, ?> items) {
     lock.lock();
@@ -143,7 +143,7 @@ public final class SchedulerTable {
   /**
    * Adds a scheduler that spreads one key range over the stores.
    *
-   * @throws SchedulerException when there is one of that name
+   * @throws SchedulerException if the range name is in use
    */
   public void addForRange(String rangeName, KeyRanges ranges) {
     lock.lock();
@@ -159,18 +159,18 @@ public final class SchedulerTable {
   }
 
   /**
-   * Orders to even out key ranges once; the scheduler that does it exists from then on.
+   * Adds a balance-range job, creating the scheduler if necessary.
    *
-   * @throws SchedulerException when the order is wrong, or one of that alias is open
+   * @throws SchedulerException if the job is invalid, or an unfinished job has its alias
    */
   public void addRangeJob(Map<String, ?> order, KeyRanges ranges, Instant now) {
     changeRangeJobs(known -> BalanceRangeScheduler.withJob(known, order, ranges, now));
   }
 
   /**
-   * Cancels such an order.
+   * Cancels a balance-range job.
    *
-   * @throws SchedulerException when there is none of that id, or it has ended
+   * @throws SchedulerException if it does not exist or has ended
    */
   public void cancelRangeJob(long id, Instant now) {
     changeRangeJobs(known -> BalanceRangeScheduler.withoutJob(known, id, now));
@@ -186,7 +186,10 @@ public final class SchedulerTable {
     }
   }
 
-  /** Periodic: keeps what schedulers have learnt, so that another leader of PD goes on with it. */
+  /**
+   * Persists the schedulers' changed state, so that the next PD leader resumes from it. Called
+   * periodically.
+   */
   public void remember(long wallMillis) {
     lock.lock();
     try {
@@ -206,9 +209,9 @@ public final class SchedulerTable {
   }
 
   /**
-   * Changes items of a scheduler's settings.
+   * Changes a scheduler's settings.
    *
-   * @throws SchedulerException when there is none, or an item is unknown or wrong
+   * @throws SchedulerException if it does not exist, or an item is unknown or invalid
    */
   public void configure(String name, Map<String, ?> items) {
     lock.lock();
@@ -244,9 +247,9 @@ public final class SchedulerTable {
   }
 
   /**
-   * Removes a scheduler, or one store of it when the name ends with the store's id.
+   * Removes a scheduler, or one of its stores if the name ends with the store's ID.
    *
-   * @throws SchedulerException when there is none
+   * @throws SchedulerException if it does not exist
    */
   public void remove(String name) {
     lock.lock();
@@ -285,7 +288,7 @@ public final class SchedulerTable {
     onLoop.accept(coordinator -> coordinator.uninstall(name));
   }
 
-  /** How a scheduler is set, what was never set included; null when there is none. */
+  /** A scheduler's settings including defaults, or null if it does not exist. */
   public @Nullable Map<String, Object> settings(String name) {
     lock.lock();
     try {
@@ -296,7 +299,6 @@ public final class SchedulerTable {
     }
   }
 
-  /** Names of all schedulers. */
   public List<String> names() {
     lock.lock();
     try {
@@ -306,9 +308,7 @@ public final class SchedulerTable {
     }
   }
 
-  /**
-   * Labels whose stores must not lead; the scheduler that sees to it exists while there are any.
-   */
+  /** The reject-leader labels. The label scheduler exists while there are any. */
   public List<Map<String, String>> rejectedLeaders() {
     Map<String, Object> known = settings(LabelScheduler.NAME);
     List<Map<String, String>> labels = new ArrayList<>();
@@ -325,7 +325,7 @@ public final class SchedulerTable {
     return labels;
   }
 
-  /** Adds or removes a label whose stores must not lead. */
+  /** Adds or removes a reject-leader label. */
   public void rejectLeader(String key, String value, boolean rejected) {
     lock.lock();
     try {
@@ -348,7 +348,7 @@ public final class SchedulerTable {
   }
 
   /**
-   * Lets a scheduler rest; 0 lets it go on.
+   * Pauses a scheduler; 0 seconds resumes it.
    *
    * @param name a scheduler, or {@code all}
    */

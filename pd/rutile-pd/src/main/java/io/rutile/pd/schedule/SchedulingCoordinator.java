@@ -42,16 +42,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The scheduling side of the cluster loop: moves operators on with each heartbeat, patrols the
- * regions with the checkers a slice at a time, and runs each scheduler at its own pace, which slows
- * down while it finds nothing to do. After a start, it waits for {@link MapReadiness}.
+ * Drives all scheduling from the cluster loop. It advances operators on each heartbeat, patrols the
+ * regions with the checkers, and runs each scheduler at its own interval. After a start, it waits
+ * for {@link MapReadiness}.
  *
  * <p>Owned by: the cluster loop.
  */
 public final class SchedulingCoordinator implements Coordinator {
   private static final Logger LOG = LoggerFactory.getLogger(SchedulingCoordinator.class);
 
-  /** Regions waiting to be checked out of turn; more are left to the patrol. */
+  /** The limit on regions queued for a priority check. The rest are left to the patrol. */
   private static final int MAX_URGENT = 4096;
 
   private static final int BACKLOG_CHECKS_PER_TICK = 32;
@@ -90,8 +90,8 @@ public final class SchedulingCoordinator implements Coordinator {
   private long nowNanos;
 
   /**
-   * @param rules the placement rules in force
-   * @param labels the labels in force
+   * @param rules supplies the current placement rules
+   * @param labels supplies the current region labels
    */
   public SchedulingCoordinator(
       OperatorController operators,
@@ -117,7 +117,7 @@ public final class SchedulingCoordinator implements Coordinator {
     return operators;
   }
 
-  /** Adds a scheduler, or puts it in the place of the one of that name. */
+  /** Adds a scheduler, replacing any with the same name. */
   public void install(Scheduler scheduler) {
     SchedulerRun known = runs.get(scheduler.name());
     if (known != null) {
@@ -132,9 +132,9 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   /**
-   * Lets a scheduler rest; 0 lets it go on.
+   * Pauses a scheduler; 0 seconds resumes it.
    *
-   * @param name a scheduler, or {@code all}; nothing happens when there is none of that name
+   * @param name a scheduler, or {@code all}; an unknown name is ignored
    */
   public void pause(String name, long seconds) {
     for (SchedulerRun run : runs.values()) {
@@ -152,12 +152,12 @@ public final class SchedulingCoordinator implements Coordinator {
     return runs.get(name);
   }
 
-  /** Any thread. */
+  /** Thread-safe. */
   public List<Stalls.Stall> stalls() {
     return stalls.current();
   }
 
-  /** The expected final size of each store that a rebalance is filling. Any thread. */
+  /** The expected final size of each store that a rebalance is filling. Thread-safe. */
   public Map<Long, Double> rebalancedMib() {
     return rebalance.finalMib();
   }
@@ -166,7 +166,6 @@ public final class SchedulingCoordinator implements Coordinator {
     return hot;
   }
 
-  /** Parts of regions that are hot. */
   public HotBuckets hotBuckets() {
     return hotBuckets;
   }
@@ -175,14 +174,12 @@ public final class SchedulingCoordinator implements Coordinator {
     return mergeChecker;
   }
 
-  /**
-   * Whether nothing is decided at present: by the settings, or while lost regions are recovered.
-   */
+  /** Whether scheduling is halted, by {@code halt-scheduling} or by an unsafe recovery. */
   public boolean isHalted(ClusterImage image) {
     return recovering || image.config().schedule().haltScheduling();
   }
 
-  /** Lets everything rest while lost regions are recovered; what is under way is given up. */
+  /** Halts scheduling for an unsafe recovery, canceling all running operators, or resumes it. */
   public void haltForRecovery(boolean halted) {
     recovering = halted;
     if (halted) {
@@ -192,7 +189,7 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /** The map is as empty as after a start: nothing is decided until it is filled again. */
+  /** Suspends scheduling until the region map has been refilled, as after a start. */
   public void prepareAgain() {
     readiness = new MapReadiness(nowNanos);
   }
@@ -226,7 +223,7 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   /**
-   * Starts the scattering of a region; why not, null when it runs or is not needed.
+   * Starts scattering a region. Returns null if it started or needs no move, or else the reason.
    *
    * @param skipStoreLimit whether stores may gain peers beyond their limit
    */
@@ -338,7 +335,7 @@ public final class SchedulingCoordinator implements Coordinator {
     }
   }
 
-  /** Checks some regions before the patrol comes to them. */
+  /** Queues regions to be checked ahead of the patrol. */
   public void checkSoon(Collection<Long> regionIds) {
     for (long id : regionIds) {
       if (urgent.size() < MAX_URGENT) {
@@ -385,7 +382,7 @@ public final class SchedulingCoordinator implements Coordinator {
     return Proposal.nothing("merge-schedule-limit is reached");
   }
 
-  /** Whether a checker proposed something. */
+  /** Runs the checkers on a region, and returns whether one proposed an operator. */
   private boolean check(Planning planning, RegionInfo region) {
     if (operators.operator(region.id()) != null || region.leader() == null) {
       return false;
@@ -425,7 +422,7 @@ public final class SchedulingCoordinator implements Coordinator {
     };
   }
 
-  /** Lets a checker rest; 0 lets it go on. */
+  /** Pauses a checker; 0 seconds resumes it. */
   public void pause(CheckerKind checker, long seconds) {
     checkerRests.put(checker, nowNanos + seconds * 1_000_000_000L);
   }

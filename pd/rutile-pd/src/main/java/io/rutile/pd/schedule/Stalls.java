@@ -33,7 +33,7 @@ public final class Stalls {
   private static final long SAMPLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long STALL_NANOS = TimeUnit.MINUTES.toNanos(3);
 
-  /** What is being done to a store. */
+  /** The kinds of long-running work on a store. */
   public enum Work {
     REMOVAL,
     REPAIR,
@@ -73,7 +73,7 @@ public final class Stalls {
     current = List.copyOf(round.stalls);
   }
 
-  /** One look at all stores. */
+  /** One pass over all stores. */
   private final class Round {
     private final Planning planning;
     private final ClusterImage image;

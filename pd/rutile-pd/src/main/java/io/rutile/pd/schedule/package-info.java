@@ -1,7 +1,7 @@
 /**
- * Decisions: what should move, and why. Checkers look at one region, schedulers at the whole
- * cluster; both are functions of a {@code ClusterImage} and of the operators under way, and give
- * proposals with a reason. The coordinator, owned by the cluster loop, runs them in turn.
+ * Scheduling. Checkers examine one region, and schedulers the whole cluster. Both are functions of
+ * a {@code ClusterImage} and the running operators, and return either operators or the reason for
+ * none. The coordinator, owned by the cluster loop, runs them.
  */
 @NullMarked
 package io.rutile.pd.schedule;

@@ -10,11 +10,11 @@ import java.util.Queue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one follower has yet to learn of the leader's region map.
+ * Produces the updates that bring one follower's region map up to date with the leader's.
  *
- * <p>The feed remembers the image that it sent last and compares it with the current one. Images
- * share their unchanged subtrees, so this costs time in proportion to the changes, and the cluster
- * loop does no work for it. There is no change log to overflow: a slow follower skips intermediate
+ * <p>The feed keeps the image that it sent last and compares it with the current one. Images share
+ * their unchanged subtrees, so this costs time in proportion to the changes, and the cluster loop
+ * does no work for it. There is no change log to overflow: a slow follower skips intermediate
  * states. Only changes of metadata and leader are sent, not traffic statistics.
  *
  * <p>Owned by: the thread that serves the follower.
@@ -26,12 +26,11 @@ public final class RegionFeed {
   private final Queue<Long> removed = new ArrayDeque<>();
   private final Queue<RegionInfo> changed = new ArrayDeque<>();
 
-  /** What the follower knows once both queues are sent. */
+  /** The follower's map once both queues have been sent. */
   private LongTree<RegionInfo> sent = LongTree.empty();
 
   /**
-   * The next page, or null when the follower is up to date. A region without peers stands for the
-   * removal of that id.
+   * The next page, or null if the follower is up to date. A region without peers marks a removal.
    */
   public @Nullable SyncRegionResponse next(RegionImage current) {
     if (isDrained()) {

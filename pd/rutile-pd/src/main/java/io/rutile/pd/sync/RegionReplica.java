@@ -81,7 +81,7 @@ public final class RegionReplica implements RegionStorage {
     released = true;
   }
 
-  /** The number of regions held for the next leadership; 0 while this member leads. */
+  /** The number of regions held for the next leader term; 0 while this member leads. */
   public synchronized int size() {
     return image == null ? 0 : image.size();
   }

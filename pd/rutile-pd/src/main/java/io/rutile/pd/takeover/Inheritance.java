@@ -14,9 +14,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What this member has taken over and puts into the store that it founds. It is on disk from the
- * moment the old PD has given up, so that a crash loses nothing; the cluster's id is written last,
- * and with it the rest is there. Owned by whoever begins to lead.
+ * The imported data with which this member initializes a new store. It is kept in a file from the
+ * time that the old PD stops, so that a crash loses nothing. The cluster ID is written to the store
+ * last, and marks the import as complete. Owned by: the thread that starts the leader session.
  */
 public final class Inheritance {
   private static final int KEYS_A_WRITE = 100;
@@ -25,7 +25,7 @@ public final class Inheritance {
   private final MessageFile<RangeResponse> file;
 
   /**
-   * @param directory of the member's data
+   * @param directory the member's data directory
    */
   public Inheritance(Path directory) {
     this.file =
@@ -51,7 +51,7 @@ public final class Inheritance {
     file.save(kept.build());
   }
 
-  /** Fills a store that knows no cluster yet. */
+  /** Imports the data, if the store has no cluster ID yet. */
   public void fill(MetaKv meta) {
     RangeResponse kept = meta.get(MetaPaths.CLUSTER_ID) == null ? file.load() : null;
     if (kept == null) {

@@ -38,13 +38,15 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import java.util.function.IntFunction;
 
-/** A PD of TiKV's that runs a cluster, and the etcd in which it keeps it. Used by one thread. */
+/**
+ * A client of the TiKV PD that is being taken over, and of its embedded etcd. Used by one thread.
+ */
 public final class OldPd implements AutoCloseable {
   private static final long CALL_SECONDS = 10;
   private static final int PAGE_ITEMS = 1024;
   private static final int PAGE_BYTES = 16 << 20;
 
-  /** Whom the key names while nobody of the old members may lead. */
+  /** The member name in the leader key while the old members are fenced off. */
   private static final String SUCCESSOR = "rutile";
 
   private final ChannelPool channels;
@@ -62,7 +64,7 @@ public final class OldPd implements AutoCloseable {
   }
 
   /**
-   * @throws MetaStoreException when none of the URLs answers as a PD
+   * @throws MetaStoreException if no URL responds as a PD
    */
   public static OldPd connect(ChannelOptions options, List<String> urls) {
     ChannelPool channels = new ChannelPool(options);
@@ -91,7 +93,7 @@ public final class OldPd implements AutoCloseable {
     return clusterId;
   }
 
-  /** All regions as the old PD knows them. */
+  /** Scans all regions of the old PD. */
   List<Region> regions(SizeLimit limit) {
     MetaPaths paths = new MetaPaths(clusterId);
     List<Region> regions = new ArrayList<>();
@@ -135,10 +137,10 @@ public final class OldPd implements AutoCloseable {
   }
 
   /**
-   * Takes the leadership away from all members.
+   * Takes the leader key, so that none of the old members can lead.
    *
-   * @param successor where the new PD will be
-   * @return the seconds after which the old leader surely has stopped
+   * @param successor the new PD's URL
+   * @return the seconds after which the old leader is guaranteed to have stopped
    */
   public long depose(String successor) {
     requireWhole();
@@ -199,7 +201,7 @@ public final class OldPd implements AutoCloseable {
     return seconds;
   }
 
-  /** Parts of a PD that run as services of their own keep timestamps elsewhere. */
+  /** In microservice mode, the TSO window is stored elsewhere. */
   private void requireWhole() {
     ByteString services = MetaKv.key("/ms/" + Long.toUnsignedString(clusterId) + "/");
     if (range(services, KeyRanges.prefixEnd(services), 1).getKvsCount() > 0) {
@@ -207,13 +209,16 @@ public final class OldPd implements AutoCloseable {
     }
   }
 
-  /** Whether {@link #depose} holds, so that nobody of the old members leads. */
+  /** Whether {@link #depose} is in effect. */
   boolean isDeposed() {
     RangeResponse found = range(leaderKey(), ByteString.EMPTY, 0);
     return found.getKvsCount() > 0 && isSuccessor(found.getKvs(0));
   }
 
-  /** Lets the old members elect a leader again, if nobody leads but the successor. */
+  /**
+   * Undoes {@link #depose}, so that the old members elect a leader. Returns whether it was in
+   * effect.
+   */
   public boolean reinstate() {
     if (!isDeposed()) {
       return false;
@@ -233,7 +238,7 @@ public final class OldPd implements AutoCloseable {
     }
   }
 
-  /** The etcd's keys at one revision, except for leased keys and outdated copies of regions. */
+  /** Reads all etcd keys at one revision, except for leased keys and outdated copies of regions. */
   List<KeyValue> pairs(SizeLimit limit) {
     ByteString regions = MetaKv.key(new MetaPaths(clusterId).regionPrefix());
     ByteString zero = ByteString.copyFrom(new byte[1]);
@@ -302,7 +307,7 @@ public final class OldPd implements AutoCloseable {
     return refused("the old PD at " + address + " rejected the request: " + reason(failure));
   }
 
-  /** For the operator; a status as text would have a stack trace. */
+  /** Formats a failure for the operator, without the stack trace that the status would print. */
   private static String reason(StatusRuntimeException failure) {
     Status status = failure.getStatus();
     Throwable cause = status.getCause();

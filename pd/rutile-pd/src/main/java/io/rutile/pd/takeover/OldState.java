@@ -5,9 +5,9 @@ import io.rutile.proto.mvccpb.KeyValue;
 import java.util.List;
 
 /**
- * What a PD knew when it gave up its cluster.
+ * The state of the old PD when it was deposed.
  *
  * @param pairs the keys of its etcd
- * @param regions as its stores had reported them, which it keeps elsewhere
+ * @param regions its region map, which it keeps outside etcd
  */
 public record OldState(long clusterId, List<KeyValue> pairs, List<Region> regions) {}

@@ -12,13 +12,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes a cluster over from the PD of TiKV's that runs it.
+ * Takes over a running cluster from TiKV's PD.
  *
- * <p>The old PD's leader leads by a key in its etcd with a lease. That key gets another owner,
- * which its members see and do not challenge, and the lease ends: it can neither give timestamps
- * beyond what it has reserved nor reserve more. Only when its lease has run out for certain is its
- * state read, so that nothing comes later and the next timestamp is above all before. Where
- * anything fails, the key is given back and the old PD goes on.
+ * <p>The old PD's leader holds a leased key in its etcd. The takeover writes another owner to that
+ * key, which the old members do not challenge, and revokes the lease. The old leader can then
+ * neither allocate timestamps beyond its window nor extend it. Its state is read only once the
+ * lease has certainly expired, so that no write follows and the next timestamp is above all earlier
+ * ones. On any failure, the key is released and the old PD resumes.
  */
 public final class TakeOver {
   private static final Logger LOG = LoggerFactory.getLogger(TakeOver.class);
@@ -27,13 +27,14 @@ public final class TakeOver {
   private TakeOver() {}
 
   /**
-   * Blocks for a few seconds. Does nothing where it has succeeded before, unless the old PD was let
-   * go on since: then what was taken over is out of date.
+   * Blocks for a few seconds. Does nothing if an earlier run succeeded, unless the old PD has since
+   * been reinstated, which makes the imported data stale.
    *
-   * @param directory of the new member's data
-   * @param url where clients will find the new member
+   * @param directory the new member's data directory
+   * @param url the new member's client URL
    * @param quotaBytes {@code quota-backend-bytes}; 0 for none
-   * @throws io.rutile.meta.MetaStoreException when the old PD cannot be taken over; it goes on then
+   * @throws io.rutile.meta.MetaStoreException if the takeover fails, in which case the old PD
+   *     resumes
    */
   public static void run(
       Path directory,

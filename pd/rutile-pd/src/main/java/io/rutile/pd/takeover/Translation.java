@@ -23,9 +23,9 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The keys of a PD's etcd as those of Rutile's. Most are alike. What is left behind belongs to the
- * old members or to sessions that live by a lease; a setting that Rutile does not have is named, so
- * that its user can judge. Used once, by one thread.
+ * Translates the etcd keys of TiKV's PD to Rutile's layout, which is mostly the same. Leased keys
+ * and those of the old members are dropped. Settings that Rutile does not have are reported to the
+ * operator. Used once, by one thread.
  */
 public final class Translation {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -38,7 +38,7 @@ public final class Translation {
   private final Map<Long, double[]> weights = new TreeMap<>();
   private final List<String> remarks = new ArrayList<>();
 
-  /** Schedulers of which the old PD's settings say more than their own. */
+  /** Scheduler settings from the old PD's main config, which override the schedulers' own keys. */
   private final Map<String, Map<String, Object>> decided = new TreeMap<>();
 
   public Translation(OldState old) {
@@ -73,7 +73,7 @@ public final class Translation {
     return binaryPairs;
   }
 
-  /** What could not be taken over, in sentences for the operator. */
+  /** Warnings about what could not be taken over. */
   public List<String> remarks() {
     return remarks;
   }
@@ -108,12 +108,12 @@ public final class Translation {
     return value.size() == Long.BYTES && value.byteAt(0) == 0;
   }
 
-  /** PD writes the id of a keyspace as text. */
+  /** TiKV's PD stores a keyspace ID as text. */
   private static byte[] number(ByteString text) {
     return MetaKv.number(Long.parseUnsignedLong(text.toStringUtf8()));
   }
 
-  /** Elections, settings of single members, and regions, which are newer elsewhere. */
+  /** Election keys, per-member settings, and regions, of which there is a newer copy. */
   private static boolean belongsToMembers(String name) {
     return name.equals("leader")
         || name.endsWith("/leader")
@@ -143,7 +143,7 @@ public final class Translation {
     }
   }
 
-  /** A later PD may know values of single items that do not exist here. */
+  /** Keeps the valid items. A newer PD may have values that are not supported here. */
   private Map<String, Object> fitting(String name, Map<String, Object> settings) {
     try {
       return SchedulerFactory.create(name, settings).settings();
@@ -190,10 +190,7 @@ public final class Translation {
     put(paths.config(), JSON.writeValueAsString(known));
   }
 
-  /**
-   * The old PD has among its settings which of the default schedulers were removed, and the labels
-   * whose stores must not lead.
-   */
+  /** The old PD's main config lists the removed default schedulers and the reject-leader labels. */
   private void translateSchedulerList(Map<String, Object> stored) {
     if (stored.get("schedule") instanceof Map<?, ?> schedule
         && schedule.get("schedulers-v2") instanceof List<?> schedulers) {

@@ -1,6 +1,6 @@
 /**
- * The cluster of a running PD of TiKV's becomes that of a new one of Rutile's. What the old one
- * keeps in its etcd is read and translated once, before the new one founds its store.
+ * Takeover of a running cluster from TiKV's PD. The old PD's etcd data is read and translated once,
+ * before the new member creates its store.
  */
 @NullMarked
 package io.rutile.pd.takeover;

@@ -1,6 +1,6 @@
 package io.rutile.pd.tso;
 
-/** Tells whether this member is still, for certain, the only one that may serve. */
+/** The leader lease, which guarantees that no other member is serving. */
 @FunctionalInterface
 public interface ServingLease {
   /**

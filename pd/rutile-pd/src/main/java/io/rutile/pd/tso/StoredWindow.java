@@ -9,9 +9,9 @@ import io.rutile.proto.etcdserverpb.TxnRequest;
 import java.util.HexFormat;
 
 /**
- * The window in the replicated store: 8 bytes, big-endian nanoseconds, as PD keeps it. A save
- * carries the condition that the stored bound is smaller, evaluated in log order, so that a delayed
- * save of an earlier leadership cannot pull the bound back.
+ * The TSO window in the replicated store, as 8 big-endian bytes of nanoseconds, like TiKV's PD. A
+ * save is conditional on the stored bound being smaller, evaluated in log order, so that a delayed
+ * save from an earlier term cannot move the bound back.
  */
 public final class StoredWindow implements TimestampWindow {
   private static final long NANOS = 1_000_000L;
@@ -26,7 +26,7 @@ public final class StoredWindow implements TimestampWindow {
   }
 
   /**
-   * @throws TsoException when what is stored is no such bound
+   * @throws TsoException if the stored value is invalid
    */
   @Override
   public long load() {

@@ -10,35 +10,35 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Strictly increasing timestamps: milliseconds in the upper 46 bits, a counter in the lower 18.
+ * Allocates strictly increasing timestamps: physical milliseconds in the upper 46 bits, and a
+ * logical counter in the lower 18.
  *
- * <p>{@link #allocate} may be called by any thread and takes no lock: one compare-and-set reserves
- * the whole batch. {@link #start}, {@link #stop}, {@link #update} and {@link #reset} move the
- * durable window, one of them at a time.
+ * <p>{@link #allocate} is thread-safe and lock-free: one compare-and-set reserves a whole batch.
+ * {@link #start}, {@link #stop}, {@link #update} and {@link #reset} change the durable window, one
+ * at a time.
  *
- * <p>The clock is a hint only. Time follows it forward, never back. A jump forward is followed only
- * after a window beyond it is durable. While timestamps are more than a window ahead of the clock,
- * they advance by the monotonic clock, so that locks still expire, and a little more slowly, so
- * that the clock catches up in the end.
+ * <p>The wall clock is only a hint. Timestamps follow it forward, never back, and follow a jump
+ * only once a window beyond it is durable. While they are more than a window ahead of the wall
+ * clock, they advance by the monotonic clock, so that locks still expire, but slightly slower, so
+ * that the wall clock eventually catches up.
  *
- * <p>Over members: a new leader starts at the bound that the old one saved, hence above all that it
- * gave; and each reservation is followed by a look at the lease of the term in which it was made,
- * so that a timestamp given late cannot follow a greater one given by a new leader.
+ * <p>A new leader starts above the bound that the old one saved, and hence above all its
+ * timestamps. Each reservation is followed by a check of its term's lease, so that a delayed
+ * timestamp cannot follow a greater one from a new leader.
  */
 public final class TimestampOracle {
-  /** Bits of the counter. */
   public static final int LOGICAL_BITS = 18;
 
-  /** One more than the greatest counter. */
+  /** The exclusive upper bound of the logical counter. */
   public static final long MAX_LOGICAL = 1L << LOGICAL_BITS;
 
-  /** Distance to the bound, in milliseconds, at which a new window is saved. */
+  /** A new window is saved when the physical time is this close to the bound. */
   private static final long GUARD_MILLIS = 1;
 
-  /** Answer of {@link #allocate} when the caller should ask again after the next update. */
+  /** Returned by {@link #allocate} when the caller should retry after the next update. */
   public static final long RETRY = 0;
 
-  /** A difference from the wall clock that no change of leader explains. */
+  /** A difference from the wall clock that is too large for a leader change to explain. */
   private static final long SKEW_MILLIS = 30_000;
 
   /** The pace of timestamps that are ahead of the wall clock. */
@@ -53,7 +53,7 @@ public final class TimestampOracle {
   private final TsoMetrics metrics;
   private final ReentrantLock windowLock = new ReentrantLock();
 
-  /** The last timestamp given; only ever grows. */
+  /** The last allocated timestamp, which never decreases. */
   private final AtomicLong last = new AtomicLong();
 
   /** Null while not serving. Written under the window lock. */
@@ -66,12 +66,12 @@ public final class TimestampOracle {
   private volatile long downtimeMillis;
   private volatile long skewMillis;
 
-  /** Physical parts given out in {@code term} are below the bound. */
+  /** Every physical time allocated in {@code term} is below the bound. */
   private record Window(long term, long boundMillis) {}
 
   /**
-   * @param saveIntervalMillis length of a window
-   * @param lease whether this member may still serve, asked after each reservation
+   * @param saveIntervalMillis the length of a window
+   * @param lease checked after each reservation
    */
   public TimestampOracle(
       Clock clock,
@@ -98,7 +98,9 @@ public final class TimestampOracle {
     return timestamp & (MAX_LOGICAL - 1);
   }
 
-  /** Begins to serve in {@code term} above everything ever served. Blocks on the first window. */
+  /**
+   * Starts serving in {@code term}, above every earlier timestamp. Blocks to save the first window.
+   */
   public void start(long term) {
     windowLock.lock();
     try {
@@ -118,7 +120,6 @@ public final class TimestampOracle {
     }
   }
 
-  /** Stops to serve. */
   public void stop() {
     windowLock.lock();
     try {
@@ -129,8 +130,8 @@ public final class TimestampOracle {
   }
 
   /**
-   * Follows the clock and renews the window when it is nearly used up. Call every few tens of
-   * milliseconds. Blocks when it saves; throws what saving throws.
+   * Advances with the clock, and extends the window when it is nearly exhausted. Call every few
+   * tens of milliseconds. Blocks while it saves, and propagates a failure to save.
    */
   public void update() {
     windowLock.lock();
@@ -215,10 +216,10 @@ public final class TimestampOracle {
   }
 
   /**
-   * Moves time forward on an administrator's word.
+   * Moves the TSO forward at an administrator's request.
    *
    * @param maxGapMillis how far ahead of the clock it may go
-   * @throws TsoException when the timestamp is not above the present one or too far ahead
+   * @throws TsoException if the timestamp is not above the current one, or is too far ahead
    */
   public void reset(long timestamp, long maxGapMillis) {
     if (timestamp <= last.get()) {
@@ -232,7 +233,7 @@ public final class TimestampOracle {
     raise(timestamp);
   }
 
-  /** Continues above a timestamp, unless time has passed it. Blocks when it saves. */
+  /** Advances the TSO to at least {@code timestamp}. Blocks if it has to save. */
   public void raise(long timestamp) {
     windowLock.lock();
     try {
@@ -251,10 +252,10 @@ public final class TimestampOracle {
   }
 
   /**
-   * Reserves {@code count} consecutive timestamps and gives the last of them, or {@link #RETRY}
-   * when the window is used up until the updater has run.
+   * Allocates {@code count} consecutive timestamps and returns the last, or {@link #RETRY} if the
+   * window is exhausted until the next update.
    *
-   * @throws TsoException when this member does not serve, or count is out of range
+   * @throws TsoException if this member is not serving, or the count is out of range
    */
   public long allocate(long count) {
     if (count <= 0) {
@@ -286,7 +287,7 @@ public final class TimestampOracle {
     }
   }
 
-  /** The last timestamp given. */
+  /** The last allocated timestamp. */
   public long current() {
     return last.get();
   }

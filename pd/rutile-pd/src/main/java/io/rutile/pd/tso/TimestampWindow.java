@@ -1,11 +1,11 @@
 package io.rutile.pd.tso;
 
 /**
- * The durable upper bound of physical times. Calls block until the bound is on the disks of a
- * majority, and throw when that did not happen or is not known.
+ * The durable upper bound of the TSO's physical time. A save blocks until a majority has persisted
+ * it, and throws if it fails or its outcome is unknown.
  */
 public interface TimestampWindow {
-  /** The saved bound in milliseconds since 1970, 0 when none was ever saved. */
+  /** The saved bound in Unix milliseconds, or 0 if there is none. */
   long load();
 
   /** Saves a bound; it must be above the saved one. */

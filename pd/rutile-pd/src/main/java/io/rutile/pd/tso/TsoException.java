@@ -3,7 +3,7 @@ package io.rutile.pd.tso;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** No timestamp can be given now, or a request for some makes no sense. */
+/** A timestamp cannot be allocated now, or the request is invalid. */
 public final class TsoException extends RutileException {
   TsoException(ErrorCategory category, String message) {
     super("PD:tso:ErrGenerateTimestamp", category, message);

@@ -6,8 +6,8 @@ import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 
 /**
- * What happens to timestamps, under PD's names. Outlives a leadership, as counters must not go
- * back. Safe for use by any thread.
+ * TSO metrics, under PD's names. They outlive a leader term, because counters must not reset.
+ * Thread-safe.
  */
 public final class TsoMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0005, 2, 13);
@@ -31,25 +31,25 @@ public final class TsoMetrics {
             .labels();
   }
 
-  /** The bound of timestamps was moved and made durable. */
+  /** Counts a save of the window. */
   void saved() {
     saved.increment();
   }
 
-  /** The clock stands before a time that was given already. */
+  /** Counts an update at which the wall clock was behind the TSO. */
   void clockBehind() {
     clockBehind.increment();
   }
 
-  /** Now, for {@link #handled}. */
+  /** The start time to pass to {@link #handled}. */
   public long nanos() {
     return clock.monotonicNanos();
   }
 
   /**
-   * A request for timestamps was answered.
+   * Records the latency of a sampled request.
    *
-   * @param times for how many requests it stands
+   * @param times how many requests the sample represents
    */
   public void handled(long beganNanos, int times) {
     handled.observeNanos(clock.monotonicNanos() - beganNanos, times);

@@ -31,8 +31,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What a new leader of PD must not conclude from a map that it has still to fill. A member does not
- * have the regions of the one that led before; time is a manual clock.
+ * A new PD leader must not draw conclusions from an incomplete region map. Here it inherits no
+ * regions from its predecessor, and the clock is manual.
  */
 class ClusterTakeoverTest {
   private static final long CLUSTER_ID = 7;
@@ -75,7 +75,7 @@ class ClusterTakeoverTest {
     return Store.newBuilder().setId(id).setAddress("store-" + id).setVersion("8.5.0").build();
   }
 
-  /** Another member leads from now on. */
+  /** Simulates a PD leader change. */
   private void takeOver() {
     IdAllocator ids = new IdAllocator(meta, PATHS.allocId());
     ids.rebase(0);
@@ -142,7 +142,7 @@ class ClusterTakeoverTest {
     assertThat(stateAfterHousekeeping(3)).isEqualTo(StoreState.Tombstone);
   }
 
-  /** Nobody has to remember to do so; until then its address and id stay taken. */
+  /** No manual cleanup is needed. Until then, the tombstone stays listed. */
   @Test
   void aRemovedStoreIsForgottenAfterAMonth() {
     cluster.stores().remove(3, false);
@@ -233,7 +233,7 @@ class ClusterTakeoverTest {
   @Test
   void aDestroyedStoreLeavesHoweverFewRemainAndStaysDestroyed() {
     cluster.stores().remove(4, true);
-    reportStore(3, 1); // and takes the removal in
+    reportStore(3, 1); // also runs the loop, which applies the removal
     assertThatThrownBy(() -> cluster.stores().remove(3, false)).hasMessageContaining("can not");
     cluster.stores().remove(3, true);
     cluster.loop().turn();

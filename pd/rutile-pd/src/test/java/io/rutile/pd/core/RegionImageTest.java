@@ -43,7 +43,10 @@ class RegionImageTest {
 
   private record Span(int start, int end, long version, long store) {}
 
-  /** Against a model that keeps intervals in a plain map; no answer is made up. */
+  /**
+   * Compares with a model that keeps intervals in a plain map, and checks that lookups return only
+   * reported regions.
+   */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5})
   void agreesWithAModel(long seed) {
@@ -131,7 +134,7 @@ class RegionImageTest {
     }
   }
 
-  /** Two splits one after the other, of which the first was not heard of when the second came. */
+  /** Two consecutive splits, whose heartbeats arrive in any order. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12})
   void aSplitLeavesNoKeyWithoutRegion(long seed) {

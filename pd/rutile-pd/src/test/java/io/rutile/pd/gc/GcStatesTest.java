@@ -12,7 +12,7 @@ import java.util.Map;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** No call, old or new, passes a hold on versions that somebody still reads. */
+/** Neither the legacy nor the current GC API advances a safe point past a barrier. */
 class GcStatesTest {
   private static final long ALL = GcScope.UNIFIED;
   private static final long FOR_EVER = Long.MAX_VALUE;

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 
-/** Calls of PD's own HTTP client for Go whose answer depends on more than the page. */
+/** Calls of PD's Go HTTP client whose behavior goes beyond the shape of the response. */
 class ClientCallsTest {
   private static final String V1 = "/pd/api/v1";
   private static final String KEYSPACE = "/pd/api/v2/keyspaces/DEFAULT/config";
@@ -54,7 +54,7 @@ class ClientCallsTest {
     assertAnswer("PATCH", KEYSPACE, ifOne, 409, "a does not exist");
   }
 
-  /** As TiDB's SHOW TABLE DISTRIBUTION asks: stores without a peer are told, too. */
+  /** TiDB's SHOW TABLE DISTRIBUTION expects stores without a peer to be listed too. */
   @Test
   void howARangeLiesOnTheStores() {
     String page = V1 + "/stats/region?start_key=&end_key=";
@@ -76,7 +76,7 @@ class ClientCallsTest {
     assertAnswer("DELETE", V1 + "/store/2/label", "\"zone\"", 500, "zone does not exist");
   }
 
-  /** BR sets the time of its backup, which is past as a rule, and takes 403 for an answer. */
+  /** BR sets its backup's timestamp, which is usually in the past, and accepts a 403. */
   @Test
   void timeGoesForwardOnly() {
     String page = V1 + "/admin/reset-ts";
@@ -85,7 +85,6 @@ class ClientCallsTest {
     assertAnswer("POST", page, "{\"tso\": \"1\", \"force-use-larger\": true}", 200, "success");
   }
 
-  /** Settings that PD takes and that change nothing here. */
   @Test
   void theFlowOfRegionsIsAlwaysTraced() {
     pd.post(V1 + "/config", "{\"trace-region-flow\": false}");
@@ -93,7 +92,7 @@ class ClientCallsTest {
     assertAnswer("POST", V1 + "/config", "{\"pd-server.trace-flow\": true}", 400, "not found");
   }
 
-  /** Stores tell nothing of slow networks, so that the setting is refused by its name. */
+  /** Stores do not report network slowness, so the setting is rejected by name. */
   @Test
   void slowNetworksAreNotLookedAt() {
     String page = V1 + "/scheduler-config/evict-slow-store-scheduler";
@@ -135,7 +134,7 @@ class ClientCallsTest {
     pd.post(groups + "?delete", "{}");
   }
 
-  /** A PD without these features answers so, and clients know it. */
+  /** TiKV's PD responds the same way without this feature, and clients handle that. */
   @Test
   void whatIsNotThereIsNotFound() {
     assertAnswer("GET", "/pd/api/v2/ms/members/tso", "", 404, "404 page not found");

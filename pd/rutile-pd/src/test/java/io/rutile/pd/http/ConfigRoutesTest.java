@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Settings over HTTP, and what follows from them. */
+/** Configuration changes over HTTP, and their effects. */
 class ConfigRoutesTest {
   private static final String CONFIG = "/pd/api/v1/config";
 
@@ -86,7 +86,7 @@ class ConfigRoutesTest {
     pd.post(CONFIG + "/replication-mode", "{\"replication-mode\": \"majority\"}");
   }
 
-  /** A backup of the whole cluster holds every keyspace, and is shown with the others. */
+  /** A cluster backup's global barrier is listed with the service safe points. */
   @Test
   void showsAndReleasesWhatHoldsGarbageBack() {
     for (String service : List.of("native_br", "ticdc")) {

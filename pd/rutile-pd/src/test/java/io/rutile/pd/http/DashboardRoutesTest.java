@@ -102,7 +102,7 @@ class DashboardRoutesTest {
                 .build());
   }
 
-  /** PD asks the stores that registered, at the address that they gave, and nobody else. */
+  /** PD contacts only registered stores, at their registered addresses. */
   @Test
   void aStoreIsAskedWhereItRegistered() throws Exception {
     HttpServer store = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);

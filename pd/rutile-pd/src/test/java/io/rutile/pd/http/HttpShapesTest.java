@@ -25,12 +25,12 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The shape of every page: names of fields and types of values, as tools read them. The recorded
- * shapes are those of PD, field by field; {@code -Drewrite=true} records what is answered now, to
- * be looked through before it is committed.
+ * Checks the field names and value types of every response, which tools depend on. The golden
+ * shapes match TiKV's PD field by field. {@code -Drewrite=true} records the current ones, to be
+ * reviewed before they are committed.
  *
- * <p>In the file a request is followed by its shape. Names that are ids are all one, written {@code
- * <id>}; an array has the shapes of its members, each once.
+ * <p>In the file, each request is followed by its shape. Numeric field names collapse to {@code
+ * <id>}, and an array lists each distinct shape of its elements.
  */
 class HttpShapesTest {
   private static final Path GOLDEN = Path.of("src/test/resources/golden/http-shapes.txt");

@@ -13,7 +13,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** Resource groups and the settings of those who keep to them, as pd-ctl and operators use them. */
+/** Resource groups and controller settings over HTTP, as pd-ctl and operators use them. */
 class ResourceRoutesTest {
   private static final String CONFIG = "/resource-manager/api/v1/config";
 

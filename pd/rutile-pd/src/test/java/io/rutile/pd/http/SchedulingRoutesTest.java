@@ -20,7 +20,7 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** Schedulers, operators, hot spots, limits and figures over HTTP: shapes and refusals. */
+/** The HTTP routes for schedulers, operators, hot regions, store limits and metrics. */
 class SchedulingRoutesTest {
   private static final String V1 = "/pd/api/v1";
 
@@ -75,7 +75,7 @@ class SchedulingRoutesTest {
     assertThat(texts(V1 + "/schedulers")).contains("balance-region-scheduler");
   }
 
-  /** As scripts do that do not look first. */
+  /** Scripts add a store without checking whether it is already there. */
   @Test
   void aStoreCanBeNamedToASchedulerTwice() {
     String evict = "{\"name\":\"evict-leader-scheduler\",\"store_id\":1}";
@@ -119,7 +119,7 @@ class SchedulingRoutesTest {
     assertAnswer("POST", hot + "/config", "{\"great-dec-ratio\":7}", 400, "from 0.0 to 1.0");
   }
 
-  /** What TiDB's {@code DISTRIBUTE TABLE} asks for. */
+  /** The requests that TiDB's {@code DISTRIBUTE TABLE} makes. */
   @Test
   void keyRangesAreEvenedOutByJobs() {
     String name = "balance-range-scheduler";

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A recovery as an administrator asks for it, and as a store's heartbeats carry it. */
+/** An unsafe recovery that is started over HTTP and driven by a store's heartbeats. */
 class UnsafeRoutesTest {
   private static final String PATH = "/pd/api/v1/admin/unsafe/remove-failed-stores";
 

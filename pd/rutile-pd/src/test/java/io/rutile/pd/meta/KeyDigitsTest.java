@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.junit.jupiter.api.Test;
 
-/** Keys that a start under another language left behind are found under their right names. */
+/** Keys that were written under a locale with non-ASCII digits are migrated. */
 class KeyDigitsTest {
   private static final List<String> LANGUAGES = List.of("fa-IR", "bn-BD", "ar-EG", "mr-IN");
 

@@ -169,7 +169,7 @@ class RangeRecoveryTest {
     assertThat(released(imageWith(reported), asked)).containsExactly(0);
   }
 
-  /** A recovered region may have been founded on corrupt rows, known or not. */
+  /** A recovered region may have been created on corrupt data, detected or not. */
   @Test
   void aRemnantStaysUntilItsRecoveredRegionIsReplicatedAndSound() {
     Region alone = voters(10, "", "", 1004, 2);
@@ -307,7 +307,7 @@ class RangeRecoveryTest {
     assertThat(survey.get().stoppedMembers()).isEqualTo(Map.of(region.getPeers(0), 10L));
   }
 
-  /** Stores 2, 3 and 4 were last heard as many seconds ago. */
+  /** Stores 2, 3 and 4 sent their last heartbeats 2, 3 and 4 seconds ago. */
   private static ClusterImage imageWith(RegionInfo region, Long... corrupt) {
     LongTree<StoreInfo> stores = LongTree.empty();
     for (long id = 2; id <= 4; id++) {

@@ -29,7 +29,7 @@ import java.util.Set;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Stores with peers that carry out recovery plans as real ones do, and the PD side around them. */
+/** A simulated cluster whose stores execute recovery plans as real ones do. */
 final class SimRecoveryCluster implements RecoveryCluster {
   /** One peer on a store. */
   static final class SimPeer {
@@ -47,7 +47,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
   final ManualClock clock = new ManualClock(1_700_000_000_000L);
   final UnsafeRecovery recovery = new UnsafeRecovery(clock, this);
 
-  /** Peers by region, of every store that lives. */
+  /** The peers of each live store, by region. */
   final Map<Long, Map<Long, SimPeer>> stores = new TreeMap<>();
 
   /** Every plan that was sent, as {@code store: plan}. */
@@ -62,7 +62,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
   private LongTree<StoreInfo> infos = LongTree.empty();
   private long lastId = 1000;
 
-  /** A store that is heard of now, unless it is lost. */
+  /** Adds a store with a current heartbeat, or a disconnected one if it is lost. */
   void addStore(long id, boolean lost, boolean columnar) {
     Store.Builder store = Store.newBuilder().setId(id).setAddress("s" + id);
     if (columnar) {
@@ -120,7 +120,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     return region(id, start, end, version, peers);
   }
 
-  /** Puts a peer of the region on each of its stores that lives. */
+  /** Places a peer of the region on each of its live stores. */
   void place(Region region) {
     for (Peer peer : region.getPeersList()) {
       if (stores.containsKey(peer.getStoreId())) {
@@ -139,7 +139,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     return stores.get(store).get(region);
   }
 
-  /** A heartbeat without a report; the plan in its answer. */
+  /** Sends a heartbeat without a report, and returns the plan in the response. */
   @Nullable RecoveryPlan beat(long store) {
     return recovery.heard(heartbeat(store).build());
   }
@@ -167,7 +167,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     return recovery.heard(heartbeat(store).setStoreReport(report).build());
   }
 
-  /** Every store beats, does what it is told, and reports, until the recovery ends. */
+  /** Has every store send heartbeats, execute its plans and report, until the recovery ends. */
   RecoveryStage run() {
     for (int round = 0; round < 50 && recovery.isRunning(); round++) {
       for (long store : List.copyOf(stores.keySet())) {
@@ -202,7 +202,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     peers.values().forEach(peer -> peer.forced = false);
   }
 
-  /** The change is replicated to the others that are left, too. */
+  /** The change is also replicated to the other surviving peers. */
   private void demote(SimPeer leader, DemoteFailedVoters demote) {
     if (!leader.forced) {
       throw new AssertionError("region " + demote.getRegionId() + " is not led by force");

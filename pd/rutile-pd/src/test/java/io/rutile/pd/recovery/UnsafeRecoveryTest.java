@@ -14,7 +14,7 @@ import java.util.Map;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Each stage of a recovery, on stores that exist only here. */
+/** Each stage of an unsafe recovery, on simulated stores. */
 class UnsafeRecoveryTest {
   private static final long SECONDS = 1_000_000_000L;
 
@@ -409,7 +409,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.image().store(2).isRemoved()).isTrue();
   }
 
-  /** After a long outage of PD, every store is down until it has reconnected. */
+  /** After a long PD outage, every store appears down until it has reconnected. */
   @Test
   void autoDetectGivesStoresTimeToReachANewLeaderAndNeedsASurvivor() {
     cluster.addLiving(1, 2, 3);

@@ -31,7 +31,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Two data centres, east with stores 1 and 2, west with store 3, lose and find each other. */
+/** DR auto-sync between two data centers: east with stores 1 and 2, and west with store 3. */
 class ReplicationModeTest {
   private static final DrAutoSyncConfig DR =
       new DrAutoSyncConfig(
@@ -80,7 +80,7 @@ class ReplicationModeTest {
         .build();
   }
 
-  /** Time passes, in which only the given stores report; then the mode looks. */
+  /** Advances time, with heartbeats only from the given stores, and then ticks the mode. */
   private void pass(long seconds, long... alive) {
     clock.advanceNanos(seconds * 1_000_000_000L);
     for (long id : alive) {

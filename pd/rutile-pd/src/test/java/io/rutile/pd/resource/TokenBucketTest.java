@@ -65,7 +65,7 @@ class TokenBucketTest {
     assertThat(least).isGreaterThan(4_000);
   }
 
-  /** Whoever asks and however often: over time no more is granted than came in. */
+  /** Whatever the pattern of requests, the tokens granted over time do not exceed the fill rate. */
   @Test
   void neverGrantsMoreThanComesIn() {
     for (long seed = 1; seed <= 50; seed++) {

@@ -18,9 +18,9 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.Predicate;
 
 /**
- * The life of a cluster in three zones, on default settings: each {@link Event} once, in an order
- * and on stores drawn from a seed, with the quiet days between them skipped. {@link LifeGoals}
- * judges it.
+ * Simulates a month of a three-zone cluster with default settings. Each {@link Event} happens once,
+ * in an order and on stores chosen by a seed, and the quiet days in between are skipped. {@link
+ * LifeGoals} checks the outcome.
  */
 final class ClusterLife {
   private static final int ZONES = 3;
@@ -31,7 +31,7 @@ final class ClusterLife {
   /** Longer than PD takes to see the effect of a move on free space. */
   private static final int QUIET_SECONDS = 11 * MINUTE;
 
-  /** From an order to the report of its outcome, unless it needs a snapshot. */
+  /** The time from a command to the heartbeat with its result, unless it needs a snapshot. */
   private static final int STEP_MILLIS = 40;
 
   /**
@@ -62,7 +62,7 @@ final class ClusterLife {
   /** The stores in service. */
   private final List<Long> stores = new ArrayList<>();
 
-  /** What other files take of each disk. */
+  /** The space that other files use on each disk. */
   private final Map<Long, Long> foreignBytes = new HashMap<>();
 
   private long lastStore;
@@ -133,7 +133,7 @@ final class ClusterLife {
     live(Event.values().length);
   }
 
-  /** Only the first events of the month. */
+  /** Runs only the first {@code eventCount} events. */
   void live(int eventCount) {
     List<Event> events = new ArrayList<>(List.of(Event.values()));
     Collections.shuffle(events, random);
@@ -211,7 +211,7 @@ final class ClusterLife {
     return ids.get(random.nextInt(ids.size()));
   }
 
-  /** One whose zone has others to take over. */
+  /** Picks a store whose zone has others to take over. */
   private long spareStore() {
     return any(stores.stream().filter(store -> storesIn(zone(store)).size() > 2).toList());
   }
@@ -229,7 +229,7 @@ final class ClusterLife {
     }
   }
 
-  /** Twelve regions for each store take all the requests. */
+  /** Concentrates all traffic on twelve regions per store. */
   private void moveTraffic(Predicate<Long> among) {
     List<Long> ids = new ArrayList<>(sim.regions.keySet());
     ids.removeIf(among.negate());
@@ -266,7 +266,7 @@ final class ClusterLife {
     rebalance();
   }
 
-  /** The stores that could take the replicas are busy, until PD has said so. */
+  /** Keeps the stores that could take the replicas busy, until PD reports the stall. */
   private void beginBlockedRemoval(long store) {
     sim.busy.addAll(storesIn(zone(store)));
     run(MINUTE);

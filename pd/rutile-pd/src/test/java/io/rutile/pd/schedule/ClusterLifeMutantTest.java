@@ -21,8 +21,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The ordinary month of a {@link ClusterLife} exposes each of these faults of release 0.4.0 when it
- * is put back.
+ * Reintroduces scheduling bugs of release 0.4.0, and checks that {@link ClusterLife} detects each.
  */
 @Tag("night")
 class ClusterLifeMutantTest {
@@ -94,7 +93,7 @@ class ClusterLifeMutantTest {
             insteadOfCall("Math", "max", code -> code.dup2_x2().pop2().pop2())));
   }
 
-  /** A fault may depend on which stores an event hits, so it gets several lives. */
+  /** A bug may depend on which stores an event hits, so several seeds are tried. */
   private static void assertNoticed(String message, Mutant... mutants) {
     assertThatThrownBy(
             () -> {
@@ -116,7 +115,7 @@ class ClusterLifeMutantTest {
         .hasMessageMatching(message);
   }
 
-  /** As {@link MutantLoader}, for a fault that spans several classes. */
+  /** Like {@link MutantLoader}, but for a bug that spans several classes. */
   private static final class Loader extends ClassLoader {
     private final List<Mutant> mutants;
 

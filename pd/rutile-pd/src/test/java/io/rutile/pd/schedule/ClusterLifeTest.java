@@ -11,9 +11,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * A month of a cluster meets its {@link LifeGoals}. {@code -Drutile.stores} and {@code
- * -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each is drawn in
- * {@code target/cluster-life-SEED.svg}.
+ * A simulated month of a cluster meets its {@link LifeGoals}. {@code -Drutile.stores} and {@code
+ * -Drutile.regions} set its size, and {@code -Drutile.seeds} the number of runs. Each run is
+ * charted in {@code target/cluster-life-SEED.svg}.
  */
 @Tag("night")
 class ClusterLifeTest {

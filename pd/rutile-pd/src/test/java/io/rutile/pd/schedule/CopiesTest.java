@@ -17,9 +17,9 @@ import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
 /**
- * That copies are where one more failure does them least harm: with store limits at work, with
- * racks numbered alike in each zone, on full disks, with stores that have no labels yet, and while
- * a store is silent. With placement rules and without them.
+ * Replicas are placed where another failure does the least harm: under store limits, with the same
+ * rack names in each zone, on full disks, with unlabeled stores, and while a store is disconnected.
+ * Each test runs with and without placement rules.
  */
 class CopiesTest {
   private static final long SEED = FirstSeed.get();
@@ -32,7 +32,7 @@ class CopiesTest {
     return List.of(sim(replication, schedule, true), sim(replication, schedule, false));
   }
 
-  /** Without schedulers: what moves is moved by the checkers. */
+  /** Removes the schedulers, so that only the checkers move peers. */
   private static PdSim sim(Map<String, ?> replication, Map<String, ?> schedule, boolean byRules) {
     Map<String, Object> items = new TreeMap<>(replication);
     items.put("enable-placement-rules", byRules);
@@ -116,7 +116,7 @@ class CopiesTest {
     }
   }
 
-  /** Leaders say for a second only that they miss it, as new ones do. */
+  /** Leaders report the peer as down for only a second, as newly elected ones do. */
   @Test
   void aDeadStoreIsReplacedAfterItsOwnSilence() {
     for (PdSim sim : sims(Map.of(), Map.of("max-store-down-time", "1m"))) {
@@ -133,7 +133,7 @@ class CopiesTest {
     }
   }
 
-  /** Its limit for losing peers spares a store that works. */
+  /** The remove-peer limit exists to protect a working store. */
   @Test
   void aDeadStoreHoldsUpNobody() {
     for (PdSim sim : sims(Map.of(), Map.of("max-store-down-time", "1m"))) {

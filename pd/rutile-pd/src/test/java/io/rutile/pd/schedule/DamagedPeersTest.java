@@ -16,7 +16,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Repairs that meet a second fault, or have a spare store. Stores 1 to 3 hold three regions. */
+/**
+ * Repairs of corrupt peers, with a second fault or a spare store. Stores 1 to 3 hold three regions.
+ */
 class DamagedPeersTest {
   private PdSim sim;
 

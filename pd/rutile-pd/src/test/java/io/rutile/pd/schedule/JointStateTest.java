@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Region 1 is in joint state, and PD's first order to leave it was lost. */
+/** Region 1 is in a joint state, and PD's first command to leave it was lost. */
 class JointStateTest {
   private final PdSim sim =
       new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", Map.of("replica-schedule-limit", 0))), 7);
@@ -46,7 +46,8 @@ class JointStateTest {
             .setTerm(region().term())
             .build());
     sim.loop.turn();
-    sim.regions.put(1L, joint.build()); // Only now, so that the store ignores the first order.
+    sim.regions.put(
+        1L, joint.build()); // Updated only now, so that the store ignores the first command.
     assertThat(region().inJointState()).isTrue();
   }
 

@@ -19,7 +19,7 @@ import java.util.Objects;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Leadership that was to move from a store, but has left it before, as it does when it dies. */
+/** Operators whose source store loses the leader before the transfer, as it does when it dies. */
 class LeaderOrdersTest {
   private final PdSim sim = new PdSim(PdConfig.DEFAULT, 7);
   private final List<RegionHeartbeatResponse> orders = new ArrayList<>();

@@ -19,7 +19,7 @@ import java.util.stream.Stream;
 
 /** Measures a {@link ClusterLife}, and collects the goals that it misses. */
 final class LifeGoals {
-  /** Each has the highest value that passes. */
+  /** Each goal has the highest value that passes. */
   enum Goal {
     /** These three are multiples of what the receivers' snapshot bandwidth allows. */
     REPAIR_TIME(1.5),
@@ -27,7 +27,7 @@ final class LifeGoals {
     FILL_TIME(1.5),
     /** A multiple of what the event needs. */
     BYTES_MOVED(1.2),
-    /** These two count the orders of ten minutes in which nothing changes. */
+    /** These two count the commands sent during ten minutes in which nothing changes. */
     SETTLED_ORDERS(0),
     ORDERS_AFTER_FAILOVER(0),
     /** These three compare the busiest store with the mean, ten minutes after a change. */
@@ -79,7 +79,7 @@ final class LifeGoals {
   private long copiedBytes;
 
   /**
-   * @param stores those in service, at any time
+   * @param stores a live view of the stores in service
    */
   LifeGoals(PdSim sim, List<Long> stores) {
     this.sim = sim;

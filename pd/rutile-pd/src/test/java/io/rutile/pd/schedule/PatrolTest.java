@@ -37,7 +37,7 @@ class PatrolTest {
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(5));
   }
 
-  /** How often each region is checked in so many intervals. */
+  /** Counts how often each region is checked during {@code intervals}. */
   private static Map<Long, Integer> checks(int regionCount, int intervals, boolean firstIsWrong) {
     RegionImage regions = RegionImage.EMPTY;
     for (int id = 1; id <= regionCount; id++) {

@@ -49,9 +49,9 @@ import java.util.function.LongUnaryOperator;
 import java.util.function.UnaryOperator;
 
 /**
- * A simulated cluster under the production loop, coordinator, checkers and schedulers, in virtual
- * time and from a seed. Its stores ({@link SimStore}) and regions ({@link SimReplicas}) report with
- * the real store's classes, and obey PD's orders ({@link SimOrders}).
+ * A seeded, virtual-time cluster that runs the production loop, coordinator, checkers and
+ * schedulers. Its stores ({@link SimStore}) and regions ({@link SimReplicas}) build heartbeats with
+ * the real store's classes, and execute PD's commands ({@link SimOrders}).
  */
 final class PdSim {
   private static final long GIB = 1L << 30;
@@ -66,7 +66,7 @@ final class PdSim {
   final Map<Long, Long> leaders = new TreeMap<>();
   final Set<Long> dead = new HashSet<>();
 
-  /** What a region's clients do in a second. */
+  /** A region's load per second. */
   record Traffic(long bytesRead, long keysRead, long gets, long bytesWritten, long keysWritten) {
     static final Traffic NONE = new Traffic(0, 0, 0, 0, 0);
 
@@ -89,7 +89,7 @@ final class PdSim {
   final Set<Long> busy = new HashSet<>();
   final Set<Long> stopping = new HashSet<>();
 
-  /** Stores that report as one that is too corrupt to start does. */
+  /** Stores that report themselves as too corrupt to start. */
   final Set<Long> rebuilding = new HashSet<>();
 
   long capacityBytes = 1000 * GIB;
@@ -97,30 +97,30 @@ final class PdSim {
   /** Free bytes by store ID. */
   LongUnaryOperator freeBytes = id -> 900 * GIB;
 
-  /** Whether leaders say that they miss the peers of dead stores, as they do after a while. */
+  /** Whether leaders report the peers of dead stores as down, as they do after a while. */
   boolean missesPeers = true;
 
-  /** The regions of peers whose files cannot be read, by peer. */
+  /** Maps each corrupt peer to its region. */
   final Map<Long, Long> damaged = new TreeMap<>();
 
   /** By store, the regions whose corrupt replicas it holds because it missed their removal. */
   final Map<Long, List<Long>> staleDamaged = new TreeMap<>();
 
-  /** How many regions a store says it has. */
+  /** Overrides the region count that a store reports. */
   final Map<Long, Integer> regionCounts = new HashMap<>();
 
   int orders;
 
-  /** The stores that orders have named as a new leader, whether or not they accepted. */
+  /** The targets of all leader transfers, whether or not they accepted. */
   final Set<Long> offeredLeaders = new HashSet<>();
 
-  /** Splits that the stores made for size. */
+  /** The number of size-based splits. */
   int splits;
 
   /** The interval of region heartbeats. */
   int heartbeatSeconds = REPORT_SECONDS;
 
-  /** Whether to leave out heartbeats that would tell PD nothing new. */
+  /** Whether to skip heartbeats that contain nothing new. */
   boolean skipsIdleReports;
 
   /** The stores' {@code max-peer-down-duration}. */
@@ -129,22 +129,22 @@ final class PdSim {
   /** A real PD has 100, so its patrol and schedulers are faster. */
   int ticksPerSecond = 5;
 
-  /** Whether a region reports an order's outcome at the next tick, rather than the next second. */
+  /** Whether a region reports a command's result at the next tick, rather than the next second. */
   boolean reportsEveryTick;
 
-  /** PD's ticks are left out for this long unless leaders are moving. */
+  /** The interval between PD's ticks, unless leaders are moving. */
   int idleTickMillis;
 
-  /** Size of every region that has none of its own. */
+  /** The default region size. */
   long regionMib = 96;
 
   /** Peers that were added in this run and removed again. */
   int pingPongs;
 
-  /** Sees every region heartbeat. */
+  /** Called with every region heartbeat. */
   Consumer<RegionHeartbeatRequest> onReport = _ -> {};
 
-  /** What PD receives of a region heartbeat. */
+  /** Modifies or drops region heartbeats on their way to PD. */
   Function<RegionHeartbeatRequest, Optional<RegionHeartbeatRequest>> delivery = Optional::of;
 
   RuleSet rules;
@@ -156,10 +156,10 @@ final class PdSim {
   private final RegionReplica storage = new RegionReplica(new NoRegionStorage());
   private final SplittableRandom random;
 
-  /** As if a peer lagged too far behind. */
+  /** Stalls merges, as a lagging peer would. */
   boolean mergesStall;
 
-  /** Orders to merge that made no sense to the store. */
+  /** The number of merge commands that a store rejected as invalid. */
   int refusedMerges;
 
   PdSim(PdConfig config, long seed) {
@@ -195,7 +195,7 @@ final class PdSim {
     loop.coordinator(new SparseTicks());
   }
 
-  /** Passes on every report, but only the ticks that are due. */
+  /** Forwards every heartbeat, but only the ticks that are due. */
   private final class SparseTicks implements Coordinator {
     private long tickedMillis;
     private boolean movesLeaders;
@@ -318,7 +318,9 @@ final class PdSim {
     return ByteString.copyFromUtf8("%08d".formatted(id));
   }
 
-  /** Of the regions, each is on so many stores, drawn by its number, the first of which leads. */
+  /**
+   * Places the regions round-robin, each on {@code replicas} consecutive stores. The first leads.
+   */
   void spreadRegions(int count, int replicas, long... over) {
     for (int i = 0; i < count; i++) {
       long[] stores = new long[replicas];
@@ -357,14 +359,14 @@ final class PdSim {
           replicas.reportChanged();
         }
         while (loop.turn()) {
-          // One turn takes only a batch of the reports.
+          // One iteration handles only a batch of the heartbeats.
         }
         clock.advanceMillis(1000 / ticksPerSecond);
       }
     }
   }
 
-  /** Skips quiet time. Stores report before PD can miss them. */
+  /** Skips idle time. Stores report before PD can consider them disconnected. */
   void skipSeconds(long seconds) {
     clock.advanceMillis(seconds * 1000);
     replicas.serve();
@@ -404,7 +406,7 @@ final class PdSim {
     return store(id).isAlive() && second() >= store(id).connectsAtSecond;
   }
 
-  /** A store splits a region that has grown. PD notes that when it hands out the IDs. */
+  /** Splits a region that has grown, and records that in PD as its ID allocation would. */
   void splitInHalf(Region region) {
     int length = Math.max(region.getStartKey().size(), region.getEndKey().size()) + 1;
     BigInteger start = new BigInteger(1, Arrays.copyOf(region.getStartKey().toByteArray(), length));
@@ -419,7 +421,7 @@ final class PdSim {
     return region.getPeersList().stream().anyMatch(peer -> peer.getStoreId() == store);
   }
 
-  /** Fewest and most of a figure over the living stores. */
+  /** The minimum and maximum of a metric over the live stores. */
   record Spread(long least, long most) {
     long width() {
       return most - least;

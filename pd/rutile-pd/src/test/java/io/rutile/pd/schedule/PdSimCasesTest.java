@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * The named cases of PD's own simulator, on 10 to 100 stores: each converges within a bound and
- * then rests, no region ever loses its quorum (the simulation itself checks that at each change of
- * members), and no peer that was brought is taken away again.
+ * The named cases of TiKV PD's simulator, on 10 to 100 stores. Each converges within a bound and
+ * then stays idle. No region ever loses its quorum (the simulation checks that at each membership
+ * change), and no added peer is removed again.
  */
 @Tag("night")
 class PdSimCasesTest {
@@ -76,7 +76,7 @@ class PdSimCasesTest {
     assertThat(sim.pingPongs).as("peers brought and taken away again, seed %d", SEED).isZero();
   }
 
-  /** Goes on until nothing has moved for a minute, which must come soon. */
+  /** Runs until nothing has moved for a minute, which must happen soon. */
   private static void assertSettles(PdSim sim) {
     int before = -1;
     for (int minute = 0; minute < 20 && before != sim.orders; minute++) {
@@ -317,7 +317,7 @@ class PdSimCasesTest {
     assertThat(isReplicated(sim, 3)).isTrue();
   }
 
-  /** Three regions' keys are of one table. */
+  /** Each table spans three regions. */
   private static ByteString ofTable(long region) {
     long table = 100 + region / 3;
     ByteBuffer key = ByteBuffer.allocate(1 + 2 * Long.BYTES).put((byte) 't');

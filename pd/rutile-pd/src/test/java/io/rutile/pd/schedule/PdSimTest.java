@@ -24,7 +24,7 @@ import java.util.stream.LongStream;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Small clusters: what must not happen, and what the checkers do. */
+/** The checkers and basic schedulers on small clusters. */
 class PdSimTest {
   private static final long SEED = FirstSeed.get();
 

@@ -11,9 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * The test of the tests: each planted fault must be noticed in the situation that is meant for it.
- */
+/** Mutation test: each injected bug must be caught by the test that targets it. */
 class PlacementMutantTest {
   private static final List<String> UNDER_TEST = List.of("io.rutile.pd.");
 

@@ -12,7 +12,9 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Ways to lose copies, or to bring to a store what it is being emptied of. */
+/**
+ * Bugs that weaken replica placement, or move peers or leaders to a store that is being drained.
+ */
 final class PlacementMutants {
   private static final String CORE = "io.rutile.pd.core.";
   private static final String PLAN = "io.rutile.pd.schedule.plan.";
@@ -22,9 +24,9 @@ final class PlacementMutants {
   private PlacementMutants() {}
 
   /**
-   * A fault, and the test that has the situation in which it does harm.
+   * A bug, and the test that must catch it.
    *
-   * @param test of {@link CopiesTest} or {@link StoreStatesTest}
+   * @param test a method of {@link CopiesTest} or {@link StoreStatesTest}
    */
   record Planted(Class<?> tests, String test, Mutant mutant) {}
 
@@ -149,7 +151,7 @@ final class PlacementMutants {
             insteadOfCall(owner, question, answer)));
   }
 
-  /** False, in place of a method with one or two references on the stack. */
+  /** Replaces a call that takes one or two references from the stack with {@code false}. */
   private static Consumer<CodeBuilder> no(int references) {
     return code -> (references == 2 ? code.pop2() : code.pop()).iconst_0();
   }

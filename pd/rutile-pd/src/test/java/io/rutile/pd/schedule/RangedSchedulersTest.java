@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 import org.junit.jupiter.api.Test;
 
-/** Schedulers that are for some keys only leave all others alone. */
+/** Schedulers that are limited to key ranges leave all other regions alone. */
 class RangedSchedulersTest {
   private static final long SEED = FirstSeed.get();
   private static final int FIRST = 11;
@@ -27,7 +27,7 @@ class RangedSchedulersTest {
 
   private final PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
 
-  /** So many stores, and 30 regions on the first three, led by the first. */
+  /** Adds the stores, and 30 regions on the first three, led by the first. */
   private void start(int stores) {
     SchedulerFactory.DEFAULTS.forEach(sim.scheduling::uninstall);
     for (long id = 1; id <= stores; id++) {

@@ -17,13 +17,13 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Carries out PD's orders in a {@link PdSim}. Each membership is checked: a region must always keep
- * a quorum of voters on live stores.
+ * Executes PD's scheduling commands in a {@link PdSim}. After each membership change, it checks
+ * that the region still has a quorum of voters on live stores.
  */
 final class SimOrders {
   private static final long NANOS = 1_000_000_000L;
 
-  /** A region on its way into a neighbor. */
+  /** A merge in progress. */
   private record Merging(long into, long doneNanos) {}
 
   private final PdSim sim;
@@ -57,7 +57,7 @@ final class SimOrders {
     }
   }
 
-  /** The leader offers the region to all named peers, and the first one to accept gets it. */
+  /** The leader offers leadership to all listed peers, and the first to accept wins. */
   private void transfer(Region region, TransferLeader order) {
     order.getPeersList().forEach(peer -> sim.offeredLeaders.add(peer.getStoreId()));
     for (Peer peer : region.getPeersList()) {
@@ -147,7 +147,7 @@ final class SimOrders {
     peers.put(peer.getStoreId(), peer.toBuilder().setRole(role).build());
   }
 
-  /** Both configurations of the region, old and new, keep a majority on living stores. */
+  /** Checks that both the old and the new configuration have a majority on live stores. */
   private void check(Region region) {
     quorum(region, Set.of(PeerRole.Voter, PeerRole.IncomingVoter));
     quorum(region, Set.of(PeerRole.Voter, PeerRole.DemotingVoter));
@@ -175,8 +175,8 @@ final class SimOrders {
   }
 
   /**
-   * As a store does, only regions merge whose peers are on the same stores in the same roles, into
-   * a neighbour that is as PD knows it. The region says that it begins by its epoch.
+   * Like a real store, merges only if both regions have the same roles on the same stores, and the
+   * target's epoch matches. The source's epoch change signals that the merge has begun.
    */
   private void merge(Region from, Region into) {
     Region target = sim.regions.get(into.getId());

@@ -34,7 +34,7 @@ final class SimReplicas {
   private static final long BYTES_PER_KEY = 105;
   private static final long TRUNCATED_INDEX = 5;
 
-  /** A leadership. */
+  /** A region's leader for one term. */
   private static final class Leader {
     private final long store;
     private final long term;
@@ -55,7 +55,7 @@ final class SimReplicas {
     }
   }
 
-  /** A snapshot on its way. */
+  /** A snapshot in flight. */
   private static final class Copy {
     private final long regionId;
     private final Peer peer;
@@ -84,7 +84,7 @@ final class SimReplicas {
   private final Map<Long, Double> noise = new HashMap<>();
   private final Set<Long> changed = new TreeSet<>();
 
-  /** Regions whose leader has refused a write for lack of space, and so steps down. */
+  /** Regions whose leader has rejected a write for lack of space, and so steps down. */
   private final Set<Long> refusing = new TreeSet<>();
 
   /** Regions whose next periodic report would differ from the last one. */
@@ -104,7 +104,7 @@ final class SimReplicas {
     return sizes.getOrDefault(regionId, sim.regionMib << 20);
   }
 
-  /** Gives the region a size of its own, which splits and merges then respect. */
+  /** Gives the region its own size, which splits and merges then account for. */
   void resize(long regionId, long bytes) {
     sizes.put(regionId, bytes);
     news.add(regionId);
@@ -137,7 +137,9 @@ final class SimReplicas {
     copies.put(peer.getId(), new Copy(regionId, peer, bytes(regionId)));
   }
 
-  /** A second of snapshots. Those of one sender, or of one receiver, use its bandwidth in order. */
+  /**
+   * Transfers one second of snapshots. Those of one sender or receiver use its bandwidth in order.
+   */
   void copy() {
     copies.values().removeIf(copy -> !isMember(copy));
     Map<Long, Long> sent = new HashMap<>();

@@ -35,8 +35,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Takes real stores and {@link PdSim}'s through the same orders and faults, and compares every
- * field of their heartbeats. Of an amount, only whether it is zero, one or more has to agree.
+ * Runs real stores and those of {@link PdSim} through the same commands and faults, and compares
+ * every field of their heartbeats. Quantities only have to agree on being zero, one or more.
  */
 @Tag("night")
 class SimReportsTest {

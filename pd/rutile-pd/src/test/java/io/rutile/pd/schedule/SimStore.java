@@ -13,7 +13,10 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** One store of a {@link PdSim}. It reports and decides with the real store's classes. */
+/**
+ * One store of a {@link PdSim}. It builds heartbeats and makes admission decisions with the real
+ * store's classes.
+ */
 final class SimStore implements DiskSpace {
   /** The default of {@code storage.reserve-space}. */
   private static final long RESERVE_BYTES = 5L << 30;
@@ -23,10 +26,10 @@ final class SimStore implements DiskSpace {
   final long id;
   RaftstoreConfig config = DEFAULTS;
 
-  /** Whether its heartbeat has the constraints, which TiKV's has not. */
+  /** Whether its heartbeat includes constraints, which TiKV's does not. */
   boolean reportsConstraints = true;
 
-  /** Its disk, as a multiple of the cluster's usual one. */
+  /** Its disk capacity, relative to the cluster's default. */
   double diskScale = 1;
 
   int regionCount;

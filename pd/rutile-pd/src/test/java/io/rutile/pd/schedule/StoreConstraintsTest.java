@@ -23,8 +23,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * PD plans with what the stores report, has a fallback where they refuse, and says what it waits
- * for.
+ * PD schedules by the constraints that stores report, falls back when they refuse, and reports
+ * stalls.
  */
 class StoreConstraintsTest {
   private static final long MIB = 1 << 20;

@@ -18,13 +18,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** That merges, like every other operator, bring nothing to a store that is being emptied of it. */
+/**
+ * No operator, including a merge, moves peers or leaders to a store that is being drained of them.
+ */
 class StoreStatesTest {
   private static final String EVICT = "evict-leader-scheduler";
 
   private final PdSim sim = mergingSim(30);
 
-  /** Regions that are to merge, on stores 1 to 5 but not on all of them. */
+  /** Mergeable regions, each on three of the stores 1 to 5. */
   private static PdSim mergingSim(long regionMib) {
     Map<String, ?> schedule = Map.of("max-merge-region-size", 200, "split-merge-interval", "20s");
     PdSim sim = new PdSim(PdConfig.DEFAULT.with(Map.of("schedule", schedule)), 7);
@@ -136,10 +138,10 @@ class StoreStatesTest {
     assertNoLeaderComesIn(trouble -> trouble.stopping.add(3L));
   }
 
-  /** Store 2 leaves, and store 3, which leads nothing, would be the first to get its leaders. */
+  /** Store 2 is removed, and store 3, which has no leaders, would be the first to get them. */
   private static void assertNoLeaderComesIn(Consumer<PdSim> trouble) {
     PdSim sim = mergingSim(200);
-    sim.store(3).reportsConstraints = false; // as TiKV
+    sim.store(3).reportsConstraints = false; // like TiKV
     sim.runSeconds(1);
     trouble.accept(sim);
     sim.runSeconds(10);
@@ -149,7 +151,7 @@ class StoreStatesTest {
     assertThat(sim.leaders).containsValue(4L).containsValue(5L);
   }
 
-  /** Another leader of PD goes on with the store that was found to be slow. */
+  /** The next PD leader keeps evicting the store that was found to be slow. */
   @Test
   void aSlowStoreIsRemembered() {
     String name = "evict-slow-store-scheduler";
@@ -167,7 +169,7 @@ class StoreStatesTest {
     assertThat(next.shuns(Objects.requireNonNull(sim.image().store(2)))).isFalse();
   }
 
-  /** A change of members that PD finds open is ended under a leader that may lead. */
+  /** When PD finishes an interrupted joint state, it picks a leader on an eligible store. */
   @Test
   void anOpenChangeOfMembersGivesTheLeaderToAFitStore() {
     Map<String, Object> settings = SchedulerFactory.withStore(Map.of(), 2, KeyRanges.ALL);

@@ -54,8 +54,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A new PD takes the cluster of another over. The other one is Rutile's as well, which keeps most
- * as TiKV's does; what TiKV's keeps otherwise is put there as it would.
+ * A new PD takes over another's cluster. The old PD is also Rutile's, whose key layout mostly
+ * matches TiKV's. Where they differ, the test writes the keys as TiKV's PD would.
  */
 class TakeOverTest {
   @TempDir Path directory;
@@ -91,7 +91,7 @@ class TakeOverTest {
     put(key, ByteString.copyFromUtf8(value), 0);
   }
 
-  /** As the leader of TiKV's PD holds it. */
+  /** Writes the leader key as TiKV's PD leader does. */
   private void lead() {
     long lease =
         LeaseGrpc.newBlockingStub(channels.channel(old.pd().clientUrl()))
@@ -227,7 +227,7 @@ class TakeOverTest {
     put("/ms/" + root.substring("/pd/".length()) + "tso/registry/a", "b");
     assertThatThrownBy(() -> PdImport.takeOver(config, urls)).hasMessageContaining("microservices");
     assertThat(leader()).isEqualTo("pd-0");
-    try (Socket silent = new Socket()) { // holds a port where nobody listens
+    try (Socket silent = new Socket()) { // reserves a port without listening on it
       silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
       List<String> nobody = List.of("http://127.0.0.1:" + silent.getLocalPort());
       assertThatThrownBy(() -> PdImport.takeOver(config, nobody))
@@ -243,7 +243,7 @@ class TakeOverTest {
     put(root + "gc/safe_point", Long.toHexString(1));
     lead();
     PdImport.takeOver(config, urls);
-    PdImport.takeOver(config, urls); // again, as after a restart: nothing has changed
+    PdImport.takeOver(config, urls); // again, as after a restart, which changes nothing
 
     try (OldPd pd = OldPd.connect(ChannelOptions.DEFAULT, urls)) {
       assertThat(pd.reinstate()).isTrue();

@@ -15,7 +15,7 @@ import java.util.List;
 import java.util.Map;
 import org.junit.jupiter.api.Test;
 
-/** What the old PD wrote, as the new one reads it. */
+/** The old PD's keys, as the new PD reads them after translation. */
 class TranslationTest {
   private static final long CLUSTER = 7;
 

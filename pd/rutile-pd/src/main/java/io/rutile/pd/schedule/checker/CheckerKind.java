@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.checker;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The checkers by PD's names, in the order in which they look at a region. */
+/** The checkers, under PD's names, in the order in which they run. */
 public enum CheckerKind {
   JOINT_STATE,
   SPLIT,
@@ -13,7 +13,7 @@ public enum CheckerKind {
 
   /**
    * @param name such as {@code joint-state}
-   * @return null when there is no such checker
+   * @return null for an unknown name
    */
   public static @Nullable CheckerKind of(String name) {
     for (CheckerKind kind : values()) {

@@ -83,7 +83,7 @@ public final class DamagedPeers {
   }
 
   /**
-   * @param obstacle why a peer that could leave is kept; null if there is none
+   * @param obstacle why a removable peer is kept; null if there is none
    */
   public record Removals(List<Operator> operators, @Nullable String obstacle) {}
 
@@ -121,7 +121,7 @@ public final class DamagedPeers {
     return new Removals(operators, firstObstacle);
   }
 
-  /** Why the removal or the new peer after it might not come about; null if both would. */
+  /** Returns why the removal or the subsequent replacement might fail, or null if neither would. */
   private @Nullable String obstacle(
       StoreInfo store, Damaged damaged, @Nullable String makeUpObstacle) {
     RegionInfo region = damaged.region();
@@ -160,9 +160,9 @@ public final class DamagedPeers {
   }
 
   /**
-   * What the checker would do once the peer is gone. Other corrupt stores may take no snapshot.
+   * What the checker would do once the peer is gone. Other corrupt stores may reject snapshots.
    *
-   * <p>Where rules overlap, the remaining peers are fitted anew, so the rule that loses a peer need
+   * <p>Where rules overlap, the remaining peers are refitted, so the rule that loses a peer need
    * not be the one that this peer serves. Orphans do not fill the gap: one that could is a spare.
    */
   private Proposal refill(Damaged damaged, boolean orphan) {
@@ -193,7 +193,7 @@ public final class DamagedPeers {
     return withSpace > (voters.size() - 1) / 2;
   }
 
-  /** The low-space ratio stands in for the verdict of a store that reports none. */
+  /** Falls back to the low-space ratio for a store that reports no constraints. */
   private boolean hasSpace(StoreInfo store) {
     return store.constraints() == null
         ? !store.isLowSpace(
@@ -352,8 +352,8 @@ public final class DamagedPeers {
   }
 
   /**
-   * Other operators give way, since one may be waiting for the corrupt peer to become leader. So
-   * does a manual merge, which waits for every peer to catch up.
+   * Other operators are preempted, since one may be waiting for the corrupt peer to become leader.
+   * So is a manual merge, which waits for every peer to catch up.
    */
   private boolean isBusy(RegionInfo region) {
     Operator running = planning.operators().operator(region.id());

@@ -9,7 +9,10 @@ import io.rutile.proto.metapb.Peer;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Asks the checker in force what it would add to a region that lacked some peers. Stateless. */
+/**
+ * Simulates what the active checker would add to a region if some of its peers were gone.
+ * Stateless.
+ */
 final class DryRun {
   private DryRun() {}
 

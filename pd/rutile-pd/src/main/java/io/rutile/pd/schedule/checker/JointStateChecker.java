@@ -13,8 +13,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * Ends a membership change that was left between its two steps. A leader that goes is followed by a
- * healthy peer on a store that is fit to lead, or by any that accepts: the change has to end.
+ * Finishes a membership change that was left in a joint state. If the leader is being demoted,
+ * leadership moves first: preferably to a healthy peer on a store that may lead, but otherwise to
+ * any that accepts, because the change must finish.
  */
 public final class JointStateChecker {
   private JointStateChecker() {}

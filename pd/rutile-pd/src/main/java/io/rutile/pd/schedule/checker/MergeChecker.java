@@ -14,8 +14,8 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Merges a small region into a neighbour. First the small one's peers are brought to the stores of
- * the neighbour. Regions that split lately, and everything for a while after start, are left alone.
+ * Merges a small region into a neighbor, after moving its peers to the neighbor's stores. Regions
+ * are not merged for {@code split-merge-interval} after they split, or after the PD leader starts.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -36,7 +36,7 @@ public final class MergeChecker {
     this.sweptNanos = startNanos;
   }
 
-  /** The region came out of a split. */
+  /** Records that the region resulted from a split. */
   public void noteSplit(long regionId, long nowNanos) {
     splitNanos.putLast(regionId, nowNanos);
     if (splitNanos.size() > SPLITS_MAX) {
@@ -44,7 +44,7 @@ public final class MergeChecker {
     }
   }
 
-  /** Forgets splits that are long past. */
+  /** Drops the splits older than {@code split-merge-interval}. */
   public void tick(ClusterImage image) {
     long now = image.nowNanos();
     if (!splitNanos.isEmpty() && now - sweptNanos > SWEEP_NANOS) {
@@ -89,9 +89,9 @@ public final class MergeChecker {
   }
 
   /**
-   * Whether the region counts as non-empty only by an earlier leader's word, which a merge would
-   * pass on. A store without constraints may run Rutile 0.4, which never reports a size for an
-   * empty region.
+   * Whether the region counts as non-empty only because of an earlier leader's report, which a
+   * merge would propagate. A store without constraints may run Rutile 0.4, which never reports a
+   * size for an empty region.
    */
   private static boolean hasStaleSize(ClusterImage image, RegionInfo region) {
     if (region.flow().measured() || region.sizeMib() <= 1) {

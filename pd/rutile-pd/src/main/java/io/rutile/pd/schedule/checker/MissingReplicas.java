@@ -15,10 +15,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The regions that lack a voter and may get it on one store. That store is not ready while any can
- * be repaired, so that a rolling restart does not stop a second replica. A voter on a destroyed
- * store counts as missing if PD would replace it; one on a store that is down or being scaled in
- * does not.
+ * Counts the regions that lack a voter which one store could hold. That store is not ready while
+ * any can be repaired, so that a rolling restart does not stop a second replica. A voter on a
+ * destroyed store counts as missing if PD would replace it; one on a store that is down or being
+ * scaled in does not.
  *
  * @param repairable regions that have a quorum
  * @param withoutQuorum regions that must wait for other stores to start
@@ -26,7 +26,7 @@ import java.util.List;
 public record MissingReplicas(int repairable, int withoutQuorum) {
   public static final MissingReplicas NONE = new MissingReplicas(0, 0);
 
-  /** Assumes that PD adds missing peers at all. */
+  /** Assumes that adding missing peers is enabled. */
   public static MissingReplicas of(StoreInfo store, Planning planning) {
     ClusterImage image = planning.image();
     if (StoreFilters.lastingPeerTarget(planning, store) != null) {

@@ -11,14 +11,14 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a region's next peer goes, in two stages. First the best place is found by the labels,
- * among all stores that could take the peer now or soon. Then the emptiest store there is taken
- * that can take it now. When none can, because they are busy or over their limit, the region waits:
- * in a worse place the peer would stand beside another one, and would have to be moved again.
+ * Selects the store for a region's next peer, in two stages. First it finds the best-isolated
+ * stores by location labels, among all that could take the peer now or soon. Then it picks the
+ * emptiest of those that can take it now. If all are busy or at their limit, the region waits,
+ * because a peer in a worse location would have to be moved again.
  *
  * @param labels location labels, the widest first
- * @param isolationLevel the label down to which no two places may be the same, empty for none
- * @param admits stores that come into question at all
+ * @param isolationLevel the label at which all peers must be isolated; empty for none
+ * @param admits filters the candidate stores
  */
 record PeerPlaces(
     Planning planning,
@@ -27,10 +27,10 @@ record PeerPlaces(
     String isolationLevel,
     Predicate<StoreInfo> admits) {
   /**
-   * What was found.
+   * The result of a selection.
    *
-   * @param store null when there is none, or none yet
-   * @param waits whether a store of the best place can take the peer soon
+   * @param store null if there is none, or none yet
+   * @param waits whether one of the best-isolated stores can take the peer soon
    * @param obstacle why there is no store; empty if there is one
    */
   record Choice(@Nullable StoreInfo store, boolean waits, String obstacle) {
@@ -52,16 +52,16 @@ record PeerPlaces(
   }
 
   /**
-   * For one more peer.
+   * Selects a store for an additional peer.
    *
-   * @param others stores of the peers to be far from
+   * @param others the stores to be isolated from
    */
   Choice toAdd(List<StoreInfo> others) {
     return toAdd(others, _ -> true);
   }
 
   /**
-   * For a peer that replaces another.
+   * Selects a store for a replacement peer.
    *
    * @param feasible whether the operator can be built with the new peer on that store
    */
@@ -69,12 +69,12 @@ record PeerPlaces(
     return farther(others, -1, feasible);
   }
 
-  /** For a peer that is to be farther from the others than it is on {@code present}. */
+  /** Selects a store that is better isolated from the others than {@code present} is. */
   Choice toImprove(List<StoreInfo> others, StoreInfo present, Predicate<StoreInfo> feasible) {
     return intactOnly().farther(others, Locations.distinctScore(labels, others, present), feasible);
   }
 
-  /** Leaves out stores with corrupt files, which accept no snapshot in those files' ranges. */
+  /** Excludes stores with corrupt files, which accept no snapshot in those files' ranges. */
   PeerPlaces intactOnly() {
     return only(store -> store.damagedRegions().isEmpty());
   }
@@ -138,7 +138,7 @@ record PeerPlaces(
     return "store " + store.id() + " cannot take the replica: " + obstacle;
   }
 
-  /** How full a store is. */
+  /** The store's region score. */
   double load(StoreInfo store) {
     return Locations.load(planning.image(), store);
   }

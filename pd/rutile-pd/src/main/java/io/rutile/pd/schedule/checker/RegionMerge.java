@@ -18,14 +18,15 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * How two neighbours become one: the peers of the one that goes are brought to the stores of the
- * other, then it merges. Both regions get an operator, so that nothing else touches either.
- * Stateless.
+ * Builds the operators that merge two adjacent regions. The source's peers first move to the
+ * target's stores. Both regions get an operator, so that no other one starts on either. Stateless.
  */
 public final class RegionMerge {
   private RegionMerge() {}
 
-  /** Whether the region is well, fully replicated, left alone and not kept from merging. */
+  /**
+   * Whether the region is healthy, fully replicated, has no operator, and no label denies merging.
+   */
   public static boolean isSound(Planning planning, RegionInfo region) {
     return region.leader() != null
         && region.isHealthy()
@@ -35,7 +36,7 @@ public final class RegionMerge {
         && Safeguard.of(planning, region).isReplicated();
   }
 
-  /** Whether rules or labels change where the two neighbours meet. */
+  /** Whether a rule, label or table boundary keeps the two adjacent regions apart. */
   public static boolean isBoundaryBetween(Planning planning, RegionInfo a, RegionInfo b) {
     RegionInfo first = Bytes.compare(a.startKey(), b.startKey()) < 0 ? a : b;
     RegionInfo second = first == a ? b : a;
@@ -46,14 +47,14 @@ public final class RegionMerge {
         || isTableBoundary(planning, first, second);
   }
 
-  /** Whether the regions belong to two tables that are to stay apart. */
+  /** Whether the regions belong to different tables, and cross-table merge is disabled. */
   private static boolean isTableBoundary(Planning planning, RegionInfo a, RegionInfo b) {
     return !planning.schedule().enableCrossTableMerge()
         && planning.image().config().pdServer().keyType().equals("table")
         && TableKeys.tableId(a.startKey()) != TableKeys.tableId(b.startKey());
   }
 
-  /** Whether merging would bring peers to a store that leaves, which had to move them on. */
+  /** Whether merging would add peers to a store that is being removed, only to move them again. */
   public static boolean burdensLeavingStore(Planning planning, RegionInfo from, RegionInfo into) {
     for (Peer peer : into.peers()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
@@ -96,7 +97,9 @@ public final class RegionMerge {
             new Operator(description, kind, into, List.of(passive))));
   }
 
-  /** The region's stores, and whether its peer there is a learner: a store merges equals only. */
+  /**
+   * Maps each store of the region to whether its peer is a learner. A merge requires equal maps.
+   */
   private static Map<Long, Boolean> learners(RegionInfo region) {
     Map<Long, Boolean> learners = new TreeMap<>();
     for (Peer peer : region.peers()) {

@@ -19,10 +19,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a region to {@code max-replicas} voters on healthy stores, as far apart as the location
- * labels allow. The most urgent need is met first: dead peers, peers on stores that leave, too few,
- * too many, badly placed. A region that has fewer peers than wanted because there are fewer stores
- * is left as it is.
+ * Keeps a region at {@code max-replicas} voters on healthy stores, as well isolated as the location
+ * labels allow. In order of priority, it fixes down peers, peers on offline stores, missing peers,
+ * extra peers and poor isolation. A region that lacks peers because there are too few stores is
+ * left unchanged.
  */
 public final class ReplicaChecker {
   private ReplicaChecker() {}
@@ -51,7 +51,7 @@ public final class ReplicaChecker {
     return proposal;
   }
 
-  /** A store's own silence counts: a new leader begins to count it anew. */
+  /** Uses the store's down time, because a new region leader restarts the peer's. */
   private static Proposal checkDown(Planning planning, RegionInfo region) {
     ClusterImage image = planning.image();
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();
@@ -126,7 +126,7 @@ public final class ReplicaChecker {
         store -> true);
   }
 
-  /** A learner that an abandoned operator left behind on a healthy store; rules do not want it. */
+  /** A learner that an abandoned operator left on a healthy store. */
   private static @Nullable Peer spareLearner(Planning planning, RegionInfo region) {
     for (Peer learner : region.learners()) {
       StoreInfo store = planning.image().store(learner.getStoreId());
@@ -185,7 +185,7 @@ public final class ReplicaChecker {
             "cannot remove the peer");
   }
 
-  /** The voter that is nearest to the others; among equals the one on the fullest store. */
+  /** The least isolated voter. Ties go to the one on the fullest store. */
   private static @Nullable Peer worstPeer(
       ClusterImage image, RegionInfo region, boolean spareLeader) {
     List<String> labels = image.config().replication().locationLabels();

@@ -22,10 +22,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a region to what its placement rules ask for. Rule by rule: peers that are missing, peers
- * that are dead or on stores that leave, peers with the wrong role, peers that could be farther
- * apart. Peers that no rule wants go last, when every rule is served by peers that work; until then
- * they may be the only good copies. Stateless.
+ * Makes a region satisfy its placement rules. For each rule, it fixes missing peers, down peers and
+ * those on offline stores, wrong roles, and poor isolation. Orphan peers are removed only once
+ * healthy peers satisfy every rule, since until then they may be the only good copies. Stateless.
  */
 public final class RuleChecker {
 
@@ -57,7 +56,7 @@ public final class RuleChecker {
     return proposal;
   }
 
-  /** Spares the patrol a fit in the usual case: one rule for voters, with nothing to improve. */
+  /** A fast path that avoids a fit in the common case: one voter rule, with nothing to improve. */
   private static boolean isInPlace(Planning planning, RegionInfo region) {
     List<PlacementRule> rules = planning.rules().of(region);
     if (rules.size() != 1 || !region.isHealthy()) {
@@ -77,7 +76,7 @@ public final class RuleChecker {
         || Locations.isSpreadOut(rule.locationLabels(), planning.image(), region);
   }
 
-  /** Only the step that adds a missing peer, for some of the region's rules. */
+  /** Proposes only missing peers, for the selected rules. */
   static Proposal checkMissing(Planning planning, RegionInfo region, Predicate<RuleFit> rules) {
     RuleChecker checker = new RuleChecker(planning, region);
     Proposal proposal = Proposal.nothing("no peer is missing");
@@ -115,7 +114,7 @@ public final class RuleChecker {
         : Proposal.nothing("enable-location-replacement is off");
   }
 
-  /** A store's own silence counts: a new leader begins to count it anew. */
+  /** Uses the store's down time, because a new region leader restarts the peer's. */
   private boolean isDead(Peer peer) {
     StoreInfo store = planning.image().store(peer.getStoreId());
     long maxDown = planning.schedule().maxStoreDownTime().duration().toNanos();
@@ -217,7 +216,7 @@ public final class RuleChecker {
     return put(plan(description), rule.role(), to.id()).vacate(from);
   }
 
-  /** A peer that no rule wants, that works and could serve this one. */
+  /** A healthy orphan peer that could satisfy this rule. */
   private @Nullable Peer spareOrphan(PlacementRule rule) {
     for (Peer peer : fit.orphans()) {
       StoreInfo store = planning.image().store(peer.getStoreId());
@@ -278,8 +277,7 @@ public final class RuleChecker {
   }
 
   /**
-   * Of the rule's stores that are nearest to the others the fullest one; null when none of them can
-   * give a peer away now.
+   * The fullest of the rule's least isolated stores, or null if none of them can lose a peer now.
    */
   private @Nullable StoreInfo nearest(RuleFit ruleFit) {
     List<String> labels = ruleFit.rule().locationLabels();
@@ -300,7 +298,7 @@ public final class RuleChecker {
     return fullest;
   }
 
-  /** Stores of the region that serve this rule, or another one for the same role. */
+  /** The region's stores that match this rule, or another with the same role. */
   private List<StoreInfo> inTheSameRole(PlacementRule rule, StoreInfo except) {
     List<StoreInfo> stores = new ArrayList<>();
     for (StoreInfo store : Locations.storesOf(planning.image(), region, except.id())) {
@@ -345,7 +343,7 @@ public final class RuleChecker {
     return replaceLost();
   }
 
-  /** A peer that is lost gives its place to one that no rule wants, if that is as good a place. */
+  /** Replaces a lost peer with an orphan, if that is at least as well isolated. */
   private Proposal replaceLost() {
     for (RuleFit ruleFit : fit.ruleFits()) {
       PlacementRule rule = ruleFit.rule();

@@ -10,8 +10,8 @@ import io.rutile.proto.pdpb.CheckPolicy;
 import java.util.List;
 
 /**
- * Splits a region that lies across a boundary of label rules or placement rules, so that every
- * region has one set of each. Stateless.
+ * Splits a region that spans a boundary of label rules or placement rules, so that the same rules
+ * apply to all its keys. Stateless.
  */
 public final class SplitChecker {
   private SplitChecker() {}

@@ -4,13 +4,13 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.base.codec.Numbers;
 import io.rutile.base.error.CorruptionException;
 
-/** TiDB's keys, as regions carry them: {@code t}, eight bytes of a table's id, and what it has. */
+/** Decodes TiDB's table keys, which begin with {@code t} and an eight-byte table ID. */
 final class TableKeys {
   private static final int ID_LENGTH = Long.BYTES;
 
   private TableKeys() {}
 
-  /** The table of an encoded key; 0 for a key that is of none. */
+  /** The table ID of an encoded key, or 0 if it is not a table key. */
   static long tableId(byte[] encodedKey) {
     byte[] key;
     try {

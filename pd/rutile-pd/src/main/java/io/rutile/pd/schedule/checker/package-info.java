@@ -1,4 +1,7 @@
-/** Checkers: what one region lacks. Functions of the image, called by the cluster loop. */
+/**
+ * Checkers, which examine one region at a time and propose operators to fix it. They are functions
+ * of the image, called by the cluster loop.
+ */
 @NullMarked
 package io.rutile.pd.schedule.checker;
 

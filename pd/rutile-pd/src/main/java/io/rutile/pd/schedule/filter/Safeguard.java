@@ -14,11 +14,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a move would do to a region's placement: schedulers may only make moves after which it is as
- * good as before. With placement rules that is the fit to the rules; without, the distance of the
- * peers by the location labels.
+ * Checks that a scheduler's move does not make a region's placement worse. With placement rules it
+ * compares the fit, and otherwise the isolation by location labels.
  *
- * <p>One instance judges moves of one region at one moment; it is cheap to make.
+ * <p>An instance is valid for one region in one image, and is cheap to create.
  */
 public final class Safeguard {
   private final Planning planning;
@@ -63,7 +62,10 @@ public final class Safeguard {
     return replicated;
   }
 
-  /** Whether the peer on {@code from} may as well be on {@code target}. */
+  /**
+   * Whether moving the peer on {@code from} to {@code target} leaves the placement at least as
+   * good.
+   */
   public boolean admits(long from, StoreInfo target) {
     if (region.peerOnStore(target.id()) != null) {
       return false;

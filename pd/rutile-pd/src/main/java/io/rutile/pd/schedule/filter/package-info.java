@@ -1,4 +1,4 @@
-/** What a move would do to a region's placement. Stateless. */
+/** The filter that keeps schedulers from making a region's placement worse. Stateless. */
 @NullMarked
 package io.rutile.pd.schedule.filter;
 

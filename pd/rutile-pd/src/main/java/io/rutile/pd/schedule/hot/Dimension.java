@@ -1,6 +1,6 @@
 package io.rutile.pd.schedule.hot;
 
-/** What traffic is counted in. */
+/** The dimensions in which load is measured. */
 public enum Dimension {
   BYTES("bytes"),
   KEYS("keys"),
@@ -12,7 +12,7 @@ public enum Dimension {
     this.rateName = rateName;
   }
 
-  /** What PD calls its rates by. */
+  /** The name of the rate in PD's API. */
   public String rateName() {
     return rateName;
   }

@@ -1,10 +1,10 @@
 package io.rutile.pd.schedule.hot;
 
 /**
- * A part of a region, with its traffic per second.
+ * A bucket of a region, with its traffic per second.
  *
- * @param endKey empty for the end of all keys
- * @param degree grows while the part is hot and falls, below zero too, while it is not
+ * @param endKey empty if unbounded
+ * @param degree rises while the bucket is hot, and falls, even below zero, while it is not
  */
 public record HotBucket(
     long regionId,
@@ -25,7 +25,7 @@ public record HotBucket(
         regionId, startKey, endKey, changed, readBytes, readKeys, writeBytes, writeKeys);
   }
 
-  /** Whether there is as much traffic as makes a peer hot. Requests do not count. */
+  /** Whether the byte or key rates exceed the hot peer thresholds. Query rates are ignored. */
   boolean isBusy() {
     Load read = HotKind.READ.threshold();
     Load write = HotKind.WRITE.threshold();

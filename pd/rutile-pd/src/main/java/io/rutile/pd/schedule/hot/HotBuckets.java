@@ -12,9 +12,9 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * For how long the buckets of regions have been hot. A report counts each bucket's degree up or
- * down by one. Since buckets change with their regions, a new one goes on from the old ones that it
- * overlaps: from the hottest if one was hot, else from the coldest.
+ * Tracks the hot degree of region buckets. Each report raises or lowers a bucket's degree by one.
+ * Bucket boundaries change, so a new bucket inherits its degree from the old ones that it overlaps:
+ * from the hottest if any was hot, and otherwise from the coldest.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -23,16 +23,16 @@ public final class HotBuckets {
 
   private static final Comparator<ByteString> KEYS = ByteString.unsignedLexicographicalComparator();
 
-  /** What a store reports about before it has measured a period. */
+  /** The period assumed for a report that has none. */
   private static final long PERIOD_MILLIS = 10_000;
 
-  /** What was last said of any key, by first key; no two overlap. */
+  /** The latest bucket for every key, by start key. They do not overlap. */
   private final TreeMap<byte[], HotBucket> byKey = new TreeMap<>(Bytes.ORDER);
 
-  /** The last report of each region that still stands. */
+  /** Each region's last report, unless a later report overlaps it. */
   private final Map<Long, List<HotBucket>> byRegion = new HashMap<>();
 
-  /** Takes in what a store reports of a region; bounds that do not ascend are passed over. */
+  /** Records a region's bucket report, unless its boundaries are out of order. */
   public void report(Buckets buckets) {
     if (!isOrdered(buckets.getKeysList())) {
       return;
@@ -101,7 +101,10 @@ public final class HotBuckets {
     return found;
   }
 
-  /** What lies in the range is replaced. Whose buckets it cuts has not reported its new bounds. */
+  /**
+   * Removes the range's buckets. Another region that had any there has yet to report its new
+   * bounds.
+   */
   private void clear(byte[] start, byte[] end) {
     for (HotBucket old : overlapping(start, end)) {
       byRegion.remove(old.regionId());
@@ -117,7 +120,7 @@ public final class HotBuckets {
   }
 
   /**
-   * Buckets that reach a degree, by region.
+   * Returns the buckets with at least this degree, by region.
    *
    * @param regionIds empty for all regions
    */

@@ -27,10 +27,11 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What was hot while this member led: a file for each day, a JSON object a line. Best effort: a
- * line that was cut by a crash is passed over. Old days are deleted when something new is written.
+ * The hot region history of this member's leader terms: one file per day, with one JSON object per
+ * line. It is best effort, so a line truncated by a crash is skipped. Each write deletes expired
+ * files.
  *
- * <p>Writers hold the lock. Readers do not, so that a slow client cannot hold up recording.
+ * <p>Writers hold the lock. Readers do not, so that a slow client cannot block recording.
  */
 public final class HotHistory {
   private static final Logger LOG = LoggerFactory.getLogger(HotHistory.class);
@@ -42,7 +43,7 @@ public final class HotHistory {
   private final ReentrantLock lock = new ReentrantLock();
 
   /**
-   * @param directory made when the first record is written
+   * @param directory created on the first write
    */
   public HotHistory(Path directory) {
     this.directory = directory;
@@ -53,9 +54,9 @@ public final class HotHistory {
   }
 
   /**
-   * Adds records.
+   * Appends records.
    *
-   * @param keptDays days before today that stay; 0 for none but today
+   * @param keptDays how many days before today to keep
    */
   public void append(List<HotRecord> records, long nowMillis, long keptDays) {
     lock.lock();
@@ -81,7 +82,7 @@ public final class HotHistory {
     }
   }
 
-  /** In order of their days. */
+  /** Oldest first. */
   private List<Path> files() throws IOException {
     if (!Files.isDirectory(directory)) {
       return List.of();

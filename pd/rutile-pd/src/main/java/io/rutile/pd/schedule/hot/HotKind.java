@@ -1,6 +1,6 @@
 package io.rutile.pd.schedule.hot;
 
-/** Direction of traffic, with the rates from which a peer may count as hot. */
+/** Read or write traffic, with the minimum rates of a hot peer. */
 public enum HotKind {
   READ(new Load(8 << 10, 128, 128)),
   WRITE(new Load(1 << 10, 32, 32));
@@ -11,7 +11,7 @@ public enum HotKind {
     this.threshold = threshold;
   }
 
-  /** Below all of these, per second, a peer is never hot. */
+  /** A peer below all of these rates is never hot. */
   public Load threshold() {
     return threshold;
   }

@@ -1,14 +1,12 @@
 package io.rutile.pd.schedule.hot;
 
 /**
- * A peer with much traffic, at one moment.
+ * A snapshot of a hot peer's statistics.
  *
- * @param leader whether it leads
- * @param degree reports in a row, about, in which it was hot; schedulers act from {@code
- *     hot-region-cache-hits-threshold} on
- * @param load its traffic
- * @param intervalSeconds time between its reports
- * @param reportedNanos monotonic time of the last report
+ * @param degree roughly the number of consecutive reports in which it was hot; schedulers act once
+ *     it reaches {@code hot-region-cache-hits-threshold}
+ * @param intervalSeconds the time between its reports
+ * @param reportedNanos the monotonic time of the last report
  */
 public record HotPeer(
     long regionId,

@@ -16,14 +16,16 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hot peers of every store, and what the stores carry in all.
+ * The hot peer cache, and the total load of each store.
  *
- * <p>Writes come with a region's report and burden all its peers alike. Reads burden the peer that
- * serves them: a store that reports its peers one by one is believed; else the region's report
- * counts for the leader. Only peers that reach a threshold are remembered, so that a report of a
- * quiet region costs two comparisons. On a store with many hot peers the threshold rises to most of
- * what the {@value #TOP}th of them has. A remembered peer that is hot again gains a degree, else
- * loses one, and is forgotten at zero. A peer that moved takes its history along.
+ * <p>Write load comes from region heartbeats, and applies to all the region's peers. Read load
+ * applies to the peer that serves it. It comes from store heartbeats if the store reports per-peer
+ * statistics, and is otherwise attributed to the region's leader.
+ *
+ * <p>Only peers that reach a threshold are cached, so a quiet region's heartbeat costs two
+ * comparisons. On a store with many hot peers, the threshold rises to 80% of the {@value #TOP}th
+ * highest load. A cached peer gains a degree with each hot report and loses one with each cold one,
+ * and is evicted at zero. A peer that moves keeps its history.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -35,7 +37,7 @@ public final class HotPeers {
   private static final double TOP_SHARE = 0.8;
   private static final int MAX_DEGREE = 1000;
 
-  /** Reports missed after which a peer is forgotten. */
+  /** A peer is evicted after this many missed reports. */
   private static final int MISSED_REPORTS = 5;
 
   private static final long NANOS = 1_000_000_000L;
@@ -50,7 +52,7 @@ public final class HotPeers {
     }
   }
 
-  /** One direction of traffic. */
+  /** The cache for reads or for writes. */
   private static final class Table {
     private final Map<Long, Map<Long, Entry>> byStore = new HashMap<>();
     private final Map<Long, List<Long>> storesOf = new HashMap<>();
@@ -76,7 +78,7 @@ public final class HotPeers {
     return table;
   }
 
-  /** Takes in a region's report. */
+  /** Records a region heartbeat. */
   public void report(RegionInfo region, long nowNanos) {
     RegionFlow flow = region.flow();
     if (flow.intervalSeconds() <= 0) {
@@ -97,7 +99,7 @@ public final class HotPeers {
     }
   }
 
-  /** A report without a rate still tells where the region's peers and its leader are now. */
+  /** A heartbeat without a rate still updates the locations of the peers and the leader. */
   private void followRoles(RegionInfo region) {
     forgetLeft(HotKind.WRITE, region);
     if (!reportsPeers.containsKey(region.leaderStoreId())) {
@@ -124,7 +126,7 @@ public final class HotPeers {
     }
   }
 
-  /** Takes in a store's report, and with it the reads of its peers if it tells them. */
+  /** Records a store heartbeat, including any per-peer read statistics. */
   public void report(StoreStats stats, LongFunction<@Nullable RegionInfo> regions, long nowNanos) {
     long seconds = stats.getInterval().getEndTimestamp() - stats.getInterval().getStartTimestamp();
     if (seconds <= 0) {
@@ -225,7 +227,7 @@ public final class HotPeers {
     }
   }
 
-  /** Entries on stores that the region has left go over to stores where it is new. */
+  /** Moves the entries of stores that the region has left to stores that it has joined. */
   private void forgetLeft(HotKind kind, RegionInfo region) {
     Table table = table(kind);
     List<Long> stores = table.storesOf.get(region.id());
@@ -243,7 +245,7 @@ public final class HotPeers {
     }
   }
 
-  /** Where only leaders' reads are known, an entry follows the leader. */
+  /** Where only the leader's reads are known, the entry follows the leader. */
   private void forgetFollowers(RegionInfo region) {
     Table table = table(HotKind.READ);
     List<Long> stores = table.storesOf.get(region.id());
@@ -268,7 +270,7 @@ public final class HotPeers {
     }
   }
 
-  /** Forgets peers that are not reported any more and sets the thresholds anew, now and then. */
+  /** Periodically evicts peers that are no longer reported, and recomputes the thresholds. */
   public void tick(long nowNanos) {
     if (nowNanos - nextSweepNanos < 0) {
       return;
@@ -331,13 +333,13 @@ public final class HotPeers {
     return peers;
   }
 
-  /** The region's peer on the store, null while it is not hot. */
+  /** The region's peer on the store, or null if it is not hot. */
   public @Nullable HotPeer peer(HotKind kind, long storeId, long regionId) {
     Entry entry = table(kind).byStore.getOrDefault(storeId, Map.of()).get(regionId);
     return entry == null ? null : entry.peer;
   }
 
-  /** Whether schedulers for other purposes should leave the region alone. */
+  /** Whether any peer of the region has reached {@code minDegree}. */
   public boolean isHot(long regionId, long minDegree) {
     for (HotKind kind : HotKind.values()) {
       for (long store : table(kind).storesOf.getOrDefault(regionId, List.of())) {
@@ -387,17 +389,13 @@ public final class HotPeers {
         : carried(kind, storeId, false).atLeast(reported(kind, storeId));
   }
 
-  /** What the store reports of all its traffic. */
+  /** The total load that the store reports. */
   public Load reported(HotKind kind, long storeId) {
     RollingLoad total = table(kind).stores.get(storeId);
     return total == null ? Load.NONE : total.perSecond();
   }
 
-  /**
-   * What its hot peers carry.
-   *
-   * @param leadersOnly whether only those that lead count
-   */
+  /** The sum of the loads of the store's hot peers. */
   public Load carried(HotKind kind, long storeId, boolean leadersOnly) {
     double bytes = 0;
     double keys = 0;

@@ -5,12 +5,12 @@ import java.util.Locale;
 import java.util.Map;
 
 /**
- * A hot peer as the history keeps it.
+ * An entry of the hot region history.
  *
- * @param updateMillis when it was recorded, wall clock
+ * @param updateMillis when it was recorded, by the wall clock
  * @param kind {@code read} or {@code write}
- * @param bytes bytes in a second; likewise keys and queries
- * @param startKey of its region, in hexadecimal; likewise the end key
+ * @param bytes per second, as are keys and queries
+ * @param startKey the region's start key in hexadecimal, as is the end key
  */
 public record HotRecord(
     long updateMillis,
@@ -27,12 +27,12 @@ public record HotRecord(
     String startKey,
     String endKey) {
 
-  /** PD's word for a kind of traffic. */
+  /** The kind's name in PD's API. */
   public static String word(HotKind kind) {
     return kind.name().toLowerCase(Locale.ROOT);
   }
 
-  /** With PD's field names. */
+  /** Uses the field names of PD's API. */
   public Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("update_time", updateMillis);
@@ -52,7 +52,7 @@ public record HotRecord(
   }
 
   /**
-   * @throws IllegalArgumentException when a number is none
+   * @throws IllegalArgumentException if a numeric field is invalid
    */
   static HotRecord fromJson(Map<String, ?> json) {
     return new HotRecord(

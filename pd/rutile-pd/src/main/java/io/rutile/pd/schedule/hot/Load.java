@@ -22,13 +22,13 @@ public record Load(double bytes, double keys, double queries) {
     return new Load(bytes * factor, keys * factor, queries * factor);
   }
 
-  /** In each dimension the greater one. */
+  /** The maximum in each dimension. */
   public Load atLeast(Load other) {
     return new Load(
         Math.max(bytes, other.bytes), Math.max(keys, other.keys), Math.max(queries, other.queries));
   }
 
-  /** Whether it reaches the other one in some dimension. */
+  /** Whether this load is at least {@code other} in any dimension. */
   public boolean reachesAny(Load other) {
     return bytes >= other.bytes || keys >= other.keys || queries >= other.queries;
   }

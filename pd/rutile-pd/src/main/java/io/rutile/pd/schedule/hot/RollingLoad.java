@@ -1,7 +1,7 @@
 package io.rutile.pd.schedule.hot;
 
 /**
- * Average traffic over the latest reports: a report is dropped when as many newer ones have come.
+ * A moving average of the load over the last five reports.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -14,7 +14,7 @@ final class RollingLoad {
   private final double[] seconds = new double[REPORTS];
   private int next;
 
-  /** Adds what was counted in so many seconds. */
+  /** Adds the totals of one report interval. */
   void add(Load counted, double inSeconds) {
     bytes[next] = counted.bytes();
     keys[next] = counted.keys();
@@ -30,7 +30,9 @@ final class RollingLoad {
         : new Load(sum(bytes) / time, sum(keys) / time, sum(queries) / time);
   }
 
-  /** The heartbeat interval, as far as it shows: a change of the region causes shorter ones. */
+  /**
+   * Estimates the heartbeat interval. Region changes cause shorter ones, so it takes the longest.
+   */
   long longestSeconds() {
     double longest = 0;
     for (double one : seconds) {

@@ -1,7 +1,6 @@
 /**
- * Traffic: which peers are hot and what stores carry, as sliding windows over the latest
- * heartbeats. Everything mutable here is owned by the cluster loop; {@code Load} and {@code
- * HotPeer} are immutable values.
+ * Hot peer and store load statistics, as moving averages over recent heartbeats. The cluster loop
+ * owns all mutable state here; {@code Load} and {@code HotPeer} are immutable.
  */
 @NullMarked
 package io.rutile.pd.schedule.hot;

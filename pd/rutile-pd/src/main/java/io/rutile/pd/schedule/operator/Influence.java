@@ -5,13 +5,13 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * What operators under way will change on each store once they are done. Schedulers add it to what
- * is, so that they do not do twice what is already being done.
+ * The change that running operators will make to each store. Schedulers add it to the current
+ * state, so that they do not schedule the same work twice.
  *
  * <p>Built and used by the cluster loop.
  */
 public final class Influence {
-  /** Sums of one store; a region's size is in MiB. */
+  /** The influence on one store. */
   public static final class OnStore {
     private long leaders;
     private long leaderSizeMib;
@@ -36,7 +36,7 @@ public final class Influence {
     return stores.computeIfAbsent(storeId, id -> new OnStore());
   }
 
-  /** Adds the steps that are still to be taken. */
+  /** Adds the operator's remaining steps. */
   void add(Operator operator, RegionInfo region) {
     add(operator, region.sizeMib());
   }

@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.operator;
 import io.rutile.proto.metapb.Peer;
 import java.util.List;
 
-/** Text of peers for people. */
+/** Formats the peers of a joint consensus step. */
 final class JointText {
   private JointText() {}
 

@@ -8,7 +8,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A plan for one region and how far it is. It ends as succeeded, timed out, cancelled or replaced.
+ * A sequence of steps for one region, and its progress. It ends by succeeding, timing out, or being
+ * canceled or replaced.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -71,7 +72,7 @@ public final class Operator {
     return regionId;
   }
 
-  /** The region's epoch when the plan was made. */
+  /** The region's epoch when the operator was created. */
   public RegionEpoch epoch() {
     return epoch;
   }
@@ -111,7 +112,7 @@ public final class Operator {
     stepStartNanos = nowNanos;
   }
 
-  /** Passes over finished steps; the step to take now, null when the operator has ended. */
+  /** Skips finished steps, and returns the current one, or null if the operator has ended. */
   @Nullable OperatorStep advance(RegionInfo region, long nowNanos) {
     while (isRunning() && current < steps.size() && steps.get(current).isFinished(region)) {
       current++;
@@ -130,17 +131,17 @@ public final class Operator {
     return nowNanos - stepStartNanos;
   }
 
-  /** The step under way; the last one when all are done. */
+  /** The step in progress, or the last one if all have finished. */
   public OperatorStep currentStep() {
     return steps.get(Math.min(current, steps.size() - 1));
   }
 
-  /** Steps that are not done yet. */
+  /** The unfinished steps. */
   public List<OperatorStep> openSteps() {
     return steps.subList(current, steps.size());
   }
 
-  /** A merge moves no data, but may wait for its neighbour. */
+  /** A merge moves no data, but may wait for its neighbor. */
   private long timeoutNanos(OperatorStep step) {
     boolean merges = step instanceof OperatorStep.MergeRegion;
     double seconds =
@@ -150,7 +151,7 @@ public final class Operator {
     return (long) (seconds * NANOS) * (merges ? MERGE_FACTOR : 1);
   }
 
-  /** Membership changes that this operator accounts for, as the region shows them. */
+  /** How much of the region's conf_ver increase this operator's steps account for. */
   long confVersionsChanged(RegionInfo region) {
     long changed = 0;
     for (OperatorStep step : steps.subList(0, Math.min(current + 1, steps.size()))) {

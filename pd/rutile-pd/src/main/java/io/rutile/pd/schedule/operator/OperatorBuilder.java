@@ -14,22 +14,24 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * From the peers a region has to the peers it should have, as steps that never drop it below a
- * quorum: new peers join as learners and catch up first; voters that go are demoted in the same
- * joint change that promotes the new ones, and removed last; a leader that goes hands over before.
+ * Builds the steps that take a region from its current peers to the target peers without losing its
+ * quorum. New peers join as learners and catch up first. Outgoing voters are demoted in the same
+ * joint change that promotes the new ones, and are removed last. An outgoing leader transfers
+ * leadership beforehand.
  *
- * <p>What no caller may forget is asked here: whether a store may take a peer or a leader at all.
+ * <p>The builder itself checks whether a store may take a peer or the leader, so that no caller can
+ * forget to.
  */
 public final class OperatorBuilder {
-  /** What the state of the stores allows. */
+  /** The constraints that the stores' states impose. */
   public interface Stores {
-    /** Whether the region's leader may come to the store. */
+    /** Whether the region's leader may move to the store. */
     boolean mayLead(long store);
 
-    /** Whether a new peer may come to the store. */
+    /** Whether a peer may be added to the store. */
     boolean mayTakePeer(long store);
 
-    /** Regions that the store will lead once the running operators finish. */
+    /** The store's leader count once the running operators finish. */
     int leaders(long store);
   }
 
@@ -46,8 +48,8 @@ public final class OperatorBuilder {
   private @Nullable Peer damagedPeer;
 
   /**
-   * @param ids gives a new peer's id, or 0 when none is at hand: then nothing is built
-   * @param joint whether several voters may change at once
+   * @param ids supplies new peer IDs, or 0 if none is available, in which case nothing is built
+   * @param joint whether joint consensus is enabled
    */
   public OperatorBuilder(
       String description,
@@ -102,15 +104,15 @@ public final class OperatorBuilder {
     return this;
   }
 
-  /** The leader goes to the best of the other voters, before any other step. */
+  /** Transfers leadership to the best other voter, before any other step. */
   public OperatorBuilder evictLeader() {
     evictsLeader = true;
     return this;
   }
 
   /**
-   * Of the stores that may lead at all, those that may when the present leader has to go and no
-   * other one is wanted.
+   * Further restricts the stores that may become leader, if the current leader must move and no
+   * target is set.
    */
   public OperatorBuilder mayLead(LongPredicate stores) {
     mayLead = stores;
@@ -128,8 +130,8 @@ public final class OperatorBuilder {
   }
 
   /**
-   * The operator, null when nothing is to be done, the target makes no sense, or a store may not
-   * take what it would get.
+   * Returns the operator, or null if there is nothing to do, the target is {@linkplain #isFeasible
+   * infeasible}, or no peer ID is available.
    */
   public @Nullable Operator build() {
     if (!isFeasible()) {
@@ -204,8 +206,8 @@ public final class OperatorBuilder {
   }
 
   /**
-   * The stores that may lead in the end, best first: the wanted one, else the present one, else the
-   * voters that are there already, else the new ones. The one with the fewest leaders is best.
+   * The candidates for the final leader, best first: the requested store, else the current leader,
+   * else the existing voters, else the new ones. Stores with fewer leaders are preferred.
    */
   private List<Long> leaders() {
     long present = region.leaderStoreId();

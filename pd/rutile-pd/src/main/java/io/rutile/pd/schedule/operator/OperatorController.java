@@ -20,10 +20,10 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All operators under way and those that ended lately. A heartbeat of a region with an operator
- * moves it on; without heartbeats the order is repeated every few seconds.
+ * Runs operators, and keeps records of those that ended recently. Each region heartbeat advances
+ * the region's operator. Without heartbeats, the current command is resent every few seconds.
  *
- * <p>An operator is given up when its region changed in a way that its own steps do not explain.
+ * <p>An operator is canceled if its region changes in a way that its own steps do not explain.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -51,7 +51,7 @@ public final class OperatorController {
       };
 
   /**
-   * @param journal hears of each operator that begins and ends
+   * @param journal notified when an operator starts or ends
    */
   public OperatorController(OrderSender sender, OperatorJournal journal) {
     this.sender = sender;
@@ -62,7 +62,7 @@ public final class OperatorController {
     return running.get(regionId);
   }
 
-  /** The operator under way, or the last one that ended; null when there is none. */
+  /** The region's running operator, else its last finished one, else null. */
   public @Nullable Operator latest(long regionId) {
     Operator now = running.get(regionId);
     return now == null ? records.get(regionId) : now;
@@ -143,10 +143,9 @@ public final class OperatorController {
   }
 
   /**
-   * Starts operators that belong together, all or none: a merge has one for each of the two
-   * regions.
+   * Starts a group of operators, all or none. A merge, for example, has one for each region.
    *
-   * @return why they were refused, or null when they run
+   * @return why they were rejected, or null if they started
    */
   public @Nullable String add(ClusterImage image, List<Operator> operators) {
     for (Operator operator : operators) {
@@ -197,8 +196,9 @@ public final class OperatorController {
   }
 
   /**
-   * Why the current step must not give up a replica: too many of the remaining voters are corrupt.
-   * The leader cannot tell, since they still acknowledge entries. An administrator may insist.
+   * Returns why the current step must not remove a replica: too many of the remaining voters are
+   * corrupt. The leader cannot detect that, since they still acknowledge entries. Admin operators
+   * are exempt.
    */
   private static @Nullable String hazard(ClusterImage image, RegionInfo region, Operator operator) {
     List<Long> leaving = operator.currentStep().retiredPeers();
@@ -235,7 +235,7 @@ public final class OperatorController {
     }
   }
 
-  /** Moves the region's operator on by what the region shows, and sends the next order. */
+  /** Advances the region's operator according to its reported state, and sends the next command. */
   public void dispatch(ClusterImage image, RegionInfo region) {
     Operator operator = running.get(region.id());
     if (operator == null) {
@@ -296,8 +296,8 @@ public final class OperatorController {
   }
 
   /**
-   * Whether a leader was to relieve a store that has lost it by itself, as it does when it dies: to
-   * hand it on again would interrupt the region a second time.
+   * Whether a balancing transfer's source store has already lost the leader, for example by
+   * failing. Transferring it again would interrupt the region a second time.
    */
   private static boolean isPointless(Operator operator, OperatorStep step, RegionInfo region) {
     boolean balances =
@@ -321,14 +321,14 @@ public final class OperatorController {
     }
   }
 
-  /** What the operator ends in, if that is a merge. */
+  /** The operator's last step, if that is a merge. */
   private static OperatorStep.@Nullable MergeRegion mergeOf(Operator operator) {
     return operator.steps().getLast() instanceof OperatorStep.MergeRegion merge ? merge : null;
   }
 
   /**
-   * The operators of the two regions of a merge end as one, however that is: a half alone would
-   * hold its region up, and wait for one that is gone, until it times out.
+   * The two operators of a merge always end together. One alone would block its region until it
+   * timed out.
    */
   private void endOtherHalf(OperatorStep.MergeRegion merge, Operator ended) {
     long otherId = merge.passive() ? merge.from().getId() : merge.into().getId();
@@ -346,7 +346,7 @@ public final class OperatorController {
     }
   }
 
-  /** Repeats orders that are due, and ends operators of regions that are gone. */
+  /** Resends commands that are due, and cancels the operators of regions that no longer exist. */
   public void tick(ClusterImage image) {
     long now = image.nowNanos();
     List<Long> due = new ArrayList<>();
@@ -368,7 +368,7 @@ public final class OperatorController {
     }
   }
 
-  /** Ends the region's operator; whether there was one. */
+  /** Cancels the region's operator, and returns whether there was one. */
   public boolean cancel(long regionId, String reason, long nowNanos) {
     return end(regionId, OperatorStatus.CANCEL, reason, nowNanos);
   }
@@ -384,7 +384,7 @@ public final class OperatorController {
     return true;
   }
 
-  /** What all operators under way will change. */
+  /** The combined influence of all running operators. */
   public Influence influence(ClusterImage image) {
     Influence influence = new Influence();
     for (Operator operator : running.values()) {

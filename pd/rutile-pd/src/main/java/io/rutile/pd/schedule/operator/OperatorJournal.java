@@ -9,10 +9,10 @@ import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
 /**
- * Tells what becomes of operators: a line in the log when one begins and when it ends, and PD's
- * counters of both. It outlives a leadership, as counters must not go back.
+ * Logs the start and end of each operator, and counts them in PD's metrics. It outlives a leader
+ * term, because counters must not reset.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  */
 public final class OperatorJournal {
   private static final Logger LOG = LoggerFactory.getLogger(OperatorJournal.class);

@@ -1,6 +1,6 @@
 package io.rutile.pd.schedule.operator;
 
-/** Why an operator exists; most kinds have a limit of their own. */
+/** The category of an operator. Most have their own schedule limit. */
 public enum OperatorKind {
   ADMIN("admin"),
   REPAIR("repair"),

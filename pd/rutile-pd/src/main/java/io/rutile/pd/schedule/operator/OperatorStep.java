@@ -17,12 +17,12 @@ import io.rutile.proto.pdpb.TransferLeader;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** One thing that a region's leader does at PD's request. Immutable. */
+/** One step of an operator, which the region's leader executes at PD's request. Immutable. */
 public sealed interface OperatorStep {
-  /** Whether the region, as reported, shows the step done. */
+  /** Whether the reported region shows that the step has finished. */
   boolean isFinished(RegionInfo region);
 
-  /** How far the region's conf version has moved by this step, as the region shows it. */
+  /** How much this step has increased the reported region's conf_ver. */
   default long confVersionsChanged(RegionInfo region) {
     return 0;
   }
@@ -32,10 +32,10 @@ public sealed interface OperatorStep {
     return null;
   }
 
-  /** The order to the leader; null when nothing has to be sent. */
+  /** The command for the leader, or null if there is nothing to send. */
   RegionHeartbeatResponse.@Nullable Builder order(RegionInfo region);
 
-  /** The order when the first one has had no effect. */
+  /** The command to resend if the first had no effect. */
   default RegionHeartbeatResponse.@Nullable Builder repeatedOrder(RegionInfo region) {
     return order(region);
   }
@@ -45,12 +45,12 @@ public sealed interface OperatorStep {
     return false;
   }
 
-  /** Stores that get a new peer by this step. */
+  /** The stores that gain a peer in this step. */
   default List<Long> receivingStores() {
     return List.of();
   }
 
-  /** Stores that lose a peer by this step. */
+  /** The stores that lose a peer in this step. */
   default List<Long> givingStores() {
     return List.of();
   }
@@ -73,8 +73,8 @@ public sealed interface OperatorStep {
   }
 
   /**
-   * Leadership moves to the peer on {@code toStore}. If that does not accept, the repeated order
-   * also names the peers on the {@code fallbacks}, and the first to accept gets it.
+   * Transfers leadership to the peer on {@code toStore}. If that does not accept, the resent
+   * command also lists the peers on the {@code fallbacks}, and the first to accept wins.
    */
   record MoveLeader(long fromStore, long toStore, List<Long> fallbacks) implements OperatorStep {
     public MoveLeader(long fromStore, long toStore) {
@@ -121,7 +121,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** A new peer begins as a learner. */
+  /** Adds a learner, and waits for it to catch up. */
   record AddLearner(long store, long peerId) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -169,7 +169,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** A learner becomes a voter. */
+  /** Promotes a learner to a voter. */
   record PromoteLearner(long store, long peerId) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -202,7 +202,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** A peer leaves. */
+  /** Removes a peer. */
   record RemovePeer(long store, long peerId) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -242,7 +242,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** A change of several members at once begins: both configurations rule until it is left. */
+  /** Enters a joint state, in which both the old and the new configuration need a quorum. */
   record EnterJoint(List<Peer> promoted, List<Peer> demoted) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -254,7 +254,7 @@ public sealed interface OperatorStep {
       return promoted.isEmpty() ? demoted.stream().map(Peer::getId).toList() : List.of();
     }
 
-    /** A lone demotion has no joint state in which the leader could hand over. */
+    /** A single demotion has no joint state in which leadership could be transferred. */
     @Override
     public @Nullable String obstacle(RegionInfo region) {
       boolean isLone = promoted.isEmpty() && demoted.size() == 1;
@@ -317,7 +317,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** The new configuration alone rules from now on. */
+  /** Leaves the joint state, so that only the new configuration applies. */
   record LeaveJoint(List<Peer> promoted, List<Peer> demoted) implements OperatorStep {
     @Override
     public boolean isFinished(RegionInfo region) {
@@ -354,11 +354,11 @@ public sealed interface OperatorStep {
   }
 
   /**
-   * The region is merged into its neighbour. The neighbour has the same step, passive, which ends
-   * when it covers the region.
+   * Merges the source region into its neighbor. The target has a passive copy of the step, which
+   * finishes when it covers the source.
    *
-   * @param from the region that goes, as it was when the merge was planned
-   * @param into the neighbour; a store refuses to merge into one that has changed since
+   * @param from the source region, as it was when the merge was planned
+   * @param into the target region; a store rejects the merge if it has changed since
    */
   record MergeRegion(Region from, Region into, boolean passive) implements OperatorStep {
     @Override
@@ -366,7 +366,7 @@ public sealed interface OperatorStep {
       return passive && region.contains(from.getStartKey().toByteArray());
     }
 
-    /** A region that has begun to merge says so by its epoch: both versions are one higher. */
+    /** PrepareMerge increments both the version and the conf_ver of the source. */
     private boolean hasBegun(RegionInfo region) {
       return !passive && versions(region, from) == 1;
     }
@@ -409,7 +409,7 @@ public sealed interface OperatorStep {
     }
   }
 
-  /** The region splits; it is done when its range has changed. */
+  /** Splits the region. It has finished once the region's range has changed. */
   record SplitInto(byte[] startKey, byte[] endKey, CheckPolicy policy, List<byte[]> keys)
       implements OperatorStep {
     @Override

@@ -9,8 +9,7 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How fast a store may gain and lose peers, so that moves are spread out and leave room for
- * clients.
+ * Rate-limits how fast each store gains and loses peers, to leave capacity for clients.
  *
  * <p>An explicit limit counts peers, as in TiKV. Without one, a store moves as many bytes as its
  * snapshot bandwidth allows, and at least TiKV's default number of peers. A store that is down or
@@ -48,7 +47,7 @@ public final class StoreLimits {
 
   StoreLimits() {}
 
-  /** The limit in force, in full regions per minute. */
+  /** The effective limit, in full regions per minute. */
   public static double perMinute(StoreInfo store, boolean gains, ClusterImage image) {
     Double explicit = store.settings().limit(gains);
     if (explicit != null) {
@@ -74,12 +73,12 @@ public final class StoreLimits {
     return Math.max(LEAST_MIB, constraints.regionSizes().splitBytes() / MIB);
   }
 
-  /** Whether the store can gain, or lose, one more now. */
+  /** Whether the store can gain (or lose) a full region now. */
   boolean isAvailable(StoreInfo store, boolean gains, ClusterImage image) {
     return fill(store, gains, image).tokens >= 1;
   }
 
-  /** Whether a region of that size can come, or go, now. */
+  /** Whether the store can gain (or lose) a region of this size now. */
   boolean allows(StoreInfo store, boolean gains, long sizeMib, ClusterImage image) {
     return fill(store, gains, image).tokens >= Math.min(1, cost(store, gains, sizeMib, image));
   }

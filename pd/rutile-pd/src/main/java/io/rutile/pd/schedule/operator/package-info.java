@@ -1,7 +1,7 @@
 /**
- * Operators: what is to be done to one region, as steps that its leader is asked to take one after
- * the other. Mutable operators and their controller are owned by the cluster loop; steps are
- * immutable. Invariant: a region has at most one operator under way.
+ * Operators: sequences of steps that PD asks a region's leader to execute. The cluster loop owns
+ * the operators and their controller; steps are immutable. Invariant: a region has at most one
+ * running operator.
  */
 @NullMarked
 package io.rutile.pd.schedule.operator;

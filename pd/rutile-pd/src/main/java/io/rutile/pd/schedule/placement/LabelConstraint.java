@@ -6,16 +6,15 @@ import java.util.List;
 import java.util.Locale;
 
 /**
- * What a store's label must be for a rule to place a peer there.
+ * A condition on a store label, which restricts where a placement rule puts peers.
  *
- * @param key label key
- * @param values values to be in, or not; unused by the other operators
+ * @param values used only by {@code in} and {@code notIn}
  */
 public record LabelConstraint(String key, Op op, List<String> values) {
-  /** Values of the label {@code engine} that mark a store as one for rules that ask for it. */
+  /** Engines whose stores match only rules that explicitly select them. */
   private static final List<String> EXCLUSIVE_ENGINES = List.of("tiflash", "tiflash_compute");
 
-  /** How the label is compared, by PD's names. */
+  /** The comparison operators, with their names in PD's API. */
   public enum Op {
     IN("in"),
     NOT_IN("notIn"),
@@ -57,9 +56,9 @@ public record LabelConstraint(String key, Op op, List<String> values) {
   }
 
   /**
-   * Whether a store fulfils all constraints. A store with an exclusive label (its key starts with
-   * {@code $} or is {@code exclusive}, or it is a columnar engine) only fulfils constraints that
-   * ask for that label by {@code in}.
+   * Whether a store satisfies all constraints. A store with an exclusive label (its key starts with
+   * {@code $} or is {@code exclusive}, or it is a TiFlash engine) matches only if a constraint
+   * selects that label with {@code in}.
    */
   public static boolean allMatch(List<LabelConstraint> constraints, StoreInfo store) {
     for (StoreLabel label : store.meta().getLabelsList()) {

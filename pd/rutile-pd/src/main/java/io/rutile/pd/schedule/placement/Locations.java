@@ -10,16 +10,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * How far apart stores are by the location labels. Two stores that differ at the widest label count
- * most; each narrower level counts a hundredth. A store that lacks a label may be anywhere, so the
- * label sets it apart from nobody. Values compare without case. Stateless.
+ * Computes the distance between stores from their location labels. A difference at the widest label
+ * counts most, and each narrower level a hundredth as much. A store that lacks a label could be
+ * anywhere, so that label adds no distance. Values are case-insensitive. Stateless.
  */
 public final class Locations {
   private static final double BASE = 100;
 
   private Locations() {}
 
-  /** Sum over {@code others} of how far {@code store} is from them. */
+  /** The sum of the distances from {@code store} to each of {@code others}. */
   public static double distinctScore(List<String> labels, List<StoreInfo> others, StoreInfo store) {
     double score = 0;
     for (StoreInfo other : others) {
@@ -28,7 +28,10 @@ public final class Locations {
     return score;
   }
 
-  /** How far apart two stores are: the more, the wider the label at which they differ. */
+  /**
+   * The distance between two stores, which is greater the wider the first label at which they
+   * differ.
+   */
   public static double distance(List<String> labels, StoreInfo a, StoreInfo b) {
     for (int i = 0; i < labels.size(); i++) {
       String one = a.label(labels.get(i));
@@ -41,8 +44,8 @@ public final class Locations {
   }
 
   /**
-   * Whether {@code store} is in another place than all {@code others}. A place is named by all
-   * labels down to the isolation level: rack 1 of one zone is not rack 1 of another.
+   * Whether {@code store} is in a different location from all {@code others}. A location is the
+   * path of labels down to the isolation level: rack 1 of one zone is not rack 1 of another.
    */
   public static boolean isIsolated(
       List<String> labels, String isolationLevel, List<StoreInfo> others, StoreInfo store) {
@@ -83,7 +86,7 @@ public final class Locations {
     return stores;
   }
 
-  /** How full the store is, for choosing between places that are equally good. */
+  /** The store's region score, which breaks ties between equally good locations. */
   public static double load(ClusterImage image, StoreInfo store) {
     StoreRegions held = image.regions().onStore(store.id());
     return StoreScores.regionScore(store, held, image.config().schedule(), 0);

@@ -6,17 +6,16 @@ import io.rutile.pd.core.StoreInfo;
 import java.util.List;
 
 /**
- * So many peers of this role, on stores like these, for every region of a key range.
+ * A placement rule: every region in a key range needs {@code count} peers of a role, on stores that
+ * match the constraints.
  *
- * @param groupId group of the rule, with {@code id} its name
- * @param index order within the group, then by id
- * @param override whether earlier rules of the group do not count in this range
- * @param startKey first key; not to be changed
- * @param endKey key after the last, empty for "to the last key"; not to be changed
- * @param count peers, at least 1
+ * @param index orders rules within the group; ties are ordered by ID
+ * @param override whether it overrides the group's earlier rules in its range
+ * @param startKey inclusive; must not be modified
+ * @param endKey exclusive, or empty if unbounded; must not be modified
  * @param locationLabels labels from the widest to the narrowest failure domain
- * @param isolationLevel the location label at which no two peers of the rule may be equal; empty
- *     for none
+ * @param isolationLevel the location label at which the rule's peers must all differ; empty for
+ *     none
  */
 public record PlacementRule(
     String groupId,
@@ -33,7 +32,7 @@ public record PlacementRule(
   public static final String DEFAULT_GROUP = "pd";
   public static final String DEFAULT_ID = "default";
 
-  /** Group and id, by which a rule is known. */
+  /** Uniquely identifies a rule. */
   public record Key(String groupId, String id) {}
 
   public PlacementRule {
@@ -41,7 +40,7 @@ public record PlacementRule(
     locationLabels = List.copyOf(locationLabels);
   }
 
-  /** The rule that says what the section {@code replication} says. */
+  /** The default rule, which is equivalent to the {@code replication} section. */
   public static PlacementRule ofConfig(ReplicationConfig config) {
     return new PlacementRule(
         DEFAULT_GROUP,
@@ -85,13 +84,13 @@ public record PlacementRule(
     return LabelConstraint.allMatch(constraints, store);
   }
 
-  /** Whether the whole key range is meant. */
+  /** Whether the rule covers the whole key space. */
   boolean isEverywhere() {
     return startKey.length == 0 && endKey.length == 0;
   }
 
   /**
-   * @throws PlacementException when the rule by itself makes no sense
+   * @throws PlacementException if the rule is invalid
    */
   PlacementRule checked() {
     require(!groupId.isEmpty(), "group ID should not be empty");

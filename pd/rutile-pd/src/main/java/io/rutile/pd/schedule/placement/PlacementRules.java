@@ -29,13 +29,13 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The placement rules of the cluster. A change is tried on a copy, checked as a whole, made durable
- * in one transaction and then published; when any of that fails nothing has changed. Changes come
- * one at a time under a lock, from virtual threads; {@link #current()} is for any thread.
+ * Manages the cluster's placement rules. A change is applied to a copy, validated as a whole,
+ * persisted in one transaction and then published, so a failure changes nothing. Virtual threads
+ * make changes one at a time, under a lock; {@link #current()} is thread-safe.
  *
- * <p>A cluster begins with the rule {@code pd/default}, which says what the section {@code
- * replication} says. While that rule covers all keys, a change of the section is written to it, and
- * {@code max-replicas} shows its count. Its labels never replace the section's.
+ * <p>A cluster starts with the rule {@code pd/default}, derived from the {@code replication}
+ * section. While that rule covers all keys, a change of the section is written to it, and {@code
+ * max-replicas} shows its count. Its labels never replace the section's.
  */
 public final class PlacementRules {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -48,9 +48,9 @@ public final class PlacementRules {
   private volatile RuleSet current;
 
   /**
-   * Loads what is stored; the first time, stores the default rule.
+   * Loads the stored rules, or stores the default rule if there are none.
    *
-   * @param image the cluster, for checks against its stores
+   * @param image used to validate rules against the stores
    */
   public PlacementRules(
       MetaKv meta, MetaPaths paths, ReplicationConfig config, Supplier<ClusterImage> image) {
@@ -87,13 +87,13 @@ public final class PlacementRules {
     }
   }
 
-  /** The rules in force. Any thread. */
+  /** The current rules. Thread-safe. */
   public RuleSet current() {
     return current;
   }
 
   /**
-   * What a change is made with. Nothing of it is visible or durable before the change succeeds.
+   * A working copy of the rules. Edits are neither visible nor durable until the change succeeds.
    *
    * <p>Owned by: the changing thread, under the lock.
    */
@@ -127,7 +127,7 @@ public final class PlacementRules {
       }
     }
 
-    /** Removes the rules of a group whose id fits. */
+    /** Deletes the group's rules whose IDs match. */
     public void deleteFrom(String groupId, Predicate<String> ids) {
       for (PlacementRule.Key key : List.copyOf(rules.keySet())) {
         if (key.groupId().equals(groupId) && ids.test(key.id())) {
@@ -146,14 +146,14 @@ public final class PlacementRules {
           MetaKv.putOp(paths.ruleGroup(group.id()), JSON.writeValueAsBytes(RuleJson.group(group))));
     }
 
-    /** Takes a group's index and override back; its rules stay. */
+    /** Resets a group's index and override, keeping its rules. */
     public void deleteGroup(String groupId) {
       if (groups.remove(groupId) != null) {
         writes.addSuccess(MetaKv.deleteOp(paths.ruleGroup(groupId)));
       }
     }
 
-    /** Ids of all groups that are configured or have rules. */
+    /** The IDs of all groups that are configured or have rules. */
     public List<String> groupIds() {
       List<String> ids = new ArrayList<>(groups.keySet());
       rules
@@ -179,7 +179,7 @@ public final class PlacementRules {
     return paths.rule(key.groupId(), key.id());
   }
 
-  /** In clusters of TiDB, boundaries must be keys as regions have them. */
+  /** Unless the key type is raw, boundaries must be memcomparable-encoded, like region keys. */
   private void checkKeys(PlacementRule rule) {
     String type = image.get().config().pdServer().keyType();
     if (type.equals("raw")) {
@@ -209,14 +209,14 @@ public final class PlacementRules {
     }
   }
 
-  /** Makes one change, all of it or nothing. */
+  /** A set of edits that is applied atomically. */
   @FunctionalInterface
   public interface Change {
     void apply(Draft draft);
   }
 
   /**
-   * @throws PlacementException when a rule, or all of them together, make no sense
+   * @throws PlacementException if a rule, or the resulting set of rules, is invalid
    */
   public void change(Change change) {
     change(meta, change);
@@ -234,10 +234,9 @@ public final class PlacementRules {
   }
 
   /**
-   * Lets the default rule follow the section {@code replication}, before that change is made
-   * durable.
+   * Updates the default rule from the {@code replication} section, before that change is persisted.
    *
-   * @throws ConfigException when there is no default rule that covers all keys
+   * @throws ConfigException if no default rule covers all keys
    */
   public void follow(PdConfig before, PdConfig after) {
     ReplicationConfig old = before.replication();

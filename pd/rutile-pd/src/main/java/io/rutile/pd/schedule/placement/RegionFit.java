@@ -5,11 +5,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How a region's peers serve its rules.
+ * The assignment of a region's peers to its placement rules.
  *
- * @param ruleFits one for each rule, in the rules' order; empty when no rules are known for the
- *     region, as while it reaches over a boundary of rules
- * @param orphans peers that no rule asks for
+ * @param ruleFits one per rule, in order; empty if no rules apply, as while the region spans a rule
+ *     boundary
+ * @param orphans the peers that no rule needs
  */
 public record RegionFit(List<RuleFit> ruleFits, List<Peer> orphans) {
   public boolean isSatisfied() {
@@ -18,7 +18,7 @@ public record RegionFit(List<RuleFit> ruleFits, List<Peer> orphans) {
         && ruleFits.stream().allMatch(RuleFit::isSatisfied);
   }
 
-  /** The rule that the peer stands for, null for an orphan. */
+  /** The fit of the rule to which the peer is assigned, or null for an orphan. */
   public @Nullable RuleFit of(long peerId) {
     for (RuleFit fit : ruleFits) {
       for (Peer peer : fit.peers()) {
@@ -30,7 +30,7 @@ public record RegionFit(List<RuleFit> ruleFits, List<Peer> orphans) {
     return null;
   }
 
-  /** Positive when this is better; both are for the same rules. */
+  /** Positive if this fit is better. Both must be for the same rules. */
   public int compareTo(RegionFit other) {
     for (int i = 0; i < Math.min(ruleFits.size(), other.ruleFits.size()); i++) {
       int order = ruleFits.get(i).compareTo(other.ruleFits.get(i));

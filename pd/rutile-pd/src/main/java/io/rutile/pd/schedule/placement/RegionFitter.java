@@ -11,12 +11,12 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds which peer stands for which rule. Rules come in order, and an earlier rule is served as
- * well as it can be before a later one: more peers first, then fewer that must change their role,
- * then peers farther apart. Among equals a peer that works wins over one that lags or is down.
+ * Finds the best assignment of peers to placement rules. Earlier rules take priority. A rule's fit
+ * is better with more peers, then with fewer role changes, then with better isolation. Ties prefer
+ * healthy peers to pending or down ones.
  *
- * <p>The search tries the choices of peers for each rule in turn and prunes what cannot be better;
- * a region has a handful of peers, and the common case, one rule for all of them, has one choice.
+ * <p>It is a backtracking search with pruning. A region has only a few peers, and the common case
+ * of one rule for all of them has a single assignment.
  */
 public final class RegionFitter {
   private final List<PlacementRule> rules;
@@ -42,7 +42,7 @@ public final class RegionFitter {
     this.best = new RuleFit[rules.size()];
   }
 
-  /** Fits the region as it is. */
+  /** Fits the region's current peers. */
   public static RegionFit fit(List<PlacementRule> rules, RegionInfo region, ClusterImage image) {
     List<Peer> peers = region.peers();
     for (Peer peer : region.peers()) {
@@ -60,8 +60,8 @@ public final class RegionFitter {
   }
 
   /**
-   * @param peers the preferred ones first
-   * @param leaderStore where the leader is, 0 for nowhere
+   * @param peers in order of preference
+   * @param leaderStore the leader's store, or 0 for none
    */
   public static RegionFit fit(
       List<PlacementRule> rules,
@@ -91,7 +91,8 @@ public final class RegionFitter {
   }
 
   /**
-   * Fits the rules from {@code index} on to the peers that are not taken; whether it got better.
+   * Fits the rules from {@code first} on to the unassigned peers. Returns whether the best fit
+   * improved.
    */
   private boolean fitFrom(int first) {
     boolean better = false;

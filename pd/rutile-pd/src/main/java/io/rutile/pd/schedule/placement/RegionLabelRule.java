@@ -4,21 +4,17 @@ import io.rutile.base.bytes.KeyRange;
 import java.util.List;
 
 /**
- * Labels for the regions of some key ranges.
+ * A rule that labels the regions in some key ranges.
  *
- * @param id name of the rule
- * @param index a greater one wins where two rules set the same label
- * @param labels what the regions get
- * @param ranges where
+ * @param index where two rules set the same label, the higher index wins
  */
 public record RegionLabelRule(String id, int index, List<Label> labels, List<KeyRange> ranges) {
   /**
-   * One label.
+   * A region label.
    *
-   * @param ttl how long it counts, PD's notation; empty for ever
-   * @param startAt since when, as PD writes times; empty without {@code ttl}
-   * @param expiresMillis when it stops to count, in milliseconds since 1970; {@link Long#MAX_VALUE}
-   *     for never
+   * @param ttl its lifetime as a Go duration; empty if it never expires
+   * @param startAt when the TTL started; empty without {@code ttl}
+   * @param expiresMillis the expiry in Unix milliseconds; {@link Long#MAX_VALUE} for never
    */
   public record Label(String key, String value, String ttl, String startAt, long expiresMillis) {
     public static Label of(String key, String value) {

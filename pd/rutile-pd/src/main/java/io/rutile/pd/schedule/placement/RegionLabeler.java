@@ -13,8 +13,9 @@ import java.util.concurrent.locks.ReentrantLock;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The label rules of the cluster, durable first, one change at a time under a lock, from virtual
- * threads; {@link #current()} is for any thread. Labels with a time to live go when it is over.
+ * Manages the cluster's region label rules, and expires labels that have a TTL. Virtual threads
+ * make changes one at a time under a lock, persisting them before they are published. {@link
+ * #current()} is thread-safe.
  */
 public final class RegionLabeler {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -25,7 +26,7 @@ public final class RegionLabeler {
   private final ReentrantLock lock = new ReentrantLock();
   private volatile RegionLabels current;
 
-  /** Loads what is stored. */
+  /** Loads the stored rules. */
   public RegionLabeler(Clock clock, MetaKv meta, MetaPaths paths) {
     this.clock = clock;
     this.meta = meta;
@@ -39,22 +40,22 @@ public final class RegionLabeler {
     expire();
   }
 
-  /** The rules in force. Any thread. */
+  /** The current rules. Thread-safe. */
   public RegionLabels current() {
     return current;
   }
 
-  /** Reads a rule from its JSON; labels with a time to live start now unless they say otherwise. */
+  /** Parses a rule. A label's TTL starts now, unless it has {@code start_at}. */
   public RegionLabelRule parse(Map<String, ?> json) {
     return RuleJson.label(json, clock.wallMillis());
   }
 
-  /** Puts some rules and removes others, all or nothing. */
+  /** Atomically puts some rules and deletes others. */
   public void change(Collection<RegionLabelRule> put, Collection<String> delete) {
     change(meta, put, delete);
   }
 
-  /** Puts rules that PD itself needs, even when its space is full. */
+  /** Puts rules that PD itself needs, which are exempt from the space quota. */
   public void putOwn(Collection<RegionLabelRule> put) {
     change(meta.exempt(), put, List.of());
   }
@@ -86,7 +87,7 @@ public final class RegionLabeler {
     }
   }
 
-  /** Removes labels whose time is over. Called every now and then. */
+  /** Removes expired labels. Called periodically. */
   public void expire() {
     lock.lock();
     try {

@@ -10,11 +10,11 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All label rules. Immutable. A region has the labels of the rules whose range contains all of it;
- * the split checker sees to it that no region lies across a boundary.
+ * An immutable set of region label rules. A region has the labels of the rules whose range contains
+ * all of it. The split checker splits regions that span a boundary.
  */
 public final class RegionLabels {
-  /** The label that keeps schedulers and checkers, all but the most needed, off a region. */
+  /** The label that exempts a region from all but essential scheduling. */
   public static final String SCHEDULE = "schedule";
 
   /** The label that keeps a region from being merged. */
@@ -43,7 +43,7 @@ public final class RegionLabels {
     return byId.get(id);
   }
 
-  /** Labels of a region; none while it lies across a boundary. */
+  /** A region's labels; none while it spans a boundary. */
   public Map<String, String> of(RegionInfo region) {
     Map<String, String> labels = new LinkedHashMap<>();
     for (RegionLabelRule rule : index.around(region.startKey(), region.endKey())) {
@@ -52,7 +52,7 @@ public final class RegionLabels {
     return labels;
   }
 
-  /** Whether a label forbids this kind of touch: {@link #SCHEDULE} or {@link #MERGE}. */
+  /** Whether the region's {@link #SCHEDULE} or {@link #MERGE} label is {@code deny}. */
   public boolean denies(RegionInfo region, String kind) {
     return DENY.equals(of(region).get(kind));
   }

@@ -4,17 +4,17 @@ import io.rutile.proto.metapb.Peer;
 import java.util.List;
 
 /**
- * The peers that stand for one rule.
+ * The peers assigned to one placement rule.
  *
- * @param misfits those of {@code peers} that have to change their role
- * @param isolation how far apart the peers are by the rule's location labels; more is better
+ * @param misfits those that need a role change
+ * @param isolation their isolation score by the rule's location labels; higher is better
  */
 public record RuleFit(PlacementRule rule, List<Peer> peers, List<Peer> misfits, double isolation) {
   public boolean isSatisfied() {
     return peers.size() == rule.count() && misfits.isEmpty();
   }
 
-  /** Positive when this serves the rule better. */
+  /** Positive if this fit is better. */
   int compareTo(RuleFit other) {
     int order = Integer.compare(peers.size(), other.peers.size());
     if (order == 0) {

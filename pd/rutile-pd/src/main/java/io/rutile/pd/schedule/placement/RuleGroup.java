@@ -1,13 +1,13 @@
 package io.rutile.pd.schedule.placement;
 
 /**
- * Rules that belong together.
+ * A group of placement rules.
  *
- * @param index order of groups, then by id
- * @param override whether rules of earlier groups do not count where this group has one
+ * @param index orders groups; ties are ordered by ID
+ * @param override whether its rules override those of earlier groups
  */
 public record RuleGroup(String id, int index, boolean override) {
-  /** A group that nobody configured. */
+  /** A group with the default settings. */
   static RuleGroup plain(String id) {
     return new RuleGroup(id, 0, false);
   }

@@ -16,7 +16,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Rules in PD's JSON, which is also how they are stored. Stateless. */
+/** Converts rules to and from PD's JSON, which is also their stored format. Stateless. */
 public final class RuleJson {
   private static final String KEY_RANGE = "key-range";
 
@@ -60,7 +60,7 @@ public final class RuleJson {
   }
 
   /**
-   * @throws PlacementException naming what is wrong
+   * @throws PlacementException if the rule is invalid
    */
   public static PlacementRule rule(Map<String, ?> json) {
     if (flag(json, "is_witness")) {
@@ -100,7 +100,7 @@ public final class RuleJson {
   }
 
   /**
-   * @throws PlacementException naming what is wrong
+   * @throws PlacementException if the group is invalid
    */
   public static RuleGroup group(Map<String, ?> json) {
     String id = text(json, "id");
@@ -139,8 +139,8 @@ public final class RuleJson {
   }
 
   /**
-   * @param nowMillis when labels that tell no start begin, in milliseconds since 1970
-   * @throws PlacementException naming what is wrong
+   * @param nowMillis the start of TTLs without {@code start_at}, in Unix milliseconds
+   * @throws PlacementException if the rule is invalid
    */
   public static RegionLabelRule label(Map<String, ?> json, long nowMillis) {
     String id = text(json, "id");
@@ -193,7 +193,7 @@ public final class RuleJson {
     }
   }
 
-  /** Keys are upper or lower case hexadecimal; written in lower case, as PD does here. */
+  /** Keys are written in lowercase, as TiKV's PD does for rules. Either case is accepted. */
   private static String hex(byte[] key) {
     return HexFormat.of().formatHex(key);
   }

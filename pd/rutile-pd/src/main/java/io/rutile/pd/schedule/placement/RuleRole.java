@@ -1,6 +1,6 @@
 package io.rutile.pd.schedule.placement;
 
-/** What a rule asks its peers to be. */
+/** The role that a placement rule requires of its peers. */
 public enum RuleRole {
   LEADER("leader"),
   VOTER("voter"),
@@ -26,7 +26,7 @@ public enum RuleRole {
     throw PlacementException.content("invalid role " + name);
   }
 
-  /** Whether a peer is what the rule asks for. */
+  /** Whether a peer has this role. */
   boolean isMetBy(boolean learner, boolean leader) {
     return switch (this) {
       case LEADER -> leader;

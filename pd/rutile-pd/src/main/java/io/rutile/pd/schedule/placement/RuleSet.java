@@ -16,15 +16,14 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * All placement rules, and for each key range those that count there. Immutable.
+ * An immutable set of placement rules, indexed by key range.
  *
- * <p>The key space is cut at every start and end of a rule; within a segment the same rules count.
- * They are sorted by group and index; a rule that overrides drops the earlier ones of its group, a
- * group that overrides drops all earlier groups. A region that crosses a boundary has no rules
- * until the split checker has split it there.
+ * <p>The rules' bounds cut the key space into segments, within which the same rules apply. They are
+ * sorted by group and index. An overriding rule drops the earlier ones of its group, and an
+ * overriding group drops all earlier groups. A region that spans a boundary has no rules until the
+ * split checker has split it there.
  */
 public final class RuleSet {
-  /** Without rules; every region is left alone. */
   public static final RuleSet EMPTY = new RuleSet(List.of(), Map.of());
 
   private final Map<String, RuleGroup> groups;
@@ -35,7 +34,7 @@ public final class RuleSet {
   /** The rules of every region, or null if they differ by key range. */
   private final @Nullable List<PlacementRule> uniform;
 
-  /** Without a check, for rules that passed it when they were stored. */
+  /** Skips validation, for rules that passed it when they were stored. */
   RuleSet(Collection<PlacementRule> all, Map<String, RuleGroup> groups) {
     this.groups = new TreeMap<>(groups);
     List<PlacementRule> sorted = new ArrayList<>(all);
@@ -48,8 +47,7 @@ public final class RuleSet {
   }
 
   /**
-   * @throws PlacementException when in some key range the rules do not ask for a voter, or ask for
-   *     several leaders
+   * @throws PlacementException if some key range has no voter or leader, or several leaders
    */
   static RuleSet of(Collection<PlacementRule> rules, Map<String, RuleGroup> groups) {
     RuleSet set = new RuleSet(rules, groups);
@@ -57,7 +55,7 @@ public final class RuleSet {
     return set;
   }
 
-  /** What the section {@code replication} says, as one rule. */
+  /** A single rule that is equivalent to the {@code replication} section. */
   public static RuleSet ofConfig(ReplicationConfig config) {
     return new RuleSet(List.of(PlacementRule.ofConfig(config)), Map.of());
   }
@@ -110,7 +108,7 @@ public final class RuleSet {
     }
   }
 
-  /** All rules, in the order in which they count. */
+  /** All rules, in the order in which they apply. */
   public List<PlacementRule> rules() {
     return rules;
   }
@@ -137,7 +135,7 @@ public final class RuleSet {
     return rules.subList(first, end);
   }
 
-  /** The group as configured, or as one is that nobody configured. */
+  /** The configured group, or else one with the default settings. */
   public RuleGroup group(String id) {
     RuleGroup group = groups.get(id);
     return group == null ? RuleGroup.plain(id) : group;
@@ -156,12 +154,12 @@ public final class RuleSet {
     return groups;
   }
 
-  /** Rules that count at a key. */
+  /** The rules that apply to a key. */
   public List<PlacementRule> at(byte[] key) {
     return inForce(index.at(key));
   }
 
-  /** Rules for a region; none while it reaches over a boundary of rules. */
+  /** The rules that apply to a region; none while it spans a rule boundary. */
   public List<PlacementRule> of(RegionInfo region) {
     return uniform != null ? uniform : inForce(index.around(region.startKey(), region.endKey()));
   }

@@ -22,18 +22,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a decision is made from.
+ * The inputs of a scheduling decision.
  *
- * @param image the cluster at this moment
- * @param operators what is under way; only read here
- * @param ids new peer ids, 0 when none is at hand
- * @param random draws candidates
- * @param shunned stores to which no leader may be brought
- * @param keeping stores from which no leader may be taken
- * @param pinsHot whether a scheduler decides where all hot regions belong
- * @param rules where peers belong, when placement rules are enabled
- * @param labels what was said about key ranges
- * @param hot traffic; only read here
+ * @param operators the running operators; read-only here
+ * @param ids supplies new peer IDs, or 0 if none is available
+ * @param random picks candidates
+ * @param shunned stores to which no leader may be transferred
+ * @param keeping stores from which no leader may be transferred
+ * @param pinsHot whether a scheduler controls the placement of all hot regions
+ * @param rules used only if placement rules are enabled
+ * @param hot load statistics; read-only here
  * @param dryRun the only stores that may get a peer, if this is a {@linkplain #asDryRun dry run}
  */
 public record Planning(
@@ -49,9 +47,9 @@ public record Planning(
     HotPeers hot,
     @Nullable Predicate<StoreInfo> dryRun) {
   /**
-   * For asking what the replica checkers would do once stores are no longer busy or at their limit.
-   * It uses up no IDs, and reads nothing that the cluster loop changes, so any thread may run it.
-   * Its operators must not be started.
+   * Returns a context that shows what the replica checkers would do once stores are no longer busy
+   * or at their limit. It consumes no IDs, and reads nothing that the cluster loop changes, so any
+   * thread may use it. Its operators must not be started.
    */
   public Planning asDryRun(Predicate<StoreInfo> targets) {
     return new Planning(
@@ -72,17 +70,17 @@ public record Planning(
     return image.config().schedule();
   }
 
-  /** Whether placement rules decide where peers go, and not the section {@code replication}. */
+  /** Whether placement rules apply, rather than the {@code replication} section. */
   public boolean byRules() {
     return image.config().replication().enablePlacementRules();
   }
 
-  /** How the region serves its rules; only meaningful while {@link #byRules()}. */
+  /** The region's fit to its rules. Only meaningful if {@link #byRules()}. */
   public RegionFit fit(RegionInfo region) {
     return RegionFitter.fit(rules.of(region), region, image);
   }
 
-  /** Whether the region's traffic is such that only the hot region scheduler should move it. */
+  /** Whether the region is hot, so that only the hot region scheduler should move it. */
   public boolean isHot(RegionInfo region) {
     return hot.isHot(region.id(), schedule().hotRegionCacheHitsThreshold());
   }
@@ -93,8 +91,8 @@ public record Planning(
   }
 
   /**
-   * Whether the region's leadership may go to the store now: the store is fit to lead, its replica
-   * is not corrupt, and the rules let a peer there do so.
+   * Whether the region's leader may move to the store now: the store passes the leader filters, its
+   * replica is not corrupt, and the rules allow a leader there.
    */
   public boolean mayLead(RegionInfo region, long storeId) {
     StoreInfo store = image.store(storeId);
@@ -116,14 +114,14 @@ public record Planning(
   }
 
   /**
-   * A plan that brings no peer to a store that leaves, and no leader to one that should not lead.
+   * Returns a builder that adds no peer to an offline store, and moves no leader to an unfit one.
    */
   public OperatorBuilder plan(String description, OperatorKind kind, RegionInfo region) {
     boolean joint = schedule().enableJointConsensus();
     return new OperatorBuilder(description, kind, region, ids, joint, new Bounds(this, region));
   }
 
-  /** What the state of the stores allows an operator for one region. */
+  /** The constraints that the stores' states impose on one region's operator. */
   private record Bounds(Planning planning, RegionInfo region) implements OperatorBuilder.Stores {
     @Override
     public boolean mayLead(long store) {

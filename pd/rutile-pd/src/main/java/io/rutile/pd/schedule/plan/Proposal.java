@@ -5,23 +5,23 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * What a checker or scheduler wants done.
+ * The output of a checker or scheduler.
  *
- * @param groups operators; those of a group are started together or not at all
- * @param reason why nothing, for people; empty otherwise
- * @param blocked whether something needs doing, and the reason prevents it
+ * @param groups operators; each group starts entirely or not at all
+ * @param reason why there are no operators; empty otherwise
+ * @param blocked whether work is needed, but the reason prevents it
  */
 public record Proposal(List<List<Operator>> groups, String reason, boolean blocked) {
   public static Proposal of(Operator operator) {
     return new Proposal(List.of(List.of(operator)), "", false);
   }
 
-  /** Operators that only make sense together. */
+  /** Operators that must start together. */
   public static Proposal together(List<Operator> operators) {
     return new Proposal(List.of(List.copyOf(operators)), "", false);
   }
 
-  /** Operators of which each makes sense without the others. */
+  /** Independent operators. */
   public static Proposal each(List<Operator> operators) {
     return new Proposal(operators.stream().map(List::of).toList(), "", false);
   }
@@ -34,7 +34,10 @@ public record Proposal(List<List<Operator>> groups, String reason, boolean block
     return new Proposal(List.of(), obstacle, true);
   }
 
-  /** This one if it has operators, else the next. Of two empty ones, the first obstacle is kept. */
+  /**
+   * Returns this proposal if it has operators, and otherwise the next. Of two empty ones, the first
+   * obstacle is kept.
+   */
   public Proposal or(Supplier<Proposal> next) {
     if (!isEmpty()) {
       return this;

@@ -5,11 +5,14 @@ import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.core.StoreRegions;
 import org.jspecify.annotations.Nullable;
 
-/** Why a store is out of the question, or null when it is not. Stateless. */
+/**
+ * Filters for source and target stores. Each returns why the store is excluded, or null if it
+ * passes. Stateless.
+ */
 public final class StoreFilters {
   private StoreFilters() {}
 
-  /** For a new peer. */
+  /** Checks the target of a new peer. */
   public static @Nullable String peerTarget(Planning planning, StoreInfo store) {
     if (planning.dryRun() != null) {
       return lastingPeerTarget(planning, store);
@@ -20,13 +23,13 @@ public final class StoreFilters {
         : "add-peer store limit exceeded";
   }
 
-  /** For a new peer, whatever the store's limit says. */
+  /** Like {@link #peerTarget}, but ignores the store limit. */
   public static @Nullable String peerTargetBeyondLimit(Planning planning, StoreInfo store) {
     String lasting = lastingPeerTarget(planning, store);
     return lasting == null ? passingPeerTarget(planning, store) : lasting;
   }
 
-  /** For a new peer, now or soon: what a moment's wait will not change. */
+  /** Like {@link #peerTarget}, but ignores transient conditions. */
   public static @Nullable String lastingPeerTarget(Planning planning, StoreInfo store) {
     ScheduleConfig config = planning.schedule();
     if (!store.isUp()) {
@@ -69,12 +72,12 @@ public final class StoreFilters {
     return snapshots > planning.schedule().maxSnapshotCount();
   }
 
-  /** For losing a peer to balance. */
+  /** Checks the source of a balancing peer move. */
   public static @Nullable String peerSource(Planning planning, StoreInfo store) {
     return store.isUp() ? passingPeerSource(planning, store) : "store is not up";
   }
 
-  /** For losing a peer, whatever becomes of the store. */
+  /** Checks only the transient conditions of a source, whatever the store's state. */
   public static @Nullable String passingPeerSource(Planning planning, StoreInfo store) {
     if (store.stats().getIsBusy()) {
       return "store is busy";
@@ -87,7 +90,7 @@ public final class StoreFilters {
         : "remove-peer store limit exceeded";
   }
 
-  /** For becoming leader. */
+  /** Checks the target of a leader transfer. */
   public static @Nullable String leaderTarget(Planning planning, StoreInfo store) {
     if (!store.isUp()) {
       return "store is not up";
@@ -116,7 +119,7 @@ public final class StoreFilters {
     return null;
   }
 
-  /** For giving a leader away to balance. */
+  /** Checks the source of a balancing leader transfer. */
   public static @Nullable String leaderSource(Planning planning, StoreInfo store) {
     if (!store.isUp()) {
       return "store is not up";

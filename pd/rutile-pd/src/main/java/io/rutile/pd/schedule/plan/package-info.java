@@ -1,6 +1,6 @@
 /**
- * What a checker or scheduler is given, the cluster as it is with the rules for it, and what it
- * gives back: a proposal with its reason. Values for one round of the cluster loop.
+ * The input ({@code Planning}) and output ({@code Proposal}) of checkers and schedulers, and the
+ * store filters that they share. The values last for one iteration of the cluster loop.
  */
 @NullMarked
 package io.rutile.pd.schedule.plan;

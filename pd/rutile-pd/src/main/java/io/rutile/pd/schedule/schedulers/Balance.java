@@ -12,12 +12,12 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * When a move is worth it: only if, with everything under way done and a tolerance given to the
- * present state, the source would still be the fuller one. So a move is never followed by its own
- * reversal. Stateless.
+ * Decides whether a balancing move is worthwhile. It is only if the source would still have the
+ * higher score after allowing for running operators and a tolerance, so a move is never followed by
+ * its reversal. Stateless.
  */
 final class Balance {
-  /** Leaders of difference that are tolerated, to each side. */
+  /** The tolerated difference in leader count, on each side. */
   private static final long LEADER_TOLERANCE = 5;
 
   private static final double ADJUST_RATIO = 0.005;
@@ -30,7 +30,7 @@ final class Balance {
 
   private Balance() {}
 
-  /** Score with everything under way done; what stores are sorted by. */
+  /** The score once the running operators finish, by which stores are ranked. */
   static double leaderScore(ClusterImage image, StoreInfo store, Influence influence) {
     return leaderScoreWith(image, store, leaderInfluence(image, store, influence));
   }
@@ -106,7 +106,7 @@ final class Balance {
   }
 
   /**
-   * Stores whose free space differs only by noise all get the figure of the first of them. On a
+   * Stores whose free space differs only by noise all get the value of the first of them. On a
    * nearly full disk, one megabyte of free space outweighs gigabytes of regions in the score, so
    * regions would otherwise chase every compaction, and never settle among stores that share a
    * disk.
@@ -125,7 +125,10 @@ final class Balance {
     return FREE_SPACE_NOISE * Math.min(one.stats().getCapacity(), other.stats().getCapacity());
   }
 
-  /** As for leaders, but moves in flight count several times, since they take long. */
+  /**
+   * Whether a region should move. As for leaders, but moves in flight are amplified because they
+   * take longer.
+   */
   static boolean movesRegion(
       Influence influence,
       RecentMoves recent,

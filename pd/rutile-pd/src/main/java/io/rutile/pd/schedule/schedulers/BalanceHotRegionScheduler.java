@@ -27,27 +27,26 @@ import java.util.function.LongToDoubleFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out traffic. Each round looks at one burden: reads, writes that leaders serve, or writes
- * that peers store. A store that carries clearly more than the mean gives its hottest peer that
- * another store can take and still stay clearly below what this one has now: so the greater of the
- * two always falls, and nothing is moved back. A burden is counted in two dimensions; a move that
- * helps the first may not overload the target in the second, and when no store stands out in the
- * first the second decides.
+ * Balances load across stores. Each round considers three kinds of load: reads, writes by leader,
+ * and writes by peer. A store that is clearly above the mean moves a hot peer to a target that
+ * still ends up clearly below the source's current load, so the higher of the two always falls and
+ * nothing moves back. Each kind has two dimensions. A move that helps one must not overload the
+ * target in the other, and the second is balanced when the first yields no move.
  *
- * <p>The noise of an even load would keep regions moving forever, so a store must stand out for
+ * <p>The noise of an even load would keep regions moving forever, so a store must be overloaded for
  * five minutes, as in PD. Only leaders, which cost no snapshot, move sooner off a store that is far
  * above the mean. Once the cluster has settled, the thresholds are stricter, or noise would sooner
  * or later carry a store across the one where balancing stopped.
  *
- * <p>A move shows in the stores' reports only some reports later. Until then it is added to them
- * here, and the region is left alone.
+ * <p>A move takes several heartbeats to show in the stores' statistics. Until then it counts as
+ * pending influence, and the region is not moved again.
  *
  * <p>Owned by: the cluster loop.
  */
 public final class BalanceHotRegionScheduler implements Scheduler {
   static final String NAME = "balance-hot-region-scheduler";
 
-  /** Reports after which a move shows. */
+  /** The number of heartbeats until a move shows in the statistics. */
   private static final int ECHO_REPORTS = 3;
 
   private static final long NANOS = 1_000_000_000L;
@@ -63,15 +62,15 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** A store with this multiple of the mean load sheds leaders without waiting. */
   private static final double URGENT_RATIO = 1.5;
 
-  /** With this multiple, it sheds leaders after standing out for a minute. */
+  /** With this multiple, it sheds leaders after a minute. */
   private static final double HIGH_RATIO = 1.2;
 
   private static final long HIGH_NANOS = 60 * NANOS;
 
-  /** A peer with less than this share of its store's mean load per region stays there. */
+  /** A peer with less than this share of its store's mean load per region is not moved. */
   private static final double LUKEWARM_RATIO = 0.9;
 
-  /** What is evened out. */
+  /** The kinds of load that are balanced separately. */
   private enum Burden {
     READ(HotKind.READ, true),
     WRITE_LEADER(HotKind.WRITE, true),
@@ -86,7 +85,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     }
   }
 
-  /** A move that the reports do not show yet. */
+  /** A move that the statistics do not reflect yet. */
   private record Pending(Burden burden, Operator operator, HotPeer peer, long target) {
     boolean isOver(Planning planning) {
       if (operator.isRunning()) {
@@ -100,7 +99,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return Math.max(MIN_ECHO_NANOS, ECHO_REPORTS * peer.intervalSeconds() * NANOS);
     }
 
-    /** How much of the move the stores' reports do not show yet, from 1 down to 0. */
+    /**
+     * The fraction of the move that the stores' statistics do not reflect yet, decaying from 1 to
+     * 0.
+     */
     double hidden(long nowNanos) {
       return operator.isRunning()
           ? 1
@@ -114,10 +116,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    */
   private record Candidate(Operator operator, HotPeer peer, long target, double ratio) {}
 
-  /** A store that stands out in the first or second dimension of a burden. */
+  /** A store that is overloaded in the first or second dimension of a kind of load. */
   private record Overload(Burden burden, int dimension, long store) {}
 
-  /** What the candidates for one dimension of a burden have in common. */
+  /** The shared inputs of a search for candidates in one dimension. */
   private record Search(
       Burden burden,
       Dimension first,
@@ -127,8 +129,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       LongToDoubleFunction secondNorms) {}
 
   /**
-   * A store that has had nothing to move since a time, and its load then. The longer that lasts,
-   * the less often it is searched, because the stores of a smaller zone stay overloaded forever.
+   * An overloaded store that has had nothing to move since {@code sinceNanos}, and its load then.
+   * It is searched less and less often, because the stores of a smaller zone stay overloaded
+   * forever.
    */
   private record Stuck(long sinceNanos, long searchedNanos, double load) {
     private static final int WAIT_DIVISOR = 4;
@@ -202,8 +205,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   /**
-   * What each store carries once all that was begun is done. The hot peers' sum shows a move at
-   * once when it is done, a store's own report only little by little; the greater one counts.
+   * Each store's expected load once the pending moves finish. The sum of its hot peers reflects a
+   * finished move immediately, and its own statistics only gradually, so the greater is used.
    */
   private Map<Long, Load> loads(Planning planning, Burden burden) {
     Map<Long, Load> carried = new HashMap<>();
@@ -235,7 +238,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return carried;
   }
 
-  /** Whether the sum of a store's hot peers has the peer that moves. */
+  /** Whether the store's hot peer total includes the moving peer. */
   private static boolean carries(Planning planning, long store, Pending move) {
     Burden burden = move.burden;
     HotPeer peer = planning.hot().peer(burden.kind, store, move.peer.regionId());

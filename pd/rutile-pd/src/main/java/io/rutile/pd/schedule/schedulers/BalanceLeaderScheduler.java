@@ -21,16 +21,17 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out leaders: from the store with most to the follower's store with fewest, a few in a
- * round, of which each counts the ones before it as done. Under an even load every region counts as
- * hot, so a hot leader moves too, but only where that does not unbalance the traffic.
+ * Balances leaders, by transferring them from the highest-scoring stores to the lowest-scoring
+ * follower. Each round creates a batch of operators, each of which accounts for the earlier ones.
+ * Under an even load every region counts as hot, so a hot leader moves too, but only if that does
+ * not unbalance the load.
  */
 public final class BalanceLeaderScheduler implements Scheduler {
   static final String NAME = "balance-leader-scheduler";
 
   private static final int TRIES = 10;
 
-  /** Beside a new store, every other one is a source, and few of their leaders can go there. */
+  /** When a store is added, all others are sources, and few of their leaders can move to it. */
   private static final int TRIES_IN_ALL = 100;
 
   private static final String BATCH = "batch";
@@ -42,7 +43,6 @@ public final class BalanceLeaderScheduler implements Scheduler {
   private final KeyRanges ranges;
   private final int batch;
 
-  /** For all keys. */
   BalanceLeaderScheduler() {
     this(Map.of());
   }

@@ -12,15 +12,15 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out key ranges, as {@code DISTRIBUTE TABLE} orders it: one job after the other, each until
- * its range is even or its time is over. Jobs that ended are shown for a week.
+ * Balances key ranges, for {@code DISTRIBUTE TABLE}. Jobs run one at a time, each until its range
+ * is balanced or it times out. Finished jobs stay listed for a week.
  *
  * <p>Owned by: the cluster loop.
  */
 public final class BalanceRangeScheduler implements Scheduler {
   public static final String NAME = "balance-range-scheduler";
 
-  /** Setting: the jobs, oldest first. */
+  /** The setting that lists the jobs, oldest first. */
   public static final String JOBS = "jobs";
 
   private static final Duration SHOWN = Duration.ofDays(7);
@@ -46,7 +46,7 @@ public final class BalanceRangeScheduler implements Scheduler {
     return jobs;
   }
 
-  /** Settings with one more job. */
+  /** Returns the settings with a job added. */
   public static Map<String, Object> withJob(
       Map<String, ?> settings, Map<String, ?> input, KeyRanges ranges, Instant now) {
     List<RangeJob> jobs = parse(settings);
@@ -59,7 +59,7 @@ public final class BalanceRangeScheduler implements Scheduler {
     return new BalanceRangeScheduler(jobs).settings();
   }
 
-  /** Settings with a job cancelled. */
+  /** Returns the settings with a job canceled. */
   public static Map<String, Object> withoutJob(Map<String, ?> settings, long id, Instant now) {
     List<RangeJob> jobs = parse(settings);
     for (int i = 0; i < jobs.size(); i++) {

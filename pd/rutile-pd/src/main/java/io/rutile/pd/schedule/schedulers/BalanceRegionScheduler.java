@@ -24,10 +24,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Evens out data: moves a peer from the fullest store to the emptiest one that keeps the region's
- * peers as far apart as they are. Sizes are estimates, which come late: so what was moved lately is
- * moved again only for a clear difference. Under an even load every region counts as hot, so a hot
- * region moves too, but only where that does not unbalance the traffic.
+ * Balances data, by moving a peer from the fullest store to the emptiest one that preserves the
+ * region's isolation. Sizes are lagging estimates, so a region that moved recently moves again only
+ * for a clear difference. Under an even load every region counts as hot, so a hot region moves too,
+ * but only if that does not unbalance the load.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -40,7 +40,7 @@ public final class BalanceRegionScheduler implements Scheduler {
   private static final int MAX_TRIES = 10;
   private static final long REST_NANOS_PER_STORE = 500_000_000L;
 
-  /** How many times the usual tolerance a difference has to exceed to move a region again. */
+  /** The tolerance is multiplied by this for a region that has just moved. */
   private static final int AGAIN = 3;
 
   private final KeyRanges ranges;
@@ -53,7 +53,6 @@ public final class BalanceRegionScheduler implements Scheduler {
    */
   private final Map<Long, Long> failedNanos = new HashMap<>();
 
-  /** For all keys. */
   BalanceRegionScheduler() {
     this(Map.of());
   }
@@ -133,7 +132,10 @@ public final class BalanceRegionScheduler implements Scheduler {
     return Proposal.nothing("regions are balanced");
   }
 
-  /** A region on the store at random: one whose peer lags first, one it leads only before last. */
+  /**
+   * Picks a random region on the store, preferring pending peers, then followers, leaders and
+   * learners.
+   */
   private @Nullable RegionInfo pick(Planning planning, StoreInfo source) {
     StoreRegions held = planning.image().regions().onStore(source.id());
     for (LongTree<Boolean> set :

@@ -6,7 +6,7 @@ import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import java.util.Map;
 
-/** Moves leaders away from named stores and keeps them away. */
+/** Evicts leaders from the configured stores, and keeps them from returning. */
 public final class EvictLeaderScheduler extends NamedStoresScheduler {
   static final String NAME = "evict-leader-scheduler";
 

@@ -9,10 +9,10 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Moves leaders away from a store that says it is slow, until it has been well for a while: a disk
- * that is slow now and then would else get its leaders back and lose them each time. Only one store
- * at a time: when several are slow, the cause is elsewhere, and moving leaders from one to the
- * other would help nobody. Another leader of PD goes on with the same store.
+ * Evicts leaders from a store that reports itself slow, until it has been healthy for {@code
+ * recovery-duration}. Otherwise an intermittently slow disk would keep regaining and losing its
+ * leaders. It evicts only one store at a time: if several are slow, the cause is elsewhere, and
+ * moving leaders among them would not help. The evicted store is persisted for the next PD leader.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -81,7 +81,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
         : LeaderEviction.propose(planning, "evict-slow-store", this::shuns, batch);
   }
 
-  /** The one store that is slow, 0 for none or several. */
+  /** The only slow store, or 0 if there are none or several. */
   private static long slowStore(Planning planning) {
     long found = 0;
     for (StoreInfo store : planning.image().liveStores()) {

@@ -4,7 +4,7 @@ import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 
-/** Moves leaders away from stores that are about to stop. */
+/** Evicts leaders from stores that are shutting down. */
 public final class EvictStoppingStoreScheduler implements Scheduler {
   static final String NAME = "evict-stopping-store-scheduler";
 

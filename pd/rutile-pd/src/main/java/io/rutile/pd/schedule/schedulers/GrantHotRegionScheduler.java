@@ -23,8 +23,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings the peers of hot regions to named stores, and their leaders to one of these. It works
- * against the balance of hot regions, which must have been removed. Stateless.
+ * Moves the peers of hot regions to the configured stores, and their leaders to one of those. It
+ * conflicts with the hot region balancer, which must be removed first. Stateless.
  */
 public final class GrantHotRegionScheduler implements Scheduler {
   static final String NAME = "grant-hot-region-scheduler";
@@ -36,7 +36,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
   private final long leader;
 
   /**
-   * @throws SchedulerException when stores are missing, or the leader is none of them
+   * @throws SchedulerException if the stores are missing, or do not include the leader's
    */
   GrantHotRegionScheduler(Map<String, ?> settings) {
     this.stores = new TreeSet<>(ids(settings.get(STORES)));
@@ -47,7 +47,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
     this.leader = leaders.getFirst();
   }
 
-  /** As a list, or as text with commas as pd-ctl sends it. */
+  /** Accepts a list, or the comma-separated string that pd-ctl sends. */
   private static List<Long> ids(@Nullable Object value) {
     String text =
         value instanceof List<?> list
@@ -141,7 +141,10 @@ public final class GrantHotRegionScheduler implements Scheduler {
         : null;
   }
 
-  /** A voter's store that is none of the named ones, the leader's last; 0 when there is none. */
+  /**
+   * The store of a voter outside the configured set, preferably not the leader's; 0 if there is
+   * none.
+   */
   private long spare(RegionInfo region) {
     long found = 0;
     for (Peer voter : region.voters()) {

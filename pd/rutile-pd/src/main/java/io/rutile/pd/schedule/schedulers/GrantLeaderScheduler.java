@@ -10,7 +10,10 @@ import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.pd.schedule.plan.StoreFilters;
 import java.util.Map;
 
-/** Makes named stores lead all regions of which they have a voter, and keeps the leaders there. */
+/**
+ * Makes the configured stores lead every region in which they have a voter, and keeps the leaders
+ * there.
+ */
 public final class GrantLeaderScheduler extends NamedStoresScheduler {
   static final String NAME = "grant-leader-scheduler";
 

@@ -8,19 +8,20 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * How the balance of hot regions is set, by PD's keys.
+ * The settings of the hot region scheduler, under PD's keys.
  *
- * @param srcToleranceRatio a store stands out when it carries this much of the mean
- * @param dstToleranceRatio what a target may carry of the mean in the second dimension
- * @param greatDecRatio what the target has afterwards may be this much of what the source had
- * @param maxPeerNumber hottest peers of a store that are looked at
- * @param readPriorities first and second dimension in which reads are evened out
- * @param writeLeaderPriorities the same for writes, by leaders
- * @param writePeerPriorities the same for writes, by all peers
- * @param forbidRwType {@code read} or {@code write} to leave those alone, or {@code none}
- * @param leastRates traffic a second below which a region is not worth a move
- * @param idle settings of PD's that have no effect here, by their keys: this balance has one way to
- *     rank moves, and keeps its history by itself
+ * @param srcToleranceRatio a store is overloaded above this multiple of the mean
+ * @param dstToleranceRatio the multiple of the mean that a target may reach in the second dimension
+ * @param greatDecRatio the limit on the target's load after a move, relative to the source's before
+ *     it
+ * @param maxPeerNumber how many of a store's hottest peers are considered
+ * @param readPriorities the first and second dimension for balancing reads
+ * @param writeLeaderPriorities the same for writes by leader
+ * @param writePeerPriorities the same for writes by peer
+ * @param forbidRwType {@code read} or {@code write} to disable that kind, or {@code none}
+ * @param leastRates the rates below which a region is not worth moving
+ * @param idle settings of TiKV's PD that have no effect here, because this scheduler has one
+ *     ranking formula and keeps its own history
  */
 record HotSettings(
     double srcToleranceRatio,
@@ -121,7 +122,7 @@ record HotSettings(
     return String.valueOf(json.get(key));
   }
 
-  /** Two names, in a list or separated by a comma. */
+  /** Parses two dimension names, from a list or a comma-separated string. */
   private static List<Dimension> priorities(
       Map<String, ?> json, String key, Dimension first, Dimension second) {
     if (!json.containsKey(key)) {
@@ -143,7 +144,7 @@ record HotSettings(
     return List.copyOf(dimensions);
   }
 
-  /** PD's word for it: {@code byte}, {@code key} or {@code query}. */
+  /** The dimension's name in the settings. */
   private static String name(Dimension dimension) {
     return switch (dimension) {
       case BYTES -> "byte";

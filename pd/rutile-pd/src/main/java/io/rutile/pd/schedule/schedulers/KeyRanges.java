@@ -11,9 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The key ranges that a scheduler is for, in PD's JSON with keys in hexadecimal. Immutable.
+ * The key ranges that a scheduler applies to. In PD's JSON, the keys are hexadecimal. Immutable.
  *
- * @param ranges none for all keys
+ * @param ranges empty for all keys
  */
 public record KeyRanges(List<KeyRange> ranges) {
   public static final KeyRanges ALL = new KeyRanges(List.of());
@@ -25,7 +25,7 @@ public record KeyRanges(List<KeyRange> ranges) {
     ranges = List.copyOf(ranges);
   }
 
-  /** One range; both bounds empty for all keys. */
+  /** A single range. Two empty bounds mean all keys. */
   public static KeyRanges of(byte[] start, byte[] end) {
     return start.length == 0 && end.length == 0
         ? ALL
@@ -36,12 +36,12 @@ public record KeyRanges(List<KeyRange> ranges) {
     return ranges.isEmpty();
   }
 
-  /** The ranges; one without bounds for all keys. */
+  /** The ranges, with all keys represented as one unbounded range. */
   List<KeyRange> bounds() {
     return isAll() ? List.of(new KeyRange(Bytes.EMPTY, Bytes.EMPTY)) : ranges;
   }
 
-  /** Whether the whole region lies within one of the ranges. */
+  /** Whether the whole region is within one of the ranges. */
   boolean covers(RegionInfo region) {
     if (isAll()) {
       return true;
@@ -59,8 +59,8 @@ public record KeyRanges(List<KeyRange> ranges) {
   }
 
   /**
-   * @param json a list of objects, null for all keys
-   * @throws SchedulerException when it is something else
+   * @param json a list of objects, or null for all keys
+   * @throws SchedulerException if it is malformed
    */
   static KeyRanges parse(@Nullable Object json) {
     if (json == null) {
@@ -95,7 +95,6 @@ public record KeyRanges(List<KeyRange> ranges) {
     }
   }
 
-  /** All keys are one range with empty bounds there. */
   public List<Map<String, String>> toJson() {
     List<Map<String, String>> json = new ArrayList<>();
     for (KeyRange range : bounds()) {

@@ -8,11 +8,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Moves leaders away from stores with certain labels: PD's label property reject-leader. */
+/** Evicts leaders from the stores that match the {@code reject-leader} label property. */
 public final class LabelScheduler implements Scheduler {
   public static final String NAME = "label-scheduler";
 
-  /** The property, and the field of the settings that has its labels. */
+  /** The name of the property, and of the setting that lists its labels. */
   public static final String REJECT_LEADER = "reject-leader";
 
   private final List<StoreLabel> rejected;

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.function.Function;
 import java.util.function.Predicate;
 
-/** Moves leaders away from stores, some of each in a round. Stateless. */
+/** Creates operators that evict leaders, one batch per store and round. Stateless. */
 final class LeaderEviction {
-  /** Setting: leaders moved from a store in a round. */
+  /** The setting for how many leaders leave a store per round. */
   static final String BATCH = "batch";
 
   static final int DEFAULT_BATCH = 3;
@@ -39,7 +39,7 @@ final class LeaderEviction {
   }
 
   /**
-   * @param ranges the keys of whose regions it is about, for each store
+   * @param ranges the key ranges to evict from each store
    */
   static Proposal propose(
       Planning planning,

@@ -2,12 +2,12 @@ package io.rutile.pd.schedule.schedulers;
 
 import java.util.Map;
 
-/** What schedulers for stores that an administrator names have in common. */
+/** The base of schedulers that apply to a configured set of stores. */
 abstract sealed class NamedStoresScheduler implements Scheduler
     permits EvictLeaderScheduler, GrantLeaderScheduler {
   private final String name;
 
-  /** The stores, with the keys that are meant on each. */
+  /** The stores, each with its key ranges. */
   final StoreRanges stores;
 
   NamedStoresScheduler(String name, Map<String, ?> settings) {

@@ -8,13 +8,12 @@ import io.rutile.pd.schedule.plan.Planning;
 import io.rutile.pd.schedule.plan.Proposal;
 import java.util.Map;
 
-/** Merges neighbours at random, to test merging. */
+/** Merges random adjacent regions, for testing. */
 public final class RandomMergeScheduler implements Scheduler {
   static final String NAME = "random-merge-scheduler";
 
   private final KeyRanges ranges;
 
-  /** For all keys. */
   RandomMergeScheduler() {
     this(Map.of());
   }

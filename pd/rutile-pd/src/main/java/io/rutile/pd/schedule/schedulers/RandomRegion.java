@@ -9,14 +9,14 @@ import io.rutile.pd.schedule.plan.Planning;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Draws regions. Stateless. */
+/** Picks random regions. Stateless. */
 final class RandomRegion {
-  /** Draws from a key range before it is given up to meet a certain store's region. */
+  /** How many regions to sample from a key range in search of one in a given set. */
   private static final int DRAWS = 32;
 
   private RandomRegion() {}
 
-  /** A region that is well, has a leader and nothing under way; null when the one drawn is not. */
+  /** Picks a region, or returns null if that one is unhealthy, has no leader or has an operator. */
   static @Nullable RegionInfo pick(Planning planning, KeyRanges ranges) {
     RegionInfo region = within(planning, ranges);
     boolean usable =
@@ -28,7 +28,7 @@ final class RandomRegion {
     return usable ? region : null;
   }
 
-  /** One of the regions of a set, within the ranges; null when none was met. */
+  /** Picks a region of the set within the ranges, or returns null if sampling finds none. */
   static @Nullable RegionInfo of(Planning planning, KeyRanges ranges, LongTree<Boolean> set) {
     if (set.size() == 0) {
       return null;

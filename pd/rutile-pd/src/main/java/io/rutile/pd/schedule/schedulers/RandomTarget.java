@@ -9,14 +9,11 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Predicate;
 
-/** Draws where a peer goes. Stateless. */
+/** Picks a random target store for a peer. Stateless. */
 final class RandomTarget {
   private RandomTarget() {}
 
-  /**
-   * One of the stores of a kind that may take the region's peer on {@code source}; 0 when there is
-   * none.
-   */
+  /** Returns a matching store that may take the region's peer from {@code source}, or 0. */
   static long of(Planning planning, RegionInfo region, long source, Predicate<StoreInfo> kind) {
     Safeguard safeguard = Safeguard.of(planning, region);
     List<Long> targets = new ArrayList<>();

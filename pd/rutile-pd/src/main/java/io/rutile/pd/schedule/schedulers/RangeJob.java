@@ -8,15 +8,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * To even out one key range once, in PD's JSON.
+ * A job that balances key ranges once. It is stored in PD's JSON format.
  *
- * @param rule what is evened out: {@code leader-scatter}, {@code peer-scatter} or {@code
- *     learner-scatter}
- * @param engine stores that are meant: {@code tikv} or {@code tiflash}
- * @param alias name by which it is asked for
+ * @param rule {@code leader-scatter}, {@code peer-scatter} or {@code learner-scatter}
+ * @param engine {@code tikv} or {@code tiflash}
+ * @param alias the user's name for the job
  * @param status {@code pending}, {@code running}, {@code finished} or {@code cancelled}
- * @param started null before it began
- * @param ended null before it ended
+ * @param started null until it starts
+ * @param ended null until it ends
  */
 record RangeJob(
     long id,
@@ -38,9 +37,9 @@ record RangeJob(
   static final String CANCELLED = "cancelled";
 
   /**
-   * A new one, as an administrator describes it.
+   * Creates a job from a request.
    *
-   * @throws SchedulerException when something is missing or wrong
+   * @throws SchedulerException if a field is missing or invalid
    */
   static RangeJob ordered(long id, Map<String, ?> input, KeyRanges ranges, Instant now) {
     String timeout = input.containsKey("timeout") ? text(input, "timeout") : "30m";

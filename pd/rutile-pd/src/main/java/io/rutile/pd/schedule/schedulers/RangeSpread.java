@@ -20,12 +20,12 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one key range has on each store, and the next move that makes it more even. A move is made
- * only between stores whose counts differ by two or more, so that it is never followed by its
- * reverse. For one round.
+ * The distribution of a key range's regions over the stores, and the next move that balances it. It
+ * moves only between stores whose counts differ by at least two, so a move is never followed by its
+ * reversal. Valid for one round.
  */
 final class RangeSpread {
-  /** Regions of a range that are looked at in a round, at most. */
+  /** The maximum number of regions examined per range and round. */
   private static final int MAX_REGIONS = 4096;
 
   private final Planning planning;
@@ -45,8 +45,8 @@ final class RangeSpread {
   }
 
   /**
-   * @param description beginning of the operators' descriptions
-   * @param stores those to spread over
+   * @param description the prefix of the operators' descriptions
+   * @param stores selects the stores to balance across
    */
   static RangeSpread of(
       Planning planning, String description, KeyRanges ranges, Predicate<StoreInfo> stores) {
@@ -59,7 +59,7 @@ final class RangeSpread {
     return new RangeSpread(planning, description, regions, stores);
   }
 
-  /** Whether an operator for one of the regions is under way. */
+  /** Whether any of the regions has a running operator. */
   boolean isMoving() {
     return regions.stream().anyMatch(one -> planning.operators().operator(one.id()) != null);
   }
@@ -75,7 +75,7 @@ final class RangeSpread {
     return counts.getOrDefault(store.id(), 0);
   }
 
-  /** Moves leadership between voters, null when that makes nothing more even. */
+  /** Returns a leader transfer that improves the balance, or null. */
   @Nullable Operator leaders() {
     Map<Long, Integer> leaders = new HashMap<>();
     regions.forEach(region -> leaders.merge(region.leaderStoreId(), 1, Integer::sum));
@@ -84,7 +84,7 @@ final class RangeSpread {
         : null;
   }
 
-  /** Moves one of the peers that are meant, null when that makes nothing more even. */
+  /** Returns a move of a matching peer that improves the balance, or null. */
   @Nullable Operator peers(Predicate<Peer> meant) {
     Map<Long, Integer> peers = new HashMap<>();
     for (RegionInfo region : regions) {

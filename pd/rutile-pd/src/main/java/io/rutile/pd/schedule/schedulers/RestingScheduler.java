@@ -5,8 +5,8 @@ import io.rutile.pd.schedule.plan.Proposal;
 import java.util.Map;
 
 /**
- * A scheduler of PD's that can be added and removed, but has nothing to go by here: scripts that
- * set it up go on, and who asks what it does is told.
+ * A placeholder for a scheduler of TiKV's PD that does not apply here. It can be added and removed,
+ * so that setup scripts work, and its diagnostic explains why it does nothing.
  */
 record RestingScheduler(String name, String reason) implements Scheduler {
   static final String SLOW_TREND = "evict-slow-trend-scheduler";

@@ -7,13 +7,12 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * Spreads the regions of one key range over all stores, first their leaders and then their peers,
- * though the stores may be even as a whole. A move is made only between stores whose counts differ
- * by two or more, so that it is never followed by its reverse. There is one for each range, named
- * after it.
+ * Spreads the leaders and then the peers of one key range over all stores, even if the stores are
+ * balanced overall. It moves only between stores whose counts differ by at least two, so a move is
+ * never followed by its reversal. There is one instance per range, named after it.
  */
 public final class ScatterRangeScheduler implements Scheduler {
-  /** Name without the range's. */
+  /** The name, without the range's suffix. */
   static final String PREFIX = "scatter-range";
 
   private static final String RANGE_NAME = "range-name";
@@ -27,7 +26,6 @@ public final class ScatterRangeScheduler implements Scheduler {
     this.ranges = KeyRanges.parse(settings.get(RANGES));
   }
 
-  /** Settings of a scheduler for a range. */
   public static Map<String, Object> settings(String rangeName, KeyRanges ranges) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put(RANGE_NAME, rangeName);

@@ -8,14 +8,14 @@ import io.rutile.pd.schedule.plan.Proposal;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Looks at the whole cluster and proposes what evens it out. Settings never change. */
+/** Examines the whole cluster and proposes operators. An instance's settings never change. */
 public interface Scheduler {
   /** PD's name, for example {@code balance-leader-scheduler}. */
   String name();
 
   Proposal propose(Planning planning);
 
-  /** Whether it moves the region's leader away from the store. */
+  /** Whether it evicts the region's leader from the store. */
   default boolean evicts(StoreInfo store, RegionInfo region) {
     return shuns(store);
   }
@@ -30,32 +30,32 @@ public interface Scheduler {
     return false;
   }
 
-  /** What an administrator set, in PD's JSON; empty when there is nothing to set. */
+  /** The settings in PD's JSON format; empty if it has none. */
   default Map<String, Object> settings() {
     return Map.of();
   }
 
   /**
-   * What it goes on with, when it has found something out that another leader of PD is to know.
-   * These settings are kept, and a scheduler with them takes this one's place.
+   * Returns new settings if its state has changed in a way that the next PD leader needs. They are
+   * persisted, and a scheduler created from them replaces this one.
    *
-   * @return null when there is nothing new
+   * @return null if nothing has changed
    */
   default @Nullable Map<String, Object> learnt(long wallMillis) {
     return null;
   }
 
-  /** Whether, as long as this scheduler exists, nobody may bring leaders to the store. */
+  /** Whether this scheduler forbids transferring leaders to the store. */
   default boolean shuns(StoreInfo store) {
     return false;
   }
 
-  /** Whether, as long as this scheduler exists, nobody may take leaders from the store. */
+  /** Whether this scheduler forbids transferring leaders from the store. */
   default boolean keeps(StoreInfo store) {
     return false;
   }
 
-  /** Whether, as long as this scheduler exists, balancing may not move hot regions. */
+  /** Whether this scheduler forbids balancing from moving hot regions. */
   default boolean pinsHotRegions() {
     return false;
   }

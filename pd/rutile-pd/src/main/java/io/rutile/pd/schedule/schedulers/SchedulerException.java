@@ -3,7 +3,7 @@ package io.rutile.pd.schedule.schedulers;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A scheduler that does not exist, exists already, or cannot be set like that. */
+/** An unknown or duplicate scheduler, or invalid scheduler settings. */
 public final class SchedulerException extends RutileException {
   public SchedulerException(String message) {
     super("PD:scheduler:ErrSchedulerConfig", ErrorCategory.CALLER, message);

@@ -5,9 +5,9 @@ import java.util.Map;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Schedulers by PD's names. Stateless. */
+/** Creates schedulers by their PD names. Stateless. */
 public final class SchedulerFactory {
-  /** Those that run unless they were removed. */
+  /** The schedulers that run unless they were removed. */
   public static final List<String> DEFAULTS =
       List.of(
           BalanceLeaderScheduler.NAME,
@@ -37,7 +37,7 @@ public final class SchedulerFactory {
           Map.entry(ShuffleRegionScheduler.NAME, ShuffleRegionScheduler::new),
           Map.entry(RandomMergeScheduler.NAME, RandomMergeScheduler::new));
 
-  /** Field of the settings of schedulers for key ranges. */
+  /** The setting that lists a scheduler's key ranges. */
   static final String RANGES = "ranges";
 
   private static final List<String> RANGED =
@@ -50,17 +50,17 @@ public final class SchedulerFactory {
 
   private SchedulerFactory() {}
 
-  /** Whether the scheduler can be for some keys only. */
+  /** Whether the scheduler can be limited to key ranges. */
   public static boolean hasRanges(String name) {
     return RANGED.contains(name);
   }
 
-  /** Settings of a scheduler for some keys only. */
+  /** The settings that limit a scheduler to these ranges. */
   public static Map<String, Object> ranged(KeyRanges ranges) {
     return Map.of(RANGES, ranges.toJson());
   }
 
-  /** Settings of a scheduler for named stores, with one more store or one less. */
+  /** Returns the settings of a per-store scheduler with a store added. */
   public static Map<String, Object> withStore(
       Map<String, ?> settings, long store, KeyRanges ranges) {
     return StoreRanges.parse(settings).with(store, ranges).toJson();
@@ -70,7 +70,7 @@ public final class SchedulerFactory {
     return StoreRanges.parse(settings).without(store).toJson();
   }
 
-  /** Of two schedulers that would undo each other's work, the other one; null when none would. */
+  /** The scheduler that would undo this one's work, or null. */
   public static @Nullable String opponent(String name) {
     return switch (name) {
       case GrantHotRegionScheduler.NAME -> BalanceHotRegionScheduler.NAME;
@@ -79,19 +79,19 @@ public final class SchedulerFactory {
     };
   }
 
-  /** Whether a scheduler has to be told its settings when it is added. */
+  /** Whether the scheduler requires settings when it is added. */
   public static boolean needsSettings(String name) {
     return name.equals(GrantHotRegionScheduler.NAME);
   }
 
-  /** Whether the scheduler is for named stores. */
+  /** Whether the scheduler applies to a configured set of stores. */
   public static boolean hasStores(String name) {
     return name.equals(EvictLeaderScheduler.NAME) || name.equals(GrantLeaderScheduler.NAME);
   }
 
   /**
-   * @param settings in PD's JSON, as {@link Scheduler#settings()} gives them
-   * @throws SchedulerException when there is no scheduler of that name
+   * @param settings in the format of {@link Scheduler#settings()}
+   * @throws SchedulerException if the name is unknown
    */
   public static Scheduler create(String name, Map<String, ?> settings) {
     Function<Map<String, ?>, Scheduler> maker =

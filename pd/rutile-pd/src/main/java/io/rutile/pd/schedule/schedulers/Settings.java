@@ -3,12 +3,12 @@ package io.rutile.pd.schedule.schedulers;
 import io.rutile.base.text.Texts;
 import java.util.Map;
 
-/** Values from a scheduler's settings. Stateless. */
+/** Parses and validates numeric scheduler settings. Stateless. */
 final class Settings {
   private Settings() {}
 
   /**
-   * @throws SchedulerException when it is no whole number from least to most
+   * @throws SchedulerException unless the value is an integer within the bounds
    */
   static int whole(Map<String, ?> settings, String key, int otherwise, int least, int most) {
     Object value = settings.get(key);
@@ -21,14 +21,14 @@ final class Settings {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below, as every other value that is out of bounds.
+      // Reported below, like any other invalid value.
     }
     throw new SchedulerException(
         Texts.format("%s must be from %d to %d, not %s", key, least, most, value));
   }
 
   /**
-   * @throws SchedulerException when it is no number from least to most
+   * @throws SchedulerException unless the value is a number within the bounds
    */
   static double decimal(
       Map<String, ?> settings, String key, double otherwise, double least, double most) {
@@ -42,7 +42,7 @@ final class Settings {
         return number;
       }
     } catch (NumberFormatException e) {
-      // Refused below, as every other value that is out of bounds.
+      // Reported below, like any other invalid value.
     }
     throw new SchedulerException(
         Texts.format("%s must be from %s to %s, not %s", key, least, most, value));

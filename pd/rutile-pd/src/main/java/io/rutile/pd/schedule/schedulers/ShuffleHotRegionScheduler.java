@@ -13,7 +13,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Moves leaders of hot regions, with their peers, at random, to test what depends on them. */
+/** Moves the leader peers of hot regions to random stores, for testing. */
 public final class ShuffleHotRegionScheduler implements Scheduler {
   static final String NAME = "shuffle-hot-region-scheduler";
 

@@ -13,13 +13,12 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 
-/** Moves leaders at random, to test what depends on them. */
+/** Transfers leaders at random, for testing. */
 public final class ShuffleLeaderScheduler implements Scheduler {
   static final String NAME = "shuffle-leader-scheduler";
 
   private final KeyRanges ranges;
 
-  /** For all keys. */
   ShuffleLeaderScheduler() {
     this(Map.of());
   }

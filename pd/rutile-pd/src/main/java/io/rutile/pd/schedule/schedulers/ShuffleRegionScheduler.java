@@ -10,13 +10,12 @@ import io.rutile.pd.schedule.plan.Proposal;
 import io.rutile.proto.metapb.Peer;
 import java.util.Map;
 
-/** Moves peers at random, to test what depends on them. */
+/** Moves peers at random, for testing. */
 public final class ShuffleRegionScheduler implements Scheduler {
   static final String NAME = "shuffle-region-scheduler";
 
   private final KeyRanges ranges;
 
-  /** For all keys. */
   ShuffleRegionScheduler() {
     this(Map.of());
   }

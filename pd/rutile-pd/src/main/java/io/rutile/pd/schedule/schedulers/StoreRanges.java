@@ -5,10 +5,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeMap;
 
-/**
- * The stores of a scheduler, and for each of them the key ranges that are meant, in PD's JSON.
- * Immutable.
- */
+/** A scheduler's stores, each with its key ranges, as stored in PD's JSON. Immutable. */
 final class StoreRanges {
   private static final String FIELD = "store-id-ranges";
 

@@ -1,4 +1,7 @@
-/** Schedulers: what the cluster as a whole should even out. Called by the cluster loop. */
+/**
+ * Schedulers, which balance or otherwise rearrange the cluster as a whole. Called by the cluster
+ * loop.
+ */
 @NullMarked
 package io.rutile.pd.schedule.schedulers;
 

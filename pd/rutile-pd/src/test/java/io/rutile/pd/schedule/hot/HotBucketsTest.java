@@ -12,7 +12,7 @@ import org.junit.jupiter.api.Test;
 class HotBucketsTest {
   private final HotBuckets buckets = new HotBuckets();
 
-  /** Bounds are letters, {@code -} for no key; a bucket is hot where {@code hot} has an x. */
+  /** Bounds are letters, or {@code -} for the empty key. An x in {@code hot} marks a hot bucket. */
   private void report(long region, String bounds, String hot) {
     Buckets.Builder report = Buckets.newBuilder().setRegionId(region).setPeriodInMs(1000);
     for (String bound : bounds.split("")) {

@@ -11,9 +11,7 @@ import io.rutile.pd.core.StoreSettings;
 import io.rutile.proto.metapb.Store;
 import org.junit.jupiter.api.Test;
 
-/**
- * How many moves a minute come out of the limit of a store that reports no bandwidth, which is 15.
- */
+/** The moves per minute that the default limit of 15 allows a store that reports no bandwidth. */
 class StoreLimitsTest {
   private static final long TICK_NANOS = 10_000_000L;
   private static final long MINUTE_NANOS = 60_000_000_000L;

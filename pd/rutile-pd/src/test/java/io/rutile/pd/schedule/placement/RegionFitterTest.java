@@ -18,7 +18,7 @@ import java.util.TreeMap;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Fits of peers to rules, and which rules count where. */
+/** Fitting peers to placement rules, and which rules apply to which keys. */
 class RegionFitterTest {
   private final Map<Long, StoreInfo> stores = new TreeMap<>();
 
@@ -55,7 +55,9 @@ class RegionFitterTest {
     return List.of(Map.of("key", key, "op", "in", "values", List.of(values)));
   }
 
-  /** Peers as "store" or "store learner"; the id is ten times the store's. */
+  /**
+   * Each peer is a store ID, followed by "l" for a learner. Its own ID is ten times the store's.
+   */
   private RegionFit fit(List<PlacementRule> rules, long leader, String... peers) {
     List<Peer> all = new ArrayList<>();
     for (String peer : peers) {

@@ -6,7 +6,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.Map;
 
-/** Sets of rules for simulations. */
+/** Placement rule sets for simulations. */
 public final class SimRules {
   private SimRules() {}
 
@@ -22,7 +22,7 @@ public final class SimRules {
         Map.of("sim", new RuleGroup("sim", 10, true)));
   }
 
-  /** So many voters anywhere, and one more peer in a zone. */
+  /** {@code voters} voters anywhere, and one more peer in a zone. */
   public static RuleSet votersAndOneInZone(int voters, RuleRole role, String zone) {
     return RuleSet.of(
         List.of(
