@@ -68,7 +68,9 @@ public final class AccessRoutes {
     });
   }
 
-  /** Without TLS anyone could plant a rule for later, so rules cannot even be prepared. */
+  /**
+   * Without TLS anyone could plant a rule for later, so rules cannot be set up in advance either.
+   */
   private static List<String> callerOf(HttpRequest request) {
     String chain = request.header(CallerChain.HEADER);
     if (chain == null) {

@@ -13,7 +13,10 @@ import java.util.List;
 import java.util.Map;
 import java.util.function.Function;
 
-/** Pages for the operator of the cluster: label properties, markers, ids, replication mode. */
+/**
+ * Administrative routes: label properties, markers, ID allocation, the region cache and the
+ * replication mode.
+ */
 public final class AdminRoutes {
   private static final String V1 = "/pd/api/v1";
   private static final String PROPERTY = V1 + "/config/label-property";
@@ -37,7 +40,7 @@ public final class AdminRoutes {
     marker(router, "pitr-restore-mode", MetaPaths::pitrRestoreMode);
   }
 
-  /** A mark that a tool sets on the cluster while it works on it. */
+  /** Adds the routes of a marker that a tool sets on the cluster while it runs. */
   private void marker(Router router, String name, Function<MetaPaths, String> path) {
     String words = name.replace('-', ' ');
     router

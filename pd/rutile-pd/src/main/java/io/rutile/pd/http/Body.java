@@ -11,7 +11,7 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
-/** JSON request bodies. A wrong one is the caller's error, told as PD's 400. */
+/** Parses JSON request bodies. An invalid body results in status 400. */
 final class Body {
   private static final JsonMapper JSON = JsonMapper.shared();
   private static final TypeReference<Map<String, Object>> OBJECT = new TypeReference<>() {};
@@ -29,7 +29,7 @@ final class Body {
   }
 
   /**
-   * Returns the request, unless a field of its body is a misspelling of one of {@code fields}; see
+   * Returns the request, or rejects it if its body has a misspelling of one of {@code fields}; see
    * {@link UnknownField}.
    */
   static HttpRequest withoutTypos(HttpRequest request, List<String> fields) {
@@ -45,7 +45,6 @@ final class Body {
     }
   }
 
-  /** The members of a JSON array. */
   static List<Object> list(HttpRequest request) {
     try {
       return JSON.readValue(request.body(), LIST);
@@ -54,12 +53,11 @@ final class Body {
     }
   }
 
-  /** The members of a JSON array of objects. */
   static List<Map<String, Object>> objects(HttpRequest request) {
     return list(request).stream().map(Body::asObject).toList();
   }
 
-  /** The members of an array of objects within a body; none when it is missing. */
+  /** Reads a field that is an array of objects. A missing field is an empty list. */
   static List<Map<String, Object>> objects(Map<String, Object> body, String key) {
     return switch (body.get(key)) {
       case null -> List.of();

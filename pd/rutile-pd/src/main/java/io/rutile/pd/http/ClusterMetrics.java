@@ -24,8 +24,8 @@ import java.util.TreeMap;
 import java.util.function.Predicate;
 
 /**
- * The figures of Grafana's PD board that describe the cluster, under PD's names, computed from the
- * leader's image when somebody asks. A member that does not lead shows none of them.
+ * The cluster metrics of Grafana's PD dashboard, under PD's names. They are computed from the
+ * leader's image on each scrape. Followers export none.
  */
 public record ClusterMetrics(LeaderCycle cycle) implements Readings {
   private static final String TYPE = "type";
@@ -140,7 +140,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     for (int i = 0; i < types.length; i++) {
       sink.put("pd_regions_status", Map.of(TYPE, types[i]), counts[i]);
     }
-    // PD's own alert asks for this spelling, which PD itself does not have.
+    // PD's alert rule uses this spelling, although PD itself does not export it.
     sink.put("pd_regions_status", Map.of(TYPE, "miss_peer_region_count"), counts[0]);
   }
 
@@ -157,7 +157,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
     counts[5] += region.sizeMib() <= 1 ? 1 : 0;
   }
 
-  /** Settings that are numbers or switches, by the last part of their key. */
+  /** Exports numeric and boolean settings, labeled with the last part of their key. */
   private static void readConfig(Sink sink, PdConfig config) {
     for (String section : List.of("schedule", "replication")) {
       if (config.toMap().get(section) instanceof Map<?, ?> items) {
@@ -199,7 +199,7 @@ public record ClusterMetrics(LeaderCycle cycle) implements Readings {
                 "pd_cluster_store_limit", Map.of("store", store.id() + "", TYPE, type), limit));
   }
 
-  /** How much traffic the hot peers of a store carry, all of them and the leaders alone. */
+  /** Exports the load of a store's hot peers, both in total and for leaders only. */
   private static void readHot(Sink sink, HotPeers hot, HotKind kind, StoreInfo store) {
     String rw = kind.name().toLowerCase(Locale.ROOT);
     List<HotPeer> peers = hot.onStore(kind, store.id());

@@ -30,7 +30,7 @@ import java.util.Locale;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Pages about the cluster as a whole: its state, safe points, keyspaces. */
+/** Cluster-wide routes: status, timestamps, safe points and keyspaces. */
 public final class ClusterRoutes {
   private static final String V1 = "/pd/api/v1";
   private static final String AFFINITY_GROUPS = "/pd/api/v2/affinity-groups";
@@ -63,7 +63,7 @@ public final class ClusterRoutes {
   }
 
   /**
-   * TiDB takes a 404 for success. Deleting succeeds, so that a table with affinity can be dropped.
+   * TiDB treats a 404 as success. Deleting succeeds, so that a table with affinity can be dropped.
    */
   private static HttpResponse refuseAffinity(HttpRequest request) {
     if (request.query().containsKey("delete")) {
@@ -91,7 +91,7 @@ public final class ClusterRoutes {
     return HttpResponse.json(json);
   }
 
-  /** Whether every region that is known has all its replicas. */
+  /** Whether every known region is fully replicated. */
   private static boolean isInitialized(Cluster cluster) {
     var image = cluster.image();
     boolean[] full = {image.regions().size() > 0};
@@ -108,7 +108,10 @@ public final class ClusterRoutes {
     return full[0];
   }
 
-  /** The cluster's, or that of the stores named by {@code scope}, which are then listed. */
+  /**
+   * Returns the minimum for the cluster, or for the stores in {@code scope} along with each one's
+   * value.
+   */
   private static HttpResponse minResolvedTs(LeaderSession session, HttpRequest request) {
     MinResolvedTs resolved = session.cluster().minResolvedTs();
     ClusterImage image = session.cluster().image();
@@ -193,7 +196,7 @@ public final class ClusterRoutes {
     return HttpResponse.json("Delete service GC safepoint successfully.");
   }
 
-  /** With force, as BR asks for, the timestamp may be one that was given out already. */
+  /** With force, which BR sets, a timestamp below the current TSO is not an error. */
   private static HttpResponse resetTs(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     long ts = Body.number(body, "tso");

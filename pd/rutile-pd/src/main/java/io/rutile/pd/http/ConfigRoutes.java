@@ -11,8 +11,8 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * Pages of the settings. They show what is set for good: a tool reads it before it sets limits for
- * a while.
+ * Routes for the configuration. They show the persisted values without TTL overrides, because tools
+ * read those before they set temporary limits.
  */
 public final class ConfigRoutes {
   private static final String CONFIG = "/pd/api/v1/config";
@@ -39,7 +39,7 @@ public final class ConfigRoutes {
         router, "replication-mode", "replication-mode", "The replication mode config is updated.");
   }
 
-  /** A section with a page of its own. */
+  /** Adds the routes of one section. */
   private void section(Router router, String page, String section, String done) {
     router
         .get(
@@ -59,7 +59,7 @@ public final class ConfigRoutes {
             }));
   }
 
-  /** The settings, with what tools look for among them. */
+  /** The settings, plus the derived items that tools expect. */
   static Map<String, Object> shown(PdConfig config) {
     Map<String, Object> json = config.toMap();
     section(json, "schedule")
@@ -103,7 +103,7 @@ public final class ConfigRoutes {
     return HttpResponse.json("The config is updated.");
   }
 
-  /** Of the member that answers. */
+  /** Affects only the member that handles the request. */
   static void setLogLevel(String level) {
     try {
       Logging.setLevel(level);
@@ -120,7 +120,7 @@ public final class ConfigRoutes {
     return HttpResponse.json(version(session));
   }
 
-  /** It follows from the stores' versions, so that only what it is can be set. */
+  /** The version is derived from the stores' versions, so only its current value is accepted. */
   private static HttpResponse changeClusterVersion(LeaderSession session, HttpRequest request) {
     String wanted = Body.text(Body.object(request), VERSION);
     if (!wanted.equals(version(session))) {

@@ -27,13 +27,13 @@ import java.util.concurrent.TimeUnit;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The page for people, and the JSON that it needs beyond PD's own pages. Each member serves it; the
- * leader knows the answers.
+ * The dashboard, and the JSON endpoints that it needs beyond PD's API. Every member serves it, and
+ * forwards to the leader where necessary.
  */
 public final class DashboardRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
-  /** Longer than anything is kept. */
+  /** Longer than the history is kept. */
   private static final long MAX_MINUTES = TimeUnit.DAYS.toMinutes(7);
 
   private final LeaderCycle cycle;
@@ -43,7 +43,7 @@ public final class DashboardRoutes {
   private final String member;
 
   /**
-   * @param servers what only stores and other members know
+   * @param servers proxies requests to stores and other members
    * @param member the name of this member
    */
   public DashboardRoutes(
@@ -72,7 +72,7 @@ public final class DashboardRoutes {
         .get(API + "/members/{name}/{page}", servers::ofMember);
   }
 
-  /** Who answers. */
+  /** Identifies this member. */
   private HttpResponse about(HttpRequest request) {
     Map<String, Object> json = new LinkedHashMap<>();
     json.put("kind", "pd");
@@ -93,14 +93,14 @@ public final class DashboardRoutes {
             .orElseThrow(() -> new HttpException(400, "kind: unknown traffic type " + label));
     long minutes = Math.clamp(request.longQueryParameter("minutes", 60), 1, MAX_MINUTES);
     long since = clock.wallMillis() - TimeUnit.MINUTES.toMillis(minutes);
-    // Not indented: there are many numbers.
+    // Not pretty-printed, because it has many numbers.
     return HttpResponse.bytes(
         200,
         "application/json; charset=utf-8",
         JsonMapper.shared().writeValueAsBytes(session.cluster().heat().map(kind, since).toJson()));
   }
 
-  /** The settings that the members share. All of them change while running. */
+  /** The cluster-wide settings, all of which can change at runtime. */
   private static HttpResponse settings(LeaderSession session, HttpRequest request) {
     List<ConfigItem> items =
         PdFile.mapper().items().stream()
@@ -124,7 +124,7 @@ public final class DashboardRoutes {
     return values;
   }
 
-  /** How many regions there are, and how many of them lack something. */
+  /** Counts all regions, and those with each kind of problem. */
   private static HttpResponse health(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
     int replicas = image.config().replication().maxReplicas();

@@ -15,8 +15,8 @@ import java.util.function.Function;
 import java.util.function.Predicate;
 
 /**
- * The page of what was hot. Each member answers for the time in which it led, so whoever wants all
- * of it asks every member, as TiDB does.
+ * The route for the hot region history. Each member has only the history of its own leader terms,
+ * so a client that wants all of it queries every member, as TiDB does.
  */
 public final class HotHistoryRoutes {
   private final HotHistory history;

@@ -17,7 +17,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Pages of traffic: hot peers, and what stores carry. */
+/** Routes for hot peers, hot buckets and store load. */
 public final class HotRoutes {
   private static final String HOTSPOT = "/pd/api/v1/hotspot";
 
@@ -107,7 +107,7 @@ public final class HotRoutes {
     return Json.streamed(json);
   }
 
-  /** PD takes what is no id for one that does not exist. */
+  /** As in TiKV's PD, an invalid ID is treated as a nonexistent region. */
   private static long regionId(String text) {
     try {
       return Long.parseUnsignedLong(text);

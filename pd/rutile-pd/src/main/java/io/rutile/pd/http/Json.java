@@ -30,18 +30,18 @@ import java.util.Map;
 import java.util.function.Consumer;
 import tools.jackson.core.JsonGenerator;
 
-/** Shapes of PD's JSON. A field that PD leaves out when it is zero is left out here too. */
+/** The JSON formats of PD's API. Fields that TiKV's PD omits when zero are omitted here too. */
 public final class Json {
   private static final double WHOLE_MAX = 1e15;
 
   private Json() {}
 
-  /** Ids are unsigned. */
+  /** IDs are unsigned. */
   public static Object id(long id) {
     return id >= 0 ? (Object) id : new BigInteger(Long.toUnsignedString(id));
   }
 
-  /** As Go writes it: a whole number without a fraction, and no exponent for usual sizes. */
+  /** Formats as Go does: integers have no fraction, and ordinary magnitudes no exponent. */
   public static Object number(double value) {
     if (value == Math.rint(value) && Math.abs(value) < WHOLE_MAX) {
       return (long) value;

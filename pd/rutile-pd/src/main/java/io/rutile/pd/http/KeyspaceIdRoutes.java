@@ -11,7 +11,7 @@ import java.util.Arrays;
 import java.util.LinkedHashMap;
 import java.util.Map;
 
-/** Routes that give keyspace IDs to restored data, whose keys carry them. */
+/** Routes that assign specific keyspace IDs for restored data, whose keys contain them. */
 public final class KeyspaceIdRoutes {
   private static final String KEYSPACES = "/pd/api/v2/keyspaces";
 

@@ -27,21 +27,21 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hands HTTP requests on to the leader, as PD's followers do: the caller sees the leader's answer.
- * A request that was handed on once is not handed on again. Blocks a virtual thread each.
+ * Forwards HTTP requests to the leader and relays its response, as PD's followers do. A request is
+ * forwarded at most once, and blocks a virtual thread.
  *
- * <p>The HTTP client is made when the first request needs it: a lone member never does, and making
- * one is a tenth of its start.
+ * <p>The HTTP client is created lazily: a single member never needs it, and creating it takes a
+ * tenth of the startup time.
  *
- * <p>Threads: any thread.
+ * <p>Thread-safe.
  */
 public final class LeaderRedirect implements AutoCloseable {
-  /** Marks a request that another member handed on. */
+  /** Marks a request that another member forwarded. */
   static final String REDIRECTED = "pd-redirector";
 
   private static final long MAX_SECONDS = 600;
 
-  /** What a request takes along: {@code accept} chooses the form of a profile. */
+  /** {@code accept} is included because it selects the format of a profile. */
   private static final List<String> HANDED_ON =
       List.of("accept", "content-type", CallerChain.HEADER);
 
@@ -63,7 +63,7 @@ public final class LeaderRedirect implements AutoCloseable {
   private boolean closed;
 
   /**
-   * @param newClient called at most once; what it makes is closed with this
+   * @param newClient called at most once; this object closes the client
    */
   public LeaderRedirect(
       MemberDirectory members, IdentityCheck check, Supplier<HttpClient> newClient) {
@@ -92,7 +92,7 @@ public final class LeaderRedirect implements AutoCloseable {
       made = client;
     }
     if (made != null) {
-      made.shutdownNow(); // or closing would wait for the probe of a frozen store
+      made.shutdownNow(); // or close() would wait for the probe of a frozen store
       made.close();
     }
   }
@@ -113,7 +113,7 @@ public final class LeaderRedirect implements AutoCloseable {
   }
 
   /**
-   * Refuses a request that was forwarded to another member. Its sender resolves the name for every
+   * Rejects a request that was meant for another member. Its sender resolves the name for every
    * request, so the connection can stay open.
    */
   void checkReceiver(HttpRequest request) {
@@ -153,15 +153,15 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
-  /** A request that takes as long as it says, as a profile does, is waited for. */
+  /** The duration of a request such as a profile, which extends the timeout. */
   private static long seconds(HttpRequest request) {
     return Math.clamp(request.longQueryParameter("seconds", 0), 0, MAX_SECONDS);
   }
 
   /**
-   * Asks another server of this cluster.
+   * Sends a request to another server of this cluster.
    *
-   * @throws IOException when it does not answer
+   * @throws IOException if it does not respond
    */
   HttpResponse send(java.net.http.HttpRequest request) throws IOException, InterruptedException {
     java.net.http.HttpResponse<InputStream> answer;
@@ -196,7 +196,7 @@ public final class LeaderRedirect implements AutoCloseable {
           client()
               .sendAsync(
                   request, BodyHandlers.limiting(BodyHandlers.ofByteArray(), FETCH_BYTES_MAX));
-      // A request's own timeout would not cover a server that freezes within the body.
+      // The request's own timeout would not cover a server that freezes while sending the body.
       return exchange
           .thenApply(answer -> new Fetcher.Reply(answer.statusCode(), answer.body()))
           .orTimeout(FETCH_TIMEOUT.toMillis(), TimeUnit.MILLISECONDS)
@@ -206,7 +206,7 @@ public final class LeaderRedirect implements AutoCloseable {
     }
   }
 
-  /** Whether the member answers. */
+  /** Whether the member responds to a ping. */
   public boolean answers(Member member) {
     if (member.getClientUrlsCount() == 0) {
       return false;

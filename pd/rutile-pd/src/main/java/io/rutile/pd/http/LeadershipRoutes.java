@@ -12,7 +12,7 @@ import io.rutile.rpc.http.Router;
 import java.util.Map;
 import java.util.function.Predicate;
 
-/** What operators do to the members of PD: remove, prefer, hand over leadership. */
+/** Routes that remove PD members, set leader priorities and transfer leadership. */
 public final class LeadershipRoutes {
   private static final String V1 = "/pd/api/v1";
 

@@ -20,8 +20,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Handlers that only the leader can run, and PD's refusals as HTTP statuses. Another member hands
- * the request on to the leader.
+ * Wraps handlers that only the leader can run. A follower forwards the request, and the leader maps
+ * PD's errors to HTTP statuses.
  */
 public final class Leading {
   private static final Duration FORWARD_TIMEOUT = Duration.ofSeconds(30);
@@ -43,7 +43,7 @@ public final class Leading {
     this.redirect = redirect;
   }
 
-  /** One answer from the leader's session. */
+  /** A handler that needs the leader's session. */
   @FunctionalInterface
   interface Call {
     HttpResponse answer(LeaderSession session, HttpRequest request);
@@ -59,7 +59,7 @@ public final class Leading {
   }
 
   /**
-   * @param timeout how long another member waits for the leader
+   * @param timeout how long a follower waits for the leader
    */
   HttpHandler handler(Call call, Duration timeout) {
     return request -> {
@@ -84,8 +84,8 @@ public final class Leading {
   }
 
   /**
-   * For a page that any member can build, but whose callers take a 200 for the leader's view. As in
-   * PD, a header asks for this member's own view, which needs no leader.
+   * For a response that any member can build, but whose callers assume that a 200 is the leader's
+   * view. As in PD, a header requests this member's own view, which needs no leader.
    */
   HttpHandler unlessFollowerAllowed(Function<HttpRequest, HttpResponse> page) {
     HttpHandler ofLeader = handler((_, request) -> page.apply(request));
@@ -97,9 +97,9 @@ public final class Leading {
   }
 
   /**
-   * Waits out an election as PD does, because TiUP aborts on an error. That includes the time in
-   * which the winner, already named as the leader, loads its state. The dashboard allows followers,
-   * and learns at once that there is no leader.
+   * Waits out an election as PD does, because TiUP aborts on an error. That includes the time that
+   * the new leader takes to load its state. The dashboard allows followers, and learns immediately
+   * that there is no leader.
    *
    * @return null unless this member is the leader
    */
@@ -116,7 +116,7 @@ public final class Leading {
   }
 
   private static int status(RutileException failure, String message) {
-    boolean setting = failure instanceof ConfigException; // PD: a bad request, even when unknown
+    boolean setting = failure instanceof ConfigException; // as in PD, an unknown setting is a 400
     if (!setting && (message.contains("not found") || message.contains("does not exist"))) {
       return 404;
     }

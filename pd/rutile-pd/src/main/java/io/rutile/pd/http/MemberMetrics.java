@@ -13,8 +13,8 @@ import java.lang.management.ManagementFactory;
 import java.util.Map;
 
 /**
- * What a member shows of itself, whether or not it leads: its process, its part in the group and
- * its store. Some names are etcd's, since dashboards and alerts of PD ask for them.
+ * The metrics that every member exports: its process, its Raft state and its store. Some use etcd's
+ * names, because PD's dashboards and alerts query them.
  */
 public record MemberMetrics(
     LeaderCycle cycle, RaftMetaStore store, long memberId, SpaceQuota quota, Clock clock)

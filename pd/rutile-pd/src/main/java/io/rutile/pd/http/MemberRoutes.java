@@ -19,7 +19,7 @@ import java.util.Map;
 import java.util.function.BooleanSupplier;
 import java.util.function.Predicate;
 
-/** Pages about PD's members: the list, their health, readiness and version. */
+/** Routes for PD's members: the list, health, readiness and version. */
 public final class MemberRoutes {
   private static final String V1 = "/pd/api/v1";
 
@@ -31,9 +31,10 @@ public final class MemberRoutes {
   private final long startSeconds;
 
   /**
-   * @param healthy whether a member answers; asked for others than this one
-   * @param caughtUp whether this member votes, and has all that was committed before it started
-   * @param startSeconds when this process started, in seconds since 1970
+   * @param healthy whether another member responds
+   * @param caughtUp whether this member is a voter, and has all that was committed before it
+   *     started
+   * @param startSeconds the start time of this process, in Unix seconds
    */
   public MemberRoutes(
       LeaderCycle cycle,
@@ -83,7 +84,7 @@ public final class MemberRoutes {
     return HttpResponse.text(200, "ok");
   }
 
-  /** Of this member alone; the body is the level as a JSON text. */
+  /** Affects only this member. The body is the level as a JSON string. */
   private static HttpResponse setLogLevel(HttpRequest request) {
     ConfigRoutes.setLogLevel(request.bodyText().replace("\"", "").trim());
     return HttpResponse.json("The log level is updated.");

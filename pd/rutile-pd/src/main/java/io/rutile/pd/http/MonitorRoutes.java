@@ -26,7 +26,7 @@ import java.util.Objects;
 public final class MonitorRoutes {
   private static final String API = DashboardFiles.ROOT + "/api";
 
-  /** The leader answers from memory, so one that takes longer is frozen or cut off. */
+  /** The leader responds from memory, so one that takes longer is frozen or partitioned. */
   private static final Duration LEADER_TIMEOUT = Duration.ofSeconds(2);
 
   private static final long EVENTS_DEFAULT = 200;

@@ -22,7 +22,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Predicate;
 
-/** Pages of operators: those under way, those that ended lately, and new ones by hand. */
+/** Routes that list running and recently finished operators, and add or cancel them manually. */
 public final class OperatorRoutes {
   private static final String OPERATORS = "/pd/api/v1/operators";
 

@@ -9,8 +9,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The page by which PD's leader hands its members the state of replication. A member of Rutile
- * keeps that file by itself; tools may still replace it. No other file, and nothing but JSON.
+ * The route with which TiKV's PD leader distributes the DR state file. Rutile's members maintain
+ * that file themselves, but tools may still replace it. Only that file is accepted, and only as
+ * JSON.
  */
 public final class PersistFileRoutes {
   private final DrStateFile drState;

@@ -19,17 +19,17 @@ import java.util.zip.ZipOutputStream;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Profiles of the member that is asked, leading or not, under the paths where PD has those of Go:
- * {@code profile}, {@code allocs} and {@code mutex} are what {@code go tool pprof} reads, and flame
- * graphs for browsers; {@code heap} counts live objects, {@code goroutine} lists threads; {@code
- * zip} has them all with the settings and the version, for a report to others.
+ * Profiles of this member, under the pprof paths of TiKV's PD. {@code profile}, {@code allocs} and
+ * {@code mutex} return pprof data, or a flame graph to a browser. {@code heap} counts live objects,
+ * and {@code goroutine} dumps threads. {@code zip} bundles those two and a CPU profile with the
+ * settings and the version, for a bug report.
  *
- * <p>Handlers block their virtual thread for as long as a profile takes.
+ * <p>Handlers block their virtual thread for the duration of a profile.
  */
 public final class ProfileRoutes implements AutoCloseable {
   private static final String PPROF = "/pd/api/v1/debug/pprof/";
 
-  /** Go's. */
+  /** The same as Go's default. */
   private static final long SECONDS_DEFAULT = 30;
 
   private final LeaderCycle cycle;
@@ -37,7 +37,7 @@ public final class ProfileRoutes implements AutoCloseable {
   private final ProfilePages profiles;
 
   /**
-   * @param initial the settings that this member was started with: the leader knows of changes
+   * @param initial the startup settings, reported unless this member is the leader
    * @param member the name of this member
    */
   public ProfileRoutes(LeaderCycle cycle, PdConfig initial, String member) {
@@ -62,7 +62,7 @@ public final class ProfileRoutes implements AutoCloseable {
     return profiles.answer(request, event, SECONDS_DEFAULT, ProfilePages.Format.PPROF);
   }
 
-  /** Live objects by class; {@code go tool pprof} gets where memory is allocated. */
+  /** Counts live objects by class. {@code go tool pprof} gets an allocation profile instead. */
   private HttpResponse heap(HttpRequest request) throws InterruptedException {
     return ProfilePages.isGoTool(request)
         ? profile(request, ProfileEvent.ALLOCATION)

@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** Pages of region labels: the rules, and what a region gets from them. */
+/** Routes for region label rules, and for the labels of a region. */
 public final class RegionLabelRoutes {
   private static final String LABEL = "/pd/api/v1/config/region-label";
   private static final String REGION = "/pd/api/v1/region/id/{id}";

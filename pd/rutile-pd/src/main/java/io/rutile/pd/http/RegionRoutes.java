@@ -25,14 +25,14 @@ import java.util.TreeMap;
 import java.util.function.ToLongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Pages about regions. */
+/** Routes that look up and list regions. */
 public final class RegionRoutes {
   private static final String V1 = "/pd/api/v1";
   private static final String BY_KEY = V1 + "/region/key";
   private static final int TOP_LIMIT = 16;
   private static final int SCAN_LIMIT = 16;
 
-  /** Steps of histograms, in their smallest unit. */
+  /** The default bucket width of a histogram, in multiples of its minimum width. */
   private static final long DEFAULT_BOUND = 10;
 
   private final Leading leading;
@@ -217,12 +217,12 @@ public final class RegionRoutes {
         .anyMatch(store -> store == null || !store.isUp());
   }
 
-  /** Regions by size, in steps of so many MiB. */
+  /** A histogram of region sizes, in MiB. */
   private static HttpResponse sizes(LeaderSession session, HttpRequest request) {
     return histogram(session, request, 1, RegionInfo::sizeMib);
   }
 
-  /** Regions by keys, in steps of so many. */
+  /** A histogram of the regions' key counts. */
   private static HttpResponse keyCounts(LeaderSession session, HttpRequest request) {
     return histogram(session, request, 1_000, region -> region.flow().keys());
   }
@@ -247,7 +247,7 @@ public final class RegionRoutes {
     return HttpResponse.json(bars);
   }
 
-  /** Regions that have keys of a keyspace. */
+  /** The regions that overlap a keyspace. */
   private static HttpResponse ofKeyspace(LeaderSession session, HttpRequest request) {
     int id = (int) request.longPathParameter("id");
     session.keyspaces().load(id);

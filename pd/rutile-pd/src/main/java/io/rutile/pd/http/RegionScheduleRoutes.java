@@ -20,14 +20,17 @@ import java.util.List;
 import java.util.Map;
 import java.util.Set;
 
-/** Pages by which others ask for regions to be moved, split or looked at, or how far that is. */
+/**
+ * Routes that scatter regions, split them, prioritize their checks and report their replication
+ * state.
+ */
 public final class RegionScheduleRoutes {
   private static final String REGIONS = "/pd/api/v1/regions";
 
-  /** Retries of a split or scattering whose caller names none. */
+  /** The default number of retries for a split or scatter. */
   private static final int RETRIES = 5;
 
-  /** Regions of a range that are looked at out of turn, at most. */
+  /** The maximum number of regions per range that are checked ahead of the patrol. */
   private static final int ACCELERATED = 256;
 
   private final Leading leading;
@@ -51,7 +54,7 @@ public final class RegionScheduleRoutes {
     return session.cluster().image().regions().tree();
   }
 
-  /** Whether every region of a range has the peers that its rules ask for. */
+  /** Whether every region in a range satisfies its placement rules. */
   private static HttpResponse replicated(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
     RuleSet rules = session.cluster().placement().current();
@@ -89,7 +92,7 @@ public final class RegionScheduleRoutes {
     return body.containsKey("retry_limit") ? Body.number(body, "retry_limit") : RETRIES;
   }
 
-  /** Makes the given keys boundaries of regions. */
+  /** Splits regions at the given keys. */
   private static HttpResponse split(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     if (!(body.get("split_keys") instanceof List<?> texts)) {
@@ -122,7 +125,7 @@ public final class RegionScheduleRoutes {
     return HttpResponse.json("Accelerate regions scheduling in " + ranges.size() + " ranges");
   }
 
-  /** Regions of the ranges are checked before the patrol would come to them. */
+  /** Has the regions in these ranges checked ahead of the patrol. */
   private static void checkSoon(LeaderSession session, List<Map<String, Object>> ranges) {
     Set<Long> found = new LinkedHashSet<>();
     for (Map<String, Object> range : ranges) {

@@ -13,7 +13,10 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Sums over regions, as a whole and by store. Sizes are in MiB, traffic is per second. */
+/**
+ * Aggregate statistics of a set of regions, in total and by store. Sizes are in MiB, and traffic is
+ * per second.
+ */
 final class RegionStatistics {
   /** Count, size and keys by store. */
   private static final class ByStore {
@@ -38,7 +41,7 @@ final class RegionStatistics {
     }
   }
 
-  /** What hot peers carry, by store. */
+  /** The load of hot peers, by store. */
   private static final class Traffic {
     private final Map<Long, Load> loads = new TreeMap<>();
 
@@ -107,7 +110,7 @@ final class RegionStatistics {
     return statistics.toJson();
   }
 
-  /** Nothing but how many there are. */
+  /** Reports only the count. */
   static Map<String, Object> countOf(List<RegionInfo> regions) {
     RegionStatistics statistics = new RegionStatistics();
     statistics.count = regions.size();
@@ -115,7 +118,7 @@ final class RegionStatistics {
   }
 
   /**
-   * With the traffic of hot peers, for some stores, of which those without any are there, too.
+   * Includes the traffic of hot peers on the engine's stores. Stores without any are listed too.
    *
    * @param engine {@code tikv}, {@code tiflash}, or anything else for all stores
    */

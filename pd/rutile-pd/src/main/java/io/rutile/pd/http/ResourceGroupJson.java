@@ -16,7 +16,9 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Resource groups as PD's pages write them: kinds are numbers, and what is 0 is left out. */
+/**
+ * The JSON format of resource groups in PD's API: enums are numbers, and zero values are omitted.
+ */
 final class ResourceGroupJson {
   private ResourceGroupJson() {}
 
@@ -134,7 +136,7 @@ final class ResourceGroupJson {
     return settings.build();
   }
 
-  /** An object within another one; empty when it is not there. */
+  /** Reads a nested object, which is empty if absent. */
   private static Map<String, Object> part(Map<String, Object> json, String name) {
     return switch (json.get(name)) {
       case null -> Map.of();
@@ -151,7 +153,7 @@ final class ResourceGroupJson {
     };
   }
 
-  /** A whole number, 0 when it is not there; only burst limits may be negative. */
+  /** Reads an integer, which is 0 if absent. Only burst limits may be negative. */
   private static long number(Map<String, Object> json, String name, long most) {
     Object value = json.getOrDefault(name, 0);
     boolean whole = value instanceof Integer || value instanceof Long;

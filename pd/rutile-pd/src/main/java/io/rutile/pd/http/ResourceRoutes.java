@@ -11,7 +11,7 @@ import io.rutile.rpc.http.HttpResponse;
 import io.rutile.rpc.http.Router;
 import java.util.List;
 
-/** Resource groups, and what clients go by that keep to them. */
+/** Routes for resource groups and the settings of the clients' resource controller. */
 public final class ResourceRoutes {
   private static final String CONFIG = "/resource-manager/api/v1/config";
   private static final HttpResponse DONE = HttpResponse.text(200, "Success!");
@@ -36,7 +36,7 @@ public final class ResourceRoutes {
         .post(CONFIG + "/controller", leading.handler(ResourceRoutes::control));
   }
 
-  /** Of the keyspace that the request names, or of none. */
+  /** The ID of the keyspace in the request, or the null keyspace. */
   private static long keyspace(LeaderSession session, HttpRequest request) {
     String name = request.queryParameter("keyspace_name", "");
     return name.isEmpty()

@@ -27,7 +27,7 @@ import java.util.function.Predicate;
 import java.util.regex.Pattern;
 import java.util.regex.PatternSyntaxException;
 
-/** Pages of placement rules: singly, in groups, in bundles of a group with all its rules. */
+/** Routes for placement rules, rule groups, and bundles (a group with all its rules). */
 public final class RuleRoutes {
   private static final String CONFIG = "/pd/api/v1/config";
   private static final String BUNDLE = CONFIG + "/placement-rule";
@@ -255,7 +255,7 @@ public final class RuleRoutes {
     return HttpResponse.json("Update group and rules successfully.");
   }
 
-  /** The group has afterwards what the bundle says, and nothing else. */
+  /** Replaces the group and all its rules with the bundle. */
   private static void replace(
       PlacementRules.Draft draft, String group, Map<String, Object> bundle) {
     Object named = bundle.getOrDefault("group_id", "");

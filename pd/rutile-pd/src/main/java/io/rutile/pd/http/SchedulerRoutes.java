@@ -20,7 +20,7 @@ import java.util.LinkedHashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Pages of schedulers: which there are, how they are set, why they propose nothing. */
+/** Routes that manage, configure and diagnose schedulers, and pause checkers. */
 public final class SchedulerRoutes {
   private static final String SCHEDULERS = "/pd/api/v1/schedulers";
   private static final String CHECKER = "/pd/api/v1/checker";
@@ -49,7 +49,7 @@ public final class SchedulerRoutes {
         .delete(SETTINGS + "/{name}/delete/{store}", leading.handler(SchedulerRoutes::removeStore));
   }
 
-  /** A scheduler as it is now, taken on the loop's thread. */
+  /** A snapshot of a scheduler's status, taken on the loop's thread. */
   private record State(String name, String status, String summary, long ageMillis) {}
 
   private static List<State> states(LeaderSession session) {
@@ -115,13 +115,13 @@ public final class SchedulerRoutes {
     return HttpResponse.json("The scheduler is created.");
   }
 
-  /** Keys stand in the body as they stand in a URL. */
+  /** Keys in the body are percent-encoded. */
   private static byte[] rawKey(Map<String, Object> body, String item) {
     Object text = body.get(item);
     return text == null ? new byte[0] : PercentEncoding.decode(text.toString());
   }
 
-  /** Several ranges stand as two lists of keys with commas between them. */
+  /** The ranges are given as two comma-separated lists of keys. */
   private static KeyRanges jobRanges(Map<String, Object> body) {
     String[] starts = Body.text(body, "start-key").split(",", -1);
     String[] ends = Body.text(body, "end-key").split(",", -1);
@@ -231,7 +231,7 @@ public final class SchedulerRoutes {
     return settings;
   }
 
-  /** Of the scheduler with jobs PD answers the jobs alone. */
+  /** For the balance-range scheduler, PD returns only the jobs. */
   private static HttpResponse settings(LeaderSession session, HttpRequest request) {
     Map<String, Object> settings = settingsOf(session, request.pathParameter("name"));
     return HttpResponse.json(settings.getOrDefault(BalanceRangeScheduler.JOBS, settings));

@@ -15,17 +15,16 @@ import java.util.Map;
 import java.util.Objects;
 
 /**
- * What only a store or another member knows, fetched for a browser that reaches this member but
- * perhaps no other server.
+ * Proxies dashboard requests to stores and other members, which the browser may be unable to reach.
  *
- * <p>A request chooses a server by its id or name and one of the pages named here. Where that
- * server is, only its own registration says, so that nobody can make PD ask anybody else.
+ * <p>A request selects a server by ID or name, and one of the pages listed here. The address comes
+ * only from the server's registration, so a client cannot make PD contact an arbitrary host.
  */
 public final class ServerPages {
   private static final Duration PATIENCE = Duration.ofSeconds(5);
   private static final long MAX_SECONDS = 60;
 
-  /** Page to its path on the status port of a store. */
+  /** Maps a page to its path on a store's status port. */
   private static final Map<String, String> OF_STORES =
       Map.of(
           "about", "/dashboard/api/about",
@@ -37,7 +36,7 @@ public final class ServerPages {
           "settings", "/dashboard/api/settings",
           "profile", "/debug/pprof/profile");
 
-  /** Page to its path on the client port of a member. */
+  /** Maps a page to its path on a member's client port. */
   private static final Map<String, String> OF_MEMBERS =
       Map.of("logs", "/dashboard/api/logs", "profile", "/dashboard/api/profile");
 
@@ -46,7 +45,7 @@ public final class ServerPages {
   private final String scheme;
 
   /**
-   * @param scheme of the stores' status ports: they have certificates when PD has
+   * @param scheme of the stores' status ports, which use TLS if PD does
    */
   public ServerPages(LeaderRedirect client, MemberDirectory members, String scheme) {
     this.client = client;

@@ -24,7 +24,7 @@ import java.util.TreeSet;
 import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
-/** Pages about stores. */
+/** Routes that inspect and administer stores. */
 public final class StoreRoutes {
   private static final String V1 = "/pd/api/v1";
   private static final int TOMBSTONE = 2;
@@ -66,7 +66,10 @@ public final class StoreRoutes {
     return HttpResponse.json(json);
   }
 
-  /** For the stores that have one of the labels given; without labels for all, also later ones. */
+  /**
+   * Applies to the stores with any of the given labels, or without labels to all current and future
+   * stores.
+   */
   private static HttpResponse setLimits(LeaderSession session, HttpRequest request) {
     Map<String, Object> body = Body.object(request);
     UnaryOperator<StoreSettings> change = limits(body);
@@ -86,7 +89,7 @@ public final class StoreRoutes {
     return HttpResponse.json("Set store limit successfully.");
   }
 
-  /** Row stores need not bear the label of their engine. */
+  /** TiKV stores usually have no engine label. */
   private static boolean has(StoreInfo store, String key, String value) {
     return store.label(key).equals(value)
         || (key.equals("engine") && value.equals("tikv") && !store.isTiFlash());
@@ -102,7 +105,7 @@ public final class StoreRoutes {
     session.cluster().stores().setLimits(store.id(), change);
   }
 
-  /** The type is one of the two directions, or is missing for both. */
+  /** A missing type sets both limits. */
   private static UnaryOperator<StoreSettings> limits(Map<String, Object> body) {
     Double rate = "auto".equals(body.get("rate")) ? null : Body.decimal(body, "rate", -1);
     String type = String.valueOf(body.getOrDefault("type", "all"));
@@ -143,7 +146,7 @@ public final class StoreRoutes {
     return Json.streamed(counted(stores, image));
   }
 
-  /** Stores whose state has one of PD's names, among them Disconnected and Down. */
+  /** Lists stores by state name, including the derived states Disconnected and Down. */
   private static HttpResponse check(LeaderSession session, HttpRequest request) {
     ClusterImage image = session.cluster().image();
     long maxDown = image.config().schedule().maxStoreDownTime().duration().toNanos();

@@ -22,7 +22,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/** The page of what stores carry and what was moved between them lately. */
+/** The route for store load and recent moves between stores. */
 public final class TrendRoutes {
   private final Leading leading;
   private final Clock clock;

@@ -4,7 +4,7 @@ import java.time.Instant;
 import java.time.ZoneOffset;
 import java.time.format.DateTimeFormatter;
 
-/** Times and durations as PD writes them for people. Stateless. */
+/** Formats times as PD's API does. Stateless. */
 final class Units {
   private Units() {}
 

@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Pages of the recovery of regions that lost their majority. */
+/** Routes for online unsafe recovery. */
 public final class UnsafeRoutes {
   private static final String FAILED_STORES = "/pd/api/v1/admin/unsafe/remove-failed-stores";
   private static final long TIMEOUT_SECONDS = 600;

@@ -1,6 +1,6 @@
 /**
- * PD's HTTP API: paths and JSON field names are PD's own. Handlers run on virtual threads, read one
- * published image, or change things by the same calls as the gRPC services.
+ * PD's HTTP API, with the paths and JSON field names of TiKV's PD. Handlers run on virtual threads.
+ * They read one published image, or make changes through the same calls as the gRPC services.
  */
 @NullMarked
 package io.rutile.pd.http;

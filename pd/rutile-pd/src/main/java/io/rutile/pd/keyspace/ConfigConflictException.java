@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 import org.jspecify.annotations.Nullable;
 
-/** A keyspace's setting is not what the caller takes it for, so that nothing was changed. */
+/** A precondition on a keyspace's config failed, so nothing was changed. */
 public final class ConfigConflictException extends RutileException {
   private static final long serialVersionUID = 1;
 

@@ -11,9 +11,9 @@ import io.rutile.pd.schedule.placement.RegionLabelRule.Label;
 import java.util.List;
 
 /**
- * The key ranges of a keyspace, as a label rule: its boundaries then are boundaries of regions, for
- * good. Keys of a keyspace begin with {@code r} (raw) or {@code x} (transactional) and the id in
- * three bytes. Stateless.
+ * Expresses a keyspace's key ranges as a label rule, which makes its bounds permanent region
+ * boundaries. Keys of a keyspace begin with {@code r} (raw) or {@code x} (transactional) and the
+ * three-byte ID. Stateless.
  */
 public final class KeyspaceBoundaries {
   private static final String ID_PREFIX = "keyspaces/";
@@ -33,10 +33,10 @@ public final class KeyspaceBoundaries {
   }
 
   /**
-   * Whether a region begins and a region ends at the keyspace's bounds, so that none has keys of
-   * this keyspace and of another.
+   * Whether regions are split at both of the keyspace's bounds, so that it shares no region with
+   * another keyspace.
    *
-   * @param raw whether its raw keys are meant, or its transactional ones
+   * @param raw whether to check the raw or the transactional range
    */
   public static boolean exist(int keyspaceId, boolean raw, RegionTree regions) {
     KeyRange range = range(raw, keyspaceId);
@@ -52,7 +52,7 @@ public final class KeyspaceBoundaries {
     return new KeyRange(bound(raw, id), bound(raw, id + 1));
   }
 
-  /** The highest id is reserved, so that the one after always fits. */
+  /** The highest ID is reserved, so that {@code id + 1} always fits. */
   private static byte[] bound(boolean raw, int id) {
     return MemComparable.encode(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
   }

@@ -25,12 +25,12 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
-/** The table of keyspaces. */
+/** Creates, loads and updates keyspace metadata in the replicated store. */
 public final class Keyspaces {
-  /** Name of the keyspace that every cluster has, with id 0. */
+  /** The keyspace that every cluster has, with ID 0. */
   public static final String DEFAULT_NAME = "DEFAULT";
 
-  /** Ids have 24 bits; the highest one is reserved. */
+  /** IDs have 24 bits; the highest one is reserved. */
   public static final int MAX_ID = (1 << 24) - 2;
 
   private static final Logger LOG = LoggerFactory.getLogger(Keyspaces.class);
@@ -49,7 +49,7 @@ public final class Keyspaces {
     this.paths = paths;
   }
 
-  /** Whether a keyspace has safe points and barriers of its own. */
+  /** Whether a keyspace uses keyspace-level GC, with its own safe points and barriers. */
   public static boolean hasOwnGc(KeyspaceMeta keyspace) {
     return "keyspace_level".equals(keyspace.getConfigMap().get(GC_TYPE));
   }
@@ -171,7 +171,7 @@ public final class Keyspaces {
     }
   }
 
-  /** Brings back a keyspace, or a change of its state, that PD has lost. */
+  /** Restores a keyspace, or a change of its state, that PD has lost. */
   public void restore(KeyspaceMeta lost) {
     lock.lock();
     try {
@@ -202,7 +202,7 @@ public final class Keyspaces {
     return pairs.isEmpty() ? null : Stored.parse(KeyspaceMeta.parser(), pairs.getFirst());
   }
 
-  /** Like {@link #byName}, with PD's error when there is none. */
+  /** Like {@link #byName}, but throws if there is none. */
   public KeyspaceMeta load(String name) {
     KeyspaceMeta found = byName(name);
     if (found == null) {
@@ -224,8 +224,8 @@ public final class Keyspaces {
   }
 
   /**
-   * Keyspaces from {@code startId} on, at most {@code limit}; 0 for all. Each is parsed when it is
-   * read from the list.
+   * Lists up to {@code limit} keyspaces starting at {@code startId}; 0 means no limit. Elements are
+   * parsed on access.
    */
   public List<KeyspaceMeta> list(int startId, int limit) {
     return Lists.transform(
@@ -280,9 +280,9 @@ public final class Keyspaces {
   /**
    * Changes config items; a null value removes one.
    *
-   * @param expected what items must have before; null stands for one that must not be there
+   * @param expected preconditions on the current values; null requires an item to be absent
    * @param beforeGcSwitch given the unchanged keyspace if {@link #hasOwnGc} is about to change
-   * @throws ConfigConflictException when one has another value; nothing is changed then
+   * @throws ConfigConflictException if a precondition fails, in which case nothing changes
    */
   public KeyspaceMeta changeConfig(
       String name,

@@ -1,7 +1,7 @@
 /**
- * Keyspaces: named parts of the key space for API V2. Changes are made durable under one lock by
- * virtual threads; reads come from the replicated store. Invariant: a name and an id belong to each
- * other for ever.
+ * Keyspaces: named partitions of the key space for API V2. Virtual threads persist changes under
+ * one lock; reads come from the replicated store. Invariant: the mapping between a name and an ID
+ * never changes.
  */
 @NullMarked
 package io.rutile.pd.keyspace;

@@ -17,15 +17,15 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whose data may be incomplete after a recovery, so that people can check it: tables by the ids in
- * the keys, regions of metadata, and regions that are empty now. Guarded by its owner.
+ * Collects the data that may be incomplete after a recovery, for the operator to check: table IDs,
+ * meta regions, and regions that were recreated empty. Guarded by its owner.
  */
 final class AffectedRegions {
   private static final int TABLE_KEY_LENGTH = 1 + Long.BYTES;
 
   private static final KeyRange META_KEYS = KeyRange.withPrefix(new byte[] {'m'});
 
-  /** Those of table IDs that are not negative. */
+  /** The keys of non-negative table IDs. */
   private static final KeyRange TABLE_KEYS =
       new KeyRange(
           Arrays.copyOf(new byte[] {'t', (byte) 0x80}, TABLE_KEY_LENGTH), new byte[] {'u'});

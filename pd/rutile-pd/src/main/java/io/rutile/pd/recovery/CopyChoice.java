@@ -14,8 +14,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Gives each lost key to its newest copy that is not corrupt, or else to its newest corrupt one. A
- * region on unreadable rows could never be replicated.
+ * Selects the source of each lost key: its newest copy that is not corrupt, or else its newest
+ * corrupt one. A region on unreadable data could never be replicated.
  *
  * <p>A corrupt file quarantines far more than its bad block, and an older copy lacks writes. So a
  * quarantined copy loses to an older one only once its store has failed to read it. A winner is
@@ -108,7 +108,7 @@ final class CopyChoice {
     return ranges;
   }
 
-  /** The copies that lose to older ones because they are corrupt, a line each. */
+  /** Describes each copy that loses to an older one because it is corrupt. */
   List<String> sacrifices(List<KeyRange> gaps, List<Copy> copies) {
     List<Copy> corrupt =
         copies.stream()

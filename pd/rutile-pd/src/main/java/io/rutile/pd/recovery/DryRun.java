@@ -6,8 +6,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * What every round of a dry run's reports has in common. Scheduling and splits go on meanwhile, and
- * stores report at different times, so each round misses the leaders of a few sound regions.
+ * The intersection of all rounds of a dry run's reports. Scheduling and splits continue meanwhile,
+ * and stores report at different times, so each round misses the leaders of a few healthy regions.
  * Waiting for those would never end. Guarded by the lock of {@link UnsafeRecovery}.
  */
 final class DryRun {
@@ -21,7 +21,7 @@ final class DryRun {
     this.gaps = first.gaps();
   }
 
-  /** Takes in a round; returns whether regions still have time to recover by themselves. */
+  /** Adds a round, and returns whether regions still have time to recover on their own. */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
     hopeful.retainAll(survey.hopeful());
     KeyRanges earlier = new KeyRanges(gaps);
@@ -29,7 +29,7 @@ final class DryRun {
     return !hopeful.isEmpty() && nowNanos - firstNanos < RangeRecovery.GRACE_NANOS;
   }
 
-  /** The ranges that no round has seen served. */
+  /** The ranges that were unserved in every round. */
   List<KeyRange> gaps() {
     return gaps;
   }

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** Disjoint key ranges, from which parts can be taken. Guarded by its owner. */
+/** A mutable set of disjoint key ranges that supports subtraction. Guarded by its owner. */
 final class KeyRanges {
   private final TreeMap<byte[], KeyRange> byStart = new TreeMap<>(Bytes.ORDER);
 
@@ -49,12 +49,12 @@ final class KeyRanges {
     return found;
   }
 
-  /** The keys of a range that are here. */
+  /** The intersection with {@code range}. */
   List<KeyRange> within(KeyRange range) {
     return overlapping(range).stream().map(range::intersection).toList();
   }
 
-  /** Removes the keys of a range, and returns those that were there. */
+  /** Subtracts {@code range}, and returns the ranges that were removed. */
   List<KeyRange> take(KeyRange range) {
     List<KeyRange> taken = new ArrayList<>();
     for (KeyRange held : overlapping(range)) {

@@ -6,7 +6,7 @@ import io.rutile.pd.core.StoreInfo;
 import java.util.Set;
 import java.util.TreeSet;
 
-/** Decides which stores a recovery gives up. Stateless. */
+/** Determines which stores a recovery treats as failed. Stateless. */
 final class LostStores {
   /** Time for a running store to find a new PD leader. */
   private static final long RECONNECT_NANOS = 60_000_000_000L;
@@ -14,8 +14,8 @@ final class LostStores {
   private LostStores() {}
 
   /**
-   * @param leadingNanos for how long this member has led
-   * @throws RecoveryException when the request is not safe to carry out
+   * @param leadingNanos how long this member has been the leader
+   * @throws RecoveryException if the request is unsafe
    */
   static Set<Long> of(ClusterImage image, Set<Long> named, boolean detect, long leadingNanos) {
     checkNoneRebuilding(image);

@@ -14,11 +14,11 @@ import java.util.Map;
 import java.util.TreeMap;
 import java.util.stream.Collectors;
 
-/** What plans ask of stores, in sentences. Stateless. */
+/** Describes recovery plans for the operator. Stateless. */
 final class PlanDigest {
   private PlanDigest() {}
 
-  /** Sentences by store; stores of which nothing is asked but to report are left out. */
+  /** Lists each store's actions. Stores that only have to report are omitted. */
   static Map<String, List<String>> of(Map<Long, RecoveryPlan> plans) {
     Map<String, List<String>> digest = new TreeMap<>();
     plans.forEach((store, plan) -> {
@@ -30,7 +30,7 @@ final class PlanDigest {
     return digest;
   }
 
-  /** What a recovery with forced leaders is going to do. */
+  /** Previews a recovery that uses force leaders. */
   static List<String> ofMixed(RecoverySurvey survey, Map<Long, StoreReport> reports) {
     List<String> lines = new ArrayList<>();
     KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));

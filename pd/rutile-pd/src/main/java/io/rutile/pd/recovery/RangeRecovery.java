@@ -59,7 +59,7 @@ final class RangeRecovery {
     this.affected = affected;
   }
 
-  /** TiKV, TiFlash and earlier releases only know forced leaders. */
+  /** TiKV, TiFlash and earlier releases support only force leaders. */
   static boolean isSupported(Map<Long, StoreReport> reports) {
     return reports.values().stream().allMatch(StoreReport::hasRanges);
   }
@@ -77,7 +77,7 @@ final class RangeRecovery {
     return null;
   }
 
-  /** The regions that were in the way at the last step. */
+  /** The regions that blocked the last step. */
   Set<Long> awaited() {
     return awaited;
   }
@@ -101,7 +101,7 @@ final class RangeRecovery {
     return new RangeSurvey(reports);
   }
 
-  /** What stores have to read before the copies can be chosen; empty if nothing. */
+  /** Plans the reads that stores must do before copies can be chosen; empty if there are none. */
   Map<Long, RecoveryPlan> checks(List<KeyRange> gaps, Map<Long, StoreReport> reports) {
     Map<Long, RecoveryPlan.Builder> plans = new TreeMap<>();
     choice

@@ -17,12 +17,12 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where a lost key range comes back from.
+ * The source from which a lost key range is restored.
  *
- * @param copy the best surviving copy, which may be wider; null if the range comes back empty
+ * @param copy the best surviving copy, which may be wider; null if the range is recreated empty
  */
 record RangeSource(KeyRange range, @Nullable Copy copy) {
-  /** Rows on a store. */
+  /** A copy of a region's data on one store. */
   record Copy(long storeId, Remnant rows) {
     /** Every split or merge raises the version, and one version of a key has one Raft log. */
     static final Comparator<Copy> AGE =
@@ -43,7 +43,7 @@ record RangeSource(KeyRange range, @Nullable Copy copy) {
     return copies;
   }
 
-  /** Gives each key of the gaps to its newest copy. The result is in key order. */
+  /** Assigns each key in the gaps to its newest copy. The result is in key order. */
   static List<RangeSource> choose(List<KeyRange> gaps, List<Copy> copies) {
     KeyRanges left = new KeyRanges(gaps);
     List<RangeSource> sources = new ArrayList<>();

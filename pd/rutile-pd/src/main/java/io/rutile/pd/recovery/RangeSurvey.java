@@ -16,9 +16,10 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * The key ranges that no working region serves, and the peers in them, by the reports of all live
- * stores. A region works if its leader says that it serves, and a quorum of its voters has reported
- * and keeps up. Why another does not is of no interest. Immutable once built.
+ * Finds the key ranges that no working region serves, and the peers in them, from the reports of
+ * all live stores. A region works if its leader reports that it serves, and a quorum of its voters
+ * has reported and is caught up. Why another region does not work is irrelevant. Immutable once
+ * built.
  */
 final class RangeSurvey {
   private final Map<Long, List<ReportedPeer>> peers = new TreeMap<>();

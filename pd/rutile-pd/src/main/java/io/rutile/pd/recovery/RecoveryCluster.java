@@ -4,23 +4,23 @@ import io.rutile.base.bytes.KeyRange;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.proto.metapb.Peer;
 
-/** What a recovery needs of the cluster. Called by virtual threads; may block. */
+/** The cluster operations that a recovery needs. Called by virtual threads; may block. */
 public interface RecoveryCluster {
   ClusterImage image();
 
-  /** Marks a store as gone for ever, whatever it holds. */
+  /** Marks a store as a tombstone, even if it still has peers. */
   void bury(long storeId);
 
   /** Starts an operator that removes the peer, if it is still a member and that is possible now. */
   void removePeer(long regionId, Peer peer);
 
-  /** A new id for a region or peer. */
+  /** Allocates a region or peer ID. */
   long newId();
 
-  /** Lets schedulers, checkers, operators and splits rest, or go on. */
+  /** Halts or resumes all schedulers, checkers and operators. */
   void haltScheduling(boolean halted);
 
-  /** Forgets all regions: those that were recovered come back with epochs that may look old. */
+  /** Drops the region map, because recovered regions may report epochs that look stale. */
   void forgetRegions();
 
   /** See {@link RecoveryGaps}. */

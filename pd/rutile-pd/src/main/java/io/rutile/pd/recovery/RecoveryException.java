@@ -3,7 +3,10 @@ package io.rutile.pd.recovery;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A recovery that must not begin, or cannot go on. The text is PD's own where PD has one. */
+/**
+ * A recovery that must not start or cannot continue. The message is that of TiKV's PD, if it has
+ * one.
+ */
 public final class RecoveryException extends RutileException {
   RecoveryException(String code, String message) {
     super("PD:unsaferecovery:" + code, ErrorCategory.CALLER, message);
@@ -17,7 +20,7 @@ public final class RecoveryException extends RutileException {
     return new RecoveryException("ErrUnsafeRecoveryInvalidInput", "invalid input " + why);
   }
 
-  /** What the reports say contradicts itself. */
+  /** The reports are inconsistent, or allow no safe plan. */
   static RecoveryException stuck(String why) {
     return new RecoveryException("ErrUnsafeRecoveryStuck", why);
   }

@@ -12,11 +12,11 @@ import java.util.List;
 import java.util.function.LongSupplier;
 
 /**
- * Tells backups and watches that a range may have lost committed writes. The lost stores commit
- * nothing any more, so the gap ends when it is recorded. For a log backup it begins at the
+ * Records, for backups and watches, that a range may have lost committed writes. The lost stores
+ * can no longer commit, so the gap ends when it is recorded. For a log backup it begins at the
  * checkpoint, since those stores may not have flushed anything later. Blocks. Stateless.
  *
- * @param timestamps gives a new timestamp at each call
+ * @param timestamps allocates a timestamp on each call
  */
 public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
   private static final String TASKS = "/tidb/br-stream/info/";
@@ -40,7 +40,7 @@ public record RecoveryGaps(MetaKv meta, LongSupplier timestamps) {
     meta.exempt().commit(txn.build());
   }
 
-  /** Paused tasks have one too. Until the first, the task's start stands in. */
+  /** Paused tasks have one too. Before the first checkpoint, the task's start ts is used. */
   private long checkpoint(KeyValue task) {
     String name = task.getKey().toStringUtf8().substring(TASKS.length());
     byte[] stored = meta.get(CHECKPOINTS + name + "/central_global");

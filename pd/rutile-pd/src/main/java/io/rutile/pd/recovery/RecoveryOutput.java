@@ -4,12 +4,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * What one stage tells people, with PD's field names.
+ * The progress report of one stage, with PD's field names.
  *
- * @param info one sentence
+ * @param info a one-sentence summary
  * @param time when the stage began
- * @param actions what is asked of each store
- * @param details more sentences
+ * @param actions each store's actions
  */
 public record RecoveryOutput(
     String info, String time, Map<String, List<String>> actions, List<String> details) {}

@@ -14,9 +14,9 @@ import java.util.TreeSet;
 import java.util.function.LongSupplier;
 
 /**
- * The plans of each stage, by store, from the picture of all reports; no plan at all means that the
- * stage has nothing to do. For a store a plan without content still has a meaning: it is to report
- * again, and to let go of forced leadership.
+ * Builds each stage's plans, by store, for TiKV's force-leader protocol. An empty map means that
+ * the stage has nothing to do. An empty plan still has an effect: the store exits force leader and
+ * reports again.
  */
 final class RecoveryPlans {
   private final RecoverySurvey survey;
@@ -36,7 +36,10 @@ final class RecoveryPlans {
     return built;
   }
 
-  /** Learners on columnar stores that hold the best log of a lost region: they cannot lead it. */
+  /**
+   * Tombstones TiFlash learners that have the best log of a lost region, because they cannot lead
+   * it.
+   */
   static Map<Long, RecoveryPlan> tombstoneLearners(
       RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans made = new RecoveryPlans(survey);
@@ -53,12 +56,13 @@ final class RecoveryPlans {
   }
 
   /**
-   * The best peer of each lost region leads by force.
+   * Makes the best peer of each lost region a force leader.
    *
-   * @param afterMerge whether only regions are meant into which a merge was committed, or only the
-   *     others
+   * @param afterMerge whether to plan only the targets of committed merges, or only the other
+   *     regions
    * @param failedStores the lost stores that the caller named
-   * @throws RecoveryException when a committed merge is still open though only others are left
+   * @throws RecoveryException if a committed merge is still pending when {@code afterMerge} is
+   *     false
    */
   static Map<Long, RecoveryPlan> forceLeaders(
       RecoverySurvey survey, AffectedRegions affected, boolean afterMerge, Set<Long> failedStores) {
@@ -95,7 +99,7 @@ final class RecoveryPlans {
     return made.build();
   }
 
-  /** A store whose plan names no forced leadership lets go of it; nobody shall here. */
+  /** A store exits force leader if its plan has no such section, so every store gets one. */
   private void keepForcedLeaders() {
     for (long store : survey.stores()) {
       if (!of(store).hasForceLeader()) {
@@ -105,8 +109,8 @@ final class RecoveryPlans {
   }
 
   /**
-   * Forced leaders demote the lost voters; peers of regions that newer ones have replaced, and that
-   * cannot go away by themselves, are removed, unless they hold the last copy of some keys.
+   * Has force leaders demote the failed voters. Also tombstones the peers of superseded regions
+   * that have no quorum to remove them, unless they hold the last copy of some keys.
    */
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
     RecoveryPlans made = new RecoveryPlans(survey);
@@ -135,12 +139,12 @@ final class RecoveryPlans {
   }
 
   /**
-   * Regions for the ranges that no region covers: on a remnant if there is one, and otherwise
-   * empty, on the store of a neighbor.
+   * Creates regions for the ranges that no region covers: on a remnant if there is one, and
+   * otherwise empty, on the store of a neighbor.
    *
-   * @param version of the regions on remnants
-   * @param ids new ids; may block
-   * @throws RecoveryException when a peer was reported within such a range, which would be lost
+   * @param version the epoch version of regions created on remnants
+   * @param ids allocates IDs; may block
+   * @throws RecoveryException if a reported peer has data in such a range, which would be lost
    */
   static Map<Long, RecoveryPlan> emptyRegions(
       RecoverySurvey survey, AffectedRegions affected, long version, LongSupplier ids) {
@@ -197,7 +201,7 @@ final class RecoveryPlans {
     }
   }
 
-  /** Stores that still have forced leaders let go of them. */
+  /** Has stores that still have force leaders exit that state. */
   static Map<Long, RecoveryPlan> exits(RecoverySurvey survey) {
     RecoveryPlans made = new RecoveryPlans(survey);
     for (List<ReportedPeer> peers : survey.allPeers()) {

@@ -1,40 +1,40 @@
 package io.rutile.pd.recovery;
 
 /**
- * How far a recovery is. After the first reports it takes either the four stages of {@link
- * RangeRecovery} or, in a mixed cluster, TiKV's stages that follow them. A stage without work is
- * skipped, and after new facts an earlier one may come again.
+ * The stages of an unsafe recovery. After the first reports, it uses either the four stages of
+ * {@link RangeRecovery} or, in a mixed cluster, TiKV's stages, which are listed after them. A stage
+ * without work is skipped, and new reports may lead back to an earlier one.
  */
 public enum RecoveryStage {
-  /** No recovery was asked for since this member leads. */
+  /** No recovery has been requested in this leader term. */
   IDLE("idle"),
-  /** Every living store is asked for its peers. */
+  /** Every live store reports its peers. */
   COLLECT_REPORT("collect report"),
-  /** Regions that may still recover by themselves, or are changing, get time. */
+  /** Waits for regions that are changing or may still recover on their own. */
   WAIT_FOR_REGIONS("wait for regions"),
-  /** Stores read copies that lost ranges would come from. */
+  /** Stores verify the copies that lost ranges would be restored from. */
   CHECK_COPIES("check copies"),
-  /** The peers in lost ranges stop, and leave their rows. */
+  /** The peers in lost ranges stop, keeping their data. */
   STOP_PEERS("stop peers"),
-  /** Lost ranges get new regions on their newest rows. */
+  /** New regions are created on the newest data of lost ranges. */
   CREATE_REGION("create region"),
-  /** Columnar learners that hold the newest data of a lost region are given up: they never lead. */
-  TOMBSTONE_TIFLASH_LEARNER("tombstone TiFlash learner"),
   /**
-   * Regions into which a merge was committed come first, before a forced leader adds to the log.
+   * TiFlash learners with the newest log of a lost region are removed, because they cannot lead.
    */
+  TOMBSTONE_TIFLASH_LEARNER("tombstone TiFlash learner"),
+  /** Targets of committed merges go first, before any other force leader appends to its log. */
   FORCE_LEADER_FOR_COMMIT_MERGE("force leader for commit merge"),
   /** The best surviving peer of each lost region leads without a majority. */
   FORCE_LEADER("force leader"),
-  /** Forced leaders make learners of the lost voters, so that the survivors are a majority. */
+  /** Force leaders demote the failed voters to learners, so that the survivors form a majority. */
   DEMOTE_FAILED_VOTER("demote failed voter"),
-  /** Ranges of which nothing survived get empty regions. */
+  /** Empty regions are created for ranges with no surviving data. */
   CREATE_EMPTY_REGION("create empty region"),
-  /** Forced leaders are ordinary ones again. */
+  /** Force leaders return to normal Raft operation. */
   EXIT_FORCE_LEADER("exit force leader"),
   /** Every range has a region that can elect a leader. */
   FINISHED("finished"),
-  /** Given up; what was done stays done. */
+  /** Aborted. Completed steps are not rolled back. */
   FAILED("failed");
 
   private final String title;
@@ -47,7 +47,7 @@ public enum RecoveryStage {
     return title;
   }
 
-  /** Whether stores are waited for, and scheduling has to rest. */
+  /** Whether the recovery has started and not yet ended. */
   public boolean isRunning() {
     return this != IDLE && this != FINISHED && this != FAILED;
   }

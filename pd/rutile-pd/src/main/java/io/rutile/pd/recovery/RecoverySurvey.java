@@ -18,8 +18,8 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The picture that the reports of all living stores give together: each region in its newest form,
- * where newer regions push out older ones that overlap them. Immutable once built.
+ * The region map according to the reports of all live stores. It has the newest epoch of each
+ * region, and newer regions displace older ones that they overlap. Immutable once built.
  */
 final class RecoverySurvey {
   private final Map<Long, StoreReport> reports;
@@ -33,9 +33,9 @@ final class RecoverySurvey {
   private final List<ReportedPeer> outdated;
 
   /**
-   * @param reports of every living store
+   * @param reports one from every live store
    * @param failedStore whether a store is lost
-   * @param columnarStore whether the peers of a store can never lead
+   * @param columnarStore whether a store runs TiFlash, whose peers cannot lead
    */
   RecoverySurvey(
       Map<Long, StoreReport> reports, LongPredicate failedStore, LongPredicate columnarStore) {
@@ -77,7 +77,7 @@ final class RecoverySurvey {
     return latest;
   }
 
-  /** Candidates come newest first, so whatever overlaps one that is in is older than it. */
+  /** Candidates arrive newest first, so one that overlaps an existing entry is stale. */
   private void insert(ReportedPeer candidate) {
     byte[] start = candidate.region().getStartKey().toByteArray();
     byte[] end = candidate.region().getEndKey().toByteArray();
@@ -93,7 +93,7 @@ final class RecoverySurvey {
     valid.add(candidate.regionId());
   }
 
-  /** Whether the region has keys of [start, end). */
+  /** Whether the region overlaps [start, end). */
   private static boolean overlaps(Region region, byte[] start, byte[] end) {
     return Bytes.overlap(
         region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), start, end);
@@ -125,7 +125,7 @@ final class RecoverySurvey {
     return true;
   }
 
-  /** The regions in their newest form, in order of their keys. */
+  /** The peer with the newest epoch of each region, in key order. */
   Collection<ReportedPeer> newest() {
     return newest.values();
   }
@@ -135,12 +135,11 @@ final class RecoverySurvey {
     return valid.contains(regionId);
   }
 
-  /** All peers of a region, in order of their stores. */
+  /** A region's peers, in store ID order. */
   List<ReportedPeer> peersOf(long regionId) {
     return peers.getOrDefault(regionId, List.of());
   }
 
-  /** All peers of all regions. */
   Collection<List<ReportedPeer>> allPeers() {
     return peers.values();
   }
@@ -153,14 +152,14 @@ final class RecoverySurvey {
     return columnarStore.test(storeId);
   }
 
-  /** Whether those who are left can elect a leader, in a joint state in both configurations. */
+  /** Whether the surviving voters form a quorum; in a joint state, of both configurations. */
   boolean canElect(Region region) {
     return hasQuorum(region, PeerRole.IncomingVoter) && hasQuorum(region, PeerRole.DemotingVoter);
   }
 
   /**
-   * @param joint the role that votes beside Voter: IncomingVoter for the configuration to come,
-   *     DemotingVoter for the one that goes
+   * @param joint the role that votes along with Voter: IncomingVoter for the incoming
+   *     configuration, DemotingVoter for the outgoing one
    */
   private boolean hasQuorum(Region region, PeerRole joint) {
     int alive = 0;
@@ -201,7 +200,7 @@ final class RecoverySurvey {
             other -> other.storeId() == peer.getStoreId() && overlaps(other.region(), start, end));
   }
 
-  /** The lost stores among those that the region had peers on. */
+  /** The failed stores on which the region has peers. */
   Set<Long> lostStores(Region region) {
     Set<Long> lost = new HashSet<>();
     for (Peer peer : region.getPeersList()) {
@@ -213,8 +212,8 @@ final class RecoverySurvey {
   }
 
   /**
-   * The peers that a forced leader has to make learners of: those on lost stores, and those that
-   * their living stores do not have. None when leaving a joint state gives a majority already.
+   * The peers that a force leader must demote: those on failed stores, and those missing from their
+   * live stores. Empty if leaving the joint state already restores a majority.
    */
   List<Peer> failedPeers(Region region) {
     List<Peer> failed = new ArrayList<>();
@@ -233,7 +232,7 @@ final class RecoverySurvey {
     return peersOf(regionId).stream().noneMatch(other -> other.storeId() == peer.getStoreId());
   }
 
-  /** The peer that leads by force already; null when there is none. */
+  /** The region's force leader, or null. */
   @Nullable ReportedPeer forcedLeader(long regionId) {
     for (ReportedPeer peer : peersOf(regionId)) {
       if (peer.report().getIsForceLeader()) {
@@ -244,10 +243,10 @@ final class RecoverySurvey {
   }
 
   /**
-   * The peer with the best log; of equal ones, voters before learners and columnar stores last. It
-   * may have an older epoch than the newest peer, which merely has applied more of a shorter log.
+   * The peer with the best log. Ties prefer voters, then learners, then TiFlash. Its epoch may be
+   * older than that of the newest peer, which has merely applied more of a shorter log.
    *
-   * @throws RecoveryException when the region has no peer at all
+   * @throws RecoveryException if the region has no peers
    */
   ReportedPeer bestPeer(Region region) {
     ReportedPeer best = null;

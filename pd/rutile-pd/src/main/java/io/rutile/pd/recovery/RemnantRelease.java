@@ -14,13 +14,13 @@ import java.util.Set;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Decides which rows of its removed peers a store may delete. Every key must belong to a region
- * that is at least as new, with a majority of caught-up voters on other stores that have sent a
- * heartbeat since the rows were left, not all of them corrupt. The map alone would not do, since it
- * outlives lost stores.
+ * Decides which remnants (the data of removed peers) a store may delete. Every key must belong to a
+ * region that is at least as new, with a majority of caught-up voters on other stores that have
+ * sent a heartbeat since the remnant was left, not all of them corrupt. The map alone is not
+ * enough, since it outlives lost stores.
  *
  * <p>It also outlives a region whose peers a recovery has stopped. Their stores are alive, and
- * would vouch for each other, so a store that the map lists as a caught-up voter keeps its rows.
+ * would vouch for each other, so a store that the map lists as a caught-up voter keeps its data.
  */
 final class RemnantRelease {
   private final ClusterImage image;

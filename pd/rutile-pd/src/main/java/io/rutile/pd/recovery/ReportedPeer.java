@@ -21,7 +21,7 @@ record ReportedPeer(long storeId, PeerReport report) {
     return region().getId();
   }
 
-  /** Whether the peer knows its region yet; it does from its first snapshot on. */
+  /** Whether the peer has its region's metadata, which arrives with its first snapshot. */
   boolean isInitialized() {
     return region().getPeersCount() > 0;
   }
@@ -36,12 +36,12 @@ record ReportedPeer(long storeId, PeerReport report) {
     return report.getAppliedIndex() < commit();
   }
 
-  /** What the peer would leave if it stopped now. */
+  /** The remnant that the peer would leave if it stopped now. */
   Remnant asRemnant() {
     return Remnant.newBuilder().setRegion(region()).setTerm(term()).setIndex(reach()).build();
   }
 
-  /** Negative when this peer's epoch is older; the version counts before the conf version. */
+  /** Compares epochs by version, then by conf_ver. Negative if this peer's is older. */
   int compareEpoch(ReportedPeer other) {
     RegionEpoch mine = region().getRegionEpoch();
     RegionEpoch theirs = other.region().getRegionEpoch();
@@ -52,8 +52,8 @@ record ReportedPeer(long storeId, PeerReport report) {
   }
 
   /**
-   * Negative when this peer's log is worth less than the other's: by term, by how far it reaches,
-   * by what is committed.
+   * Compares logs by term, then by last applied or appended index, then by commit index. Negative
+   * if this peer's is behind.
    */
   int compareLog(ReportedPeer other) {
     int byTerm = Long.compareUnsigned(term(), other.term());
@@ -87,7 +87,7 @@ record ReportedPeer(long storeId, PeerReport report) {
         : report.getAppliedIndex();
   }
 
-  /** Whether this peer, as it sees itself, has a vote that it keeps. */
+  /** Whether this peer, by its own metadata, is a voter and not being demoted. */
   boolean votes() {
     for (Peer peer : region().getPeersList()) {
       if (peer.getStoreId() == storeId) {

@@ -21,7 +21,7 @@ final class StoppedMembers {
     regionIds.putAll(survey.stoppedMembers());
   }
 
-  /** Asks again for each removal that has not happened. Needs scheduling. */
+  /** Retries each outstanding removal. It has no effect while scheduling is halted. */
   void remove() {
     regionIds
         .entrySet()

@@ -33,19 +33,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Brings regions that lost their majority back, at the price of what only the lost peers knew.
+ * Coordinates online unsafe recovery, which restores regions that have lost their majority at the
+ * cost of the writes that only the lost peers had.
  *
- * <p>It goes in steps. In each step every living store gets a plan with the answer to its
- * heartbeat, carries it out, and reports all of its peers with the number of the step. When all
- * have reported, {@link RangeRecovery} says what is next. If a store cannot recover by key range,
- * {@link RecoveryPlans} does, with TiKV's protocol of forced leaders. Either way, the plan is shown
- * before the first change.
+ * <p>In each step, every live store receives a plan in its heartbeat response, executes it, and
+ * reports all its peers along with the step number. Once all have reported, {@link RangeRecovery}
+ * plans the next step. If any store cannot recover by key range, {@link RecoveryPlans} does so
+ * instead, with TiKV's force-leader protocol. Either way, the plan is shown before the first
+ * change.
  *
- * <p>While it runs, scheduling and splitting rest. After an error or a timeout, forced leaders step
- * down in one last step. Nothing survives a change of PD's leader: the administrator begins again,
- * and stores drop forced leadership by themselves.
+ * <p>Scheduling and splits are halted meanwhile. After an error or a timeout, force leaders step
+ * down in a final step. No state survives a PD leader change: the administrator starts over, and
+ * stores exit force leader on their own.
  *
- * <p>Guarded by its lock; callers are virtual threads, since giving out region ids may block.
+ * <p>Guarded by its lock. Callers are virtual threads, since allocating region IDs may block.
  */
 public final class UnsafeRecovery {
   private static final Logger LOG = LoggerFactory.getLogger(UnsafeRecovery.class);
@@ -54,7 +55,7 @@ public final class UnsafeRecovery {
 
   private static final String TIMEOUT = "Exceeds timeout";
 
-  /** How long a store has to carry out a plan before it gets it again. */
+  /** How long a store has to execute a plan before it is resent. */
   private static final long PLAN_NANOS = 60_000_000_000L;
 
   private static final List<RecoveryStage> PLANNED =
@@ -81,7 +82,7 @@ public final class UnsafeRecovery {
   /** A recovery has stopped to save a last copy, which a new peer on its store would destroy. */
   private boolean guardsLastCopy;
 
-  /** Living stores that have reported in this step, and those that have not. */
+  /** The reports received in this step. {@link #silent} has the live stores yet to report. */
   private final Map<Long, StoreReport> reports = new TreeMap<>();
 
   private final Set<Long> silent = new TreeSet<>();
@@ -138,13 +139,13 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Begins a recovery. The named stores are buried at once: they must never come back.
+   * Starts a recovery. The named stores become tombstones immediately, and must never return.
    *
-   * @param stores the lost stores; ignored with {@code detect}
-   * @param timeoutSeconds time for the whole of it
-   * @param detect whether the lost stores are those that are down or unknown to PD
-   * @throws RecoveryException when one runs already, a named store is unknown or alive, or a store
-   *     is rebuilding
+   * @param stores the failed stores; ignored with {@code detect}
+   * @param timeoutSeconds the limit for the whole recovery
+   * @param detect whether to treat stores that are down or unknown to PD as failed
+   * @throws RecoveryException if a recovery is running, a named store is unknown or alive, or a
+   *     store is rebuilding
    */
   public void begin(Set<Long> stores, long timeoutSeconds, boolean detect) {
     begin(stores, timeoutSeconds, detect, false);
@@ -199,9 +200,9 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Takes in a store's heartbeat.
+   * Handles a store heartbeat.
    *
-   * @return the plan that its answer carries, null for none
+   * @return the plan to send in the response, or null
    */
   public @Nullable RecoveryPlan heard(StoreHeartbeatRequest heartbeat) {
     lock.lock();
@@ -236,7 +237,10 @@ public final class UnsafeRecovery {
         : RemnantRelease.of(cluster.image(), heartbeat, clock.monotonicNanos());
   }
 
-  /** Whether the report counts; one of an earlier step came too late. */
+  /**
+   * Records a report, unless it is from another step. Returns whether it is the store's first in
+   * this step.
+   */
   private boolean collect(long storeId, StoreReport report) {
     boolean awaited = silent.contains(storeId) || reports.containsKey(storeId);
     if (!awaited || report.getStep() != step) {
@@ -251,7 +255,8 @@ public final class UnsafeRecovery {
   }
 
   /**
-   * Replicas mostly agree with each other and the map, and their copies would take twice its heap.
+   * Deduplicates region metadata. Replicas mostly agree with each other and with the map, and
+   * separate copies would take twice the map's heap.
    */
   StoreReport withSharedRegions(StoreReport report) {
     RegionImage map = cluster.image().regions();
@@ -267,7 +272,7 @@ public final class UnsafeRecovery {
     return shared.build();
   }
 
-  /** All stores have reported: the next stage with something to do begins. */
+  /** Enters the next stage that has work, once all stores have reported. */
   private void advance() {
     if (stage == RecoveryStage.COLLECT_REPORT && RangeRecovery.isSupported(reports)) {
       ranges = new RangeRecovery(cluster, affected);
@@ -372,7 +377,10 @@ public final class UnsafeRecovery {
     }
   }
 
-  /** Whether a stage from this one on had something to do. */
+  /**
+   * Enters the first stage at or after {@code from} that has work, and returns whether there was
+   * one.
+   */
   private boolean enterNext(RecoverySurvey survey, int from) {
     boolean checkedAgain = from == 0;
     for (int i = from; i < PLANNED.size(); i++) {
@@ -441,7 +449,7 @@ public final class UnsafeRecovery {
         .build();
   }
 
-  /** Ends a recovery whose time is over, even when no store says anything any more. */
+  /** Enforces the timeout, even if no store sends heartbeats. */
   public void tick() {
     lock.lock();
     try {
@@ -553,7 +561,7 @@ public final class UnsafeRecovery {
     return new TreeSet<>(ids).stream().map(String::valueOf).collect(Collectors.joining(", "));
   }
 
-  /** All that has happened, and whom it waits for. */
+  /** The output of every stage so far, and the stores whose reports are outstanding. */
   public List<RecoveryOutput> show() {
     lock.lock();
     try {

@@ -4,7 +4,7 @@ import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.proto.pdpb.ErrorType;
 
-/** A timestamp that an outside system keeps here for reads in its past. */
+/** The external timestamp, which another system stores in PD as the point for its stale reads. */
 final class ExternalTimestamp {
   private ExternalTimestamp() {}
 

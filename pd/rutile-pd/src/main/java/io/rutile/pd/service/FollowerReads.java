@@ -6,7 +6,7 @@ import io.grpc.Metadata;
 import io.grpc.ServerCall;
 import io.grpc.ServerCallHandler;
 
-/** Whether the caller takes an answer from a member that does not lead. */
+/** Tracks whether the current call allows a follower to handle it. */
 final class FollowerReads {
   static final Metadata.Key<String> ALLOW =
       Metadata.Key.of("pd-allow-follower-handle", Metadata.ASCII_STRING_MARSHALLER);
@@ -15,7 +15,7 @@ final class FollowerReads {
 
   private FollowerReads() {}
 
-  /** Serves the call here, with what its metadata allows. */
+  /** Starts the call locally, recording the header in its context. */
   static <Q, R> ServerCall.Listener<Q> start(
       ServerCall<Q, R> call, Metadata headers, ServerCallHandler<Q, R> next) {
     return headers.containsKey(ALLOW)
@@ -23,7 +23,7 @@ final class FollowerReads {
         : next.startCall(call, headers);
   }
 
-  /** For the call that runs in this thread. */
+  /** Whether the call on this thread allows a follower. */
   static boolean allowed() {
     return Boolean.TRUE.equals(ALLOWED.get());
   }

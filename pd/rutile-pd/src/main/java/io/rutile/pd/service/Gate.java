@@ -25,9 +25,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What every call passes: is this member the leader, does the caller mean this cluster. Refusals of
- * the request itself go into the response header with status OK; refusals of the call are statuses,
- * whose texts clients search for {@code "not leader"}, or before 8.0 for {@code "is not leader"}.
+ * The checks common to all RPCs: this member is the leader, and the cluster ID matches. Errors in
+ * the request go in the response header, with status OK. Other errors become gRPC statuses, whose
+ * text clients search for {@code "not leader"}, or before 8.0 for {@code "is not leader"}.
  */
 public final class Gate {
   private static final Logger LOG = LoggerFactory.getLogger(Gate.class);
@@ -39,10 +39,10 @@ public final class Gate {
   }
 
   /**
-   * The session for a caller of this cluster.
+   * Returns the leader's session after checking the cluster ID.
    *
-   * @throws StatusRuntimeException UNAVAILABLE when another member leads, FAILED_PRECONDITION when
-   *     the caller means another cluster
+   * @throws StatusRuntimeException UNAVAILABLE if this member is not the leader, or
+   *     FAILED_PRECONDITION if the cluster ID does not match
    */
   LeaderSession session(RequestHeader header) {
     LeaderSession session = leader();
@@ -50,7 +50,9 @@ public final class Gate {
     return session;
   }
 
-  /** The oracle for a caller of this cluster; it serves before a new leader's session does. */
+  /**
+   * Like {@link #session}, but returns the oracle, which serves before a new leader's session does.
+   */
   TimestampOracle oracle(RequestHeader header) {
     LeaderCycle.Timestamps serving = cycle.timestamps();
     if (serving == null) {
@@ -76,7 +78,7 @@ public final class Gate {
     }
   }
 
-  /** The session, whatever cluster the caller means. */
+  /** Returns the leader's session without checking the cluster ID. */
   LeaderSession leader() {
     LeaderSession session = cycle.session();
     if (session == null) {
@@ -86,9 +88,8 @@ public final class Gate {
   }
 
   /**
-   * Answers a read of regions. A follower's copy of the map may lag, so a caller that allows
-   * follower reads is sent to the leader with REGION_NOT_FOUND, which it takes for "not known
-   * here".
+   * Handles a region lookup. A follower's map may lag, so it responds to a caller that allows
+   * follower reads with REGION_NOT_FOUND, which makes the caller retry on the leader.
    */
   <R> void answerRegion(
       StreamObserver<R> out,
@@ -118,7 +119,7 @@ public final class Gate {
     return Status.UNAVAILABLE.withDescription("this PD member is not leader").asRuntimeException();
   }
 
-  /** Header of a response without error. */
+  /** The header of a successful response. */
   ResponseHeader header() {
     long clusterId = cycle.clusterId();
     return clusterId == 0
@@ -134,9 +135,9 @@ public final class Gate {
   }
 
   /**
-   * Answers a unary call.
+   * Handles a unary call.
    *
-   * @param refused the response that carries only a header
+   * @param refused builds an error response from its header
    */
   <R> void answer(
       StreamObserver<R> out,
@@ -162,12 +163,12 @@ public final class Gate {
     return message == null ? e.toString() : message;
   }
 
-  /** Runs the call and sends its answer, or the status that its failure means. */
+  /** Runs the call, and sends its response or the status for its failure. */
   static <R> void reply(StreamObserver<R> out, Supplier<R> call) {
     UnaryReply.send(out, call, Gate::status);
   }
 
-  /** The status that a failure has on the wire. */
+  /** Maps a failure to a gRPC status. */
   static StatusRuntimeException status(RuntimeException failure) {
     return switch (failure) {
       case StatusRuntimeException status -> status;

@@ -43,7 +43,7 @@ import io.rutile.proto.pdpb.UpdateServiceSafePointV2Request;
 import io.rutile.proto.pdpb.UpdateServiceSafePointV2Response;
 import org.jspecify.annotations.Nullable;
 
-/** Calls about garbage collection, the older and the newer family. */
+/** The GC RPCs: both the legacy safe point API and the GC state API. */
 final class GcCalls {
   private GcCalls() {}
 

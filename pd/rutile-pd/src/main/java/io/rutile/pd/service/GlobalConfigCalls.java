@@ -25,8 +25,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 
 /**
- * Settings that clients share through PD: keys below one path of the store. Who asks for names gets
- * these names; who asks for all there are, or watches them, gets whole keys.
+ * The global config RPCs, which store shared client settings under one path. A load by name returns
+ * those names; a load of all items, or a watch, returns full keys.
  */
 final class GlobalConfigCalls {
   private static final String ROOT = "/global/config/";
@@ -111,7 +111,7 @@ final class GlobalConfigCalls {
         .build();
   }
 
-  /** Streams changes until the client goes away. */
+  /** Streams changes until the client disconnects. */
   static void watch(
       LeaderSession session,
       WatchGlobalConfigRequest request,

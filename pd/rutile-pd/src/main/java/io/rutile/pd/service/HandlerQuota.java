@@ -23,7 +23,10 @@ public final class HandlerQuota implements ServerInterceptor {
   /** The objects of a call and its waiting thread. */
   private static final long HANDLER_BYTES = 4 << 10;
 
-  /** A stream pauses at few small responses: each takes more heap than it has bytes. */
+  /**
+   * A low threshold for streams of small responses, each of which takes far more heap than its
+   * size.
+   */
   private static final int PAUSE_BYTES = 4 << 10;
 
   private static final Set<String> SMALL_RESPONSES =

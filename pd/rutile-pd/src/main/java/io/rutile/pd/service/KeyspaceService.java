@@ -104,7 +104,7 @@ public final class KeyspaceService extends KeyspaceGrpc.KeyspaceImplBase {
         header -> UpdateKeyspaceStateResponse.newBuilder().setHeader(header).build());
   }
 
-  /** First everything, then changes until the client goes away. */
+  /** Sends all keyspaces, and then changes until the client disconnects. */
   @Override
   public void watchKeyspaces(
       WatchKeyspacesRequest request, StreamObserver<WatchKeyspacesResponse> observer) {

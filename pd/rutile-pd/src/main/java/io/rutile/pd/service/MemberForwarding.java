@@ -11,12 +11,11 @@ import io.rutile.rpc.channel.ChannelPool;
 import io.rutile.rpc.server.CallProxy;
 
 /**
- * Hands on calls that are meant for another member: a client that cannot reach the leader asks a
- * member that it can reach, naming the leader's client URL in the metadata key {@code
- * pd-forwarded-host}. Only members are called on, so that a client cannot send this process
- * anywhere.
+ * Forwards calls that are addressed to another member. A client that cannot reach the leader calls
+ * a member that it can, with the leader's client URL in the {@code pd-forwarded-host} header. Only
+ * members are valid targets, so a client cannot make this process contact an arbitrary host.
  *
- * <p>Notes for the calls served here whether the client allows answers from followers.
+ * <p>For calls served locally, it records whether the client allows {@link FollowerReads}.
  */
 public final class MemberForwarding implements ServerInterceptor {
   static final Metadata.Key<String> FORWARDED_HOST =

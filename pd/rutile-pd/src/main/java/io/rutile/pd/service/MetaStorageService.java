@@ -31,10 +31,10 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * The service {@code meta_storagepb.MetaStorage}: PD's store as keys with revisions, for those who
- * keep settings there, as resource control does. By the leader only. Callers need not say which
- * cluster they mean: PD's own client sends no header. A read or watch of a revision that is
- * compacted is told so in the header.
+ * The service {@code meta_storagepb.MetaStorage}: a revisioned key-value API over PD's store, which
+ * resource control uses for its settings. Only the leader serves it. The cluster ID is not checked,
+ * because PD's own client sends no header. A read or watch of a compacted revision gets an error in
+ * the response header.
  */
 public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBase {
   private final Gate gate;
@@ -171,7 +171,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
     return session.meta().run(TxnRequest.newBuilder().addSuccess(op).build());
   }
 
-  /** Streams changes until the client goes away. */
+  /** Streams changes until the client disconnects. */
   @Override
   public void watch(WatchRequest request, StreamObserver<WatchResponse> observer) {
     LeaderSession session;

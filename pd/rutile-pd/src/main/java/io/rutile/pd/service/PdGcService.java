@@ -35,8 +35,8 @@ import io.rutile.proto.pdpb.UpdateServiceSafePointV2Request;
 import io.rutile.proto.pdpb.UpdateServiceSafePointV2Response;
 
 /**
- * The part of {@code pdpb.PD} that says what garbage collection may remove. gRPC wants all methods
- * of a service in one class, so {@link PdService} extends this one.
+ * The GC methods of {@code pdpb.PD}. gRPC needs all methods of a service in one class, so {@link
+ * PdService} extends this one.
  */
 abstract class PdGcService extends PDGrpc.PDImplBase {
   final Gate gate;

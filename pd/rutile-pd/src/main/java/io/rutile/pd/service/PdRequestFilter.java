@@ -17,7 +17,7 @@ import java.util.Map;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The requests to PD that a tenant may make only about its own data. */
+/** Restricts a tenant's requests to PD to its own data. */
 public final class PdRequestFilter implements RequestFilter {
   /** Older clients read the GC safe point from this etcd key, behind a prefix in a keyspace. */
   private static final String SAFE_POINT_KEY = "/tidb/store/gcworker/saved_safe_point";

@@ -91,8 +91,9 @@ import java.util.concurrent.ConcurrentMap;
 import java.util.function.Function;
 
 /**
- * The service {@code pdpb.PD}. Each method only names its parts: the gate checks the caller, a
- * calls class does the work. What is not here or in {@link PdGcService} is answered UNIMPLEMENTED.
+ * The service {@code pdpb.PD}. Each method delegates: {@link Gate} checks the caller, and one of
+ * the {@code *Calls} classes does the work. Methods that are neither here nor in {@link
+ * PdGcService} return UNIMPLEMENTED.
  */
 public final class PdService extends PdGcService {
   private final MemberDirectory members;

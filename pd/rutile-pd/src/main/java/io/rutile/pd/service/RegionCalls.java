@@ -28,7 +28,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of region metadata, each from one published image. A missing region is no error. */
+/**
+ * The region lookup RPCs, each served from one published image. A missing region is not an error.
+ */
 final class RegionCalls {
   private RegionCalls() {}
 
@@ -180,8 +182,8 @@ final class RegionCalls {
   }
 
   /**
-   * A response has room for one region per id. If a split makes two versions meet, the keys of the
-   * older one are answered as not found.
+   * A response holds one region per ID. If a split yields two versions of one, the keys of the
+   * older are reported as not found.
    */
   private static void keepNewest(Map<Long, RegionInfo> found, @Nullable RegionInfo region) {
     if (region != null) {

@@ -17,12 +17,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One store's heartbeat stream. Reports go to the cluster loop; the stream is the way back for
- * orders. At most {@link #WINDOW} reports of a stream are in flight, and the rest wait in the
- * store.
+ * One store's region heartbeat stream. Heartbeats go to the cluster loop, and scheduling commands
+ * return on the stream. At most {@link #WINDOW} heartbeats per stream are in flight, and the rest
+ * wait in the store.
  *
- * <p>The window is small because a new leader gets every region's report at once. Virtual threads
- * are not preempted, so a lookup queues behind a full window of every store.
+ * <p>The window is small because a new leader gets every region's heartbeat at once. Virtual
+ * threads are not preempted, so a lookup queues behind a full window of every store.
  */
 final class RegionHeartbeatCall implements StreamObserver<RegionHeartbeatRequest>, OrderSink {
   private static final int WINDOW = 16;

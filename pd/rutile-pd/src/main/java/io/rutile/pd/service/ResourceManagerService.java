@@ -26,7 +26,7 @@ import io.rutile.proto.resourcemanager.TokenBucketsResponse;
 import io.rutile.rpc.server.EachCall;
 import java.util.List;
 
-/** The service {@code resource_manager.ResourceManager}, by the leader only. */
+/** The service {@code resource_manager.ResourceManager}. Only the leader serves it. */
 public final class ResourceManagerService extends ResourceManagerGrpc.ResourceManagerImplBase {
   private static final String DONE = "Success!";
 
@@ -135,7 +135,9 @@ public final class ResourceManagerService extends ResourceManagerGrpc.ResourceMa
     return new EachCall<>(out, this::acquire, Gate::status);
   }
 
-  /** Groups that are not there get no answer, as in PD: the client goes on without limit. */
+  /**
+   * As in TiKV's PD, unknown groups are omitted from the response, and the client runs unlimited.
+   */
   private TokenBucketsResponse acquire(TokenBucketsRequest request) {
     LeaderSession session = gate.leader();
     TokenBucketsResponse.Builder response = TokenBucketsResponse.newBuilder();

@@ -21,7 +21,9 @@ import io.rutile.proto.pdpb.SplitRegionsResponse;
 import java.util.List;
 import java.util.Optional;
 
-/** Calls that ask for scheduling or about it; the work is done on the cluster loop. */
+/**
+ * The RPCs that scatter and split regions, and query operators. The work runs on the cluster loop.
+ */
 final class ScheduleCalls {
   private ScheduleCalls() {}
 

@@ -4,7 +4,9 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Consumer;
 import java.util.function.Supplier;
 
-/** A stream of requests that is answered once, when the client has said all. */
+/**
+ * A client-streaming call that handles each request, and responds once when the client half-closes.
+ */
 final class SinkCall<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
   private final Consumer<Q> call;

@@ -21,7 +21,10 @@ import io.rutile.proto.pdpb.SplitID;
 import java.util.List;
 import java.util.stream.LongStream;
 
-/** Calls of a region's leader that wants to split. The map changes by heartbeats only. */
+/**
+ * The RPCs with which a region's leader requests and reports a split. Only heartbeats change the
+ * map.
+ */
 public final class SplitCalls {
   private SplitCalls() {}
 

@@ -15,7 +15,7 @@ import io.rutile.proto.pdpb.ResponseHeader;
 import io.rutile.proto.pdpb.StoreHeartbeatRequest;
 import io.rutile.proto.pdpb.StoreHeartbeatResponse;
 
-/** Calls about stores. */
+/** The RPCs for store registration, lookup and heartbeats. */
 public final class StoreCalls {
   private StoreCalls() {}
 

@@ -13,20 +13,20 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * One timestamp stream: one response for each request, in order; when the client has said all, the
- * stream ends with OK after the last response.
+ * One TSO stream, with one response per request, in order. After the client half-closes, the stream
+ * ends with OK following the last response.
  *
- * <p>It runs on the event loop, since a change of thread costs many times what a timestamp does.
- * Only a request that finds the window used up waits on a thread of its own; the stream is not read
+ * <p>It runs on the event loop, since a thread handoff costs many times what a timestamp does. Only
+ * a request that finds the window exhausted waits on its own thread, and the stream is not read
  * meanwhile.
  */
 final class TsoCall implements StreamObserver<TsoRequest> {
-  /** Times to ask again when the window is used up. */
+  /** The number of attempts while the window is exhausted. */
   private static final int MAX_TRIES = 10;
 
   private static final long RETRY_NANOS = 50_000_000L;
 
-  /** Requests of which one is timed; a power of two. */
+  /** One in this many requests is timed. Must be a power of two. */
   private static final int TIMED = 16;
 
   private final Gate gate;
@@ -52,7 +52,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
     }
   }
 
-  /** Returns false when it would have to wait, and may not. */
+  /** Returns false if the window is exhausted and {@code mayWait} is false. */
   private boolean answer(TsoRequest request, boolean mayWait) {
     boolean timed = (requests++ & TIMED - 1) == 0;
     long began = timed ? gate.tsoMetrics().nanos() : 0;
@@ -87,7 +87,9 @@ final class TsoCall implements StreamObserver<TsoRequest> {
         .build();
   }
 
-  /** The last of {@code count} new timestamps; waits for the window when it is used up. */
+  /**
+   * Allocates {@code count} timestamps and returns the last, waiting if the window is exhausted.
+   */
   static long allocate(TimestampOracle oracle, long count) {
     for (int tries = 0; tries < MAX_TRIES; tries++) {
       long last = oracle.allocate(count);

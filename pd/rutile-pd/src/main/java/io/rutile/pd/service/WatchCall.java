@@ -32,7 +32,7 @@ final class WatchCall<R extends MessageLite> implements WatchListener {
     this.encoder = encoder;
   }
 
-  /** Watches until the client goes away or falls too far behind. */
+  /** Watches until the client disconnects or falls too far behind. */
   static <R extends MessageLite> void start(
       MetaStore store, WatchSpec spec, StreamObserver<R> observer, Encoder<R> encoder) {
     start(store, spec, observer, encoder, List.of());

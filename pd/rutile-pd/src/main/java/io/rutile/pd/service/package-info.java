@@ -1,7 +1,7 @@
 /**
- * The gRPC services of PD: decode, check the caller's header, call one method of the session,
- * encode. Handlers run on virtual threads and may wait; what needs the cluster loop goes there as a
- * command.
+ * PD's gRPC services. Each method checks the request header, calls the leader's session and builds
+ * the response. Handlers run on virtual threads and may block; work for the cluster loop is sent to
+ * it as a command.
  */
 @NullMarked
 package io.rutile.pd.service;

@@ -23,9 +23,9 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Spreads regions of one group over the stores: each peer goes to the store that was picked least
- * for the group so far, and leadership to the store that got fewest leaders of it. Counters of a
- * group are forgotten some minutes after its last use.
+ * Scatters the regions of a group across the stores. Each peer goes to the store that was picked
+ * least often for the group, and the leader to the store with the fewest of the group's leaders. A
+ * group's counters expire three minutes after its last use.
  *
  * <p>Owned by: the cluster loop.
  */
@@ -57,9 +57,9 @@ public final class RegionScatterer {
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**
-   * Plans the scattering of one region; an empty proposal without a reason means that it is fine
-   * where it is. Where it should be does not depend on what stores may gain at the moment: while
-   * that is too little, the region has to wait.
+   * Plans the scatter of one region. An empty proposal without a reason means that it need not
+   * move. Store limits do not affect the choice of targets: if one is exceeded, the region has to
+   * wait.
    *
    * @param skipStoreLimit whether stores may gain peers beyond their limit
    */

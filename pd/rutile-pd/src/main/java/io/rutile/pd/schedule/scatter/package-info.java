@@ -1,4 +1,4 @@
-/** Spreading chosen regions over all stores. Owned by the cluster loop. */
+/** Scatters selected regions across all stores. Owned by the cluster loop. */
 @NullMarked
 package io.rutile.pd.schedule.scatter;
 
