@@ -104,8 +104,8 @@ record MemberStore(
     private MemberStore openFiles() {
       MemberFiles.requireComplete(directory());
       boolean founds = config.join().isEmpty() && MemberFiles.isNew(directory());
-      boolean fromNothing = founds && !new Inheritance(directory()).exists();
-      if (fromNothing) {
+      boolean brandNew = founds && !new Inheritance(directory()).exists();
+      if (brandNew) {
         EtcdLayout.requireNoLog(config.dataDir());
       }
       if (founds) {
@@ -122,7 +122,7 @@ record MemberStore(
               config.founds(),
               () ->
                   JoinClient.join(clock, channels, config.join(), config.name(), List.of(peerUrl)));
-      LoneFounder founder = new LoneFounder(directory(), setup.memberId(), fromNothing, clock);
+      LoneFounder founder = new LoneFounder(directory(), setup.memberId(), brandNew, clock);
       founder.requireUnmarked();
       SegmentRaftLog log = SegmentRaftLog.open(MemberFiles.raftLog(directory()), LOG_CONFIG);
       MemberIdentity identity = new MemberIdentity(setup.groupId(), setup.memberId());

@@ -139,7 +139,7 @@ public final class PdServer implements AutoCloseable {
   private final MetricRegistry metrics;
 
   /** The running components, closed in the reverse of their start order. */
-  private final Deque<AutoCloseable> parts = new ArrayDeque<>();
+  private final Deque<AutoCloseable> components = new ArrayDeque<>();
 
   private final @Nullable TlsIdentity tls;
   private final ChannelOptions channelOptions;
@@ -256,7 +256,7 @@ public final class PdServer implements AutoCloseable {
   }
 
   private <T extends AutoCloseable> T opened(T part) {
-    parts.push(part);
+    components.push(part);
     return part;
   }
 
@@ -279,12 +279,12 @@ public final class PdServer implements AutoCloseable {
   public static PdServer start(
       PdServerConfig config, Clock clock, MetricRegistry metrics, Fatal fatal) {
     CompletableFuture<Throwable> failure = new CompletableFuture<>();
-    Fatal noting =
+    Fatal recordingFatal =
         (reason, cause) -> {
           fatal.stop(reason, cause);
           failure.complete(cause);
         };
-    PdServer started = new PdServer(config, clock, metrics, noting);
+    PdServer started = new PdServer(config, clock, metrics, recordingFatal);
     if (config.quotaBytes() > Share.PD_METADATA.bytes()) {
       LOG.atWarn()
           .addKeyValue("quota", Share.PD_METADATA.bytes())
@@ -548,9 +548,9 @@ public final class PdServer implements AutoCloseable {
   }
 
   private void closeParts() {
-    while (!parts.isEmpty()) {
+    while (!components.isEmpty()) {
       try {
-        AutoCloseable part = parts.pop();
+        AutoCloseable part = components.pop();
         if (part instanceof OnePortServer server) {
           server.shutdown(SHUTDOWN_GRACE_MILLIS);
         } else {

@@ -97,9 +97,9 @@ public record PdServerConfig(
         file.advertiseClientUrls(),
         file.peerUrls(),
         file.advertisePeerUrls(),
-        parts(file.initialCluster()),
+        splitList(file.initialCluster()),
         file.initialClusterToken(),
-        parts(file.join()),
+        splitList(file.join()),
         file.initialClusterState().equals("new"),
         file.forceNewCluster(),
         file.security().tls(),
@@ -107,7 +107,7 @@ public record PdServerConfig(
         file.pdConfig());
   }
 
-  private static List<String> parts(String list) {
+  private static List<String> splitList(String list) {
     return list.isEmpty() ? List.of() : List.of(list.split(","));
   }
 

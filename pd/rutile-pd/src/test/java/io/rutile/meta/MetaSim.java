@@ -43,10 +43,10 @@ final class MetaSim {
   static final long WALL_START = 1_700_000_000_000L;
 
   /** How long a caller waits for a write. */
-  private static final long PATIENCE_STEPS = 300;
+  private static final long TIMEOUT_STEPS = 300;
 
   /** The average length of a period of faults. */
-  private static final int TROUBLE_STEPS = 1_000;
+  private static final int FAULT_STEPS = 1_000;
 
   private static final int RECOVERY_STEPS_MAX = 3_000;
 
@@ -95,7 +95,7 @@ final class MetaSim {
     void gave(long member, long first, long last);
   }
 
-  static final Listener NOBODY =
+  static final Listener NO_LISTENER =
       new Listener() {
         @Override
         public void stored(long member, long term, long boundMillis) {}
@@ -122,7 +122,7 @@ final class MetaSim {
 
   /** Runs one seed, and throws an AssertionError if an invariant is violated. */
   static SimTally run(long seed, int steps, Path directory) {
-    return run(seed, steps, directory, Bug.NONE, NOBODY);
+    return run(seed, steps, directory, Bug.NONE, NO_LISTENER);
   }
 
   static SimTally run(long seed, int steps, Path directory, Bug bug, Listener listener) {
@@ -130,7 +130,7 @@ final class MetaSim {
         new MetaSim(seed, directory.resolve("seed-" + seed), bug, listener),
         seed,
         sim -> {
-          sim.troubleFor(steps);
+          sim.runFaultsFor(steps);
           sim.settle();
         });
   }
@@ -143,39 +143,39 @@ final class MetaSim {
    */
   static SimTally runLoss(long seed, int steps, Path directory) {
     return play(
-        new MetaSim(seed, directory.resolve("loss-" + seed), Bug.NONE, NOBODY),
+        new MetaSim(seed, directory.resolve("loss-" + seed), Bug.NONE, NO_LISTENER),
         seed,
         sim -> {
-          sim.troubleFor(steps);
+          sim.runFaultsFor(steps);
           sim.loseAllButOne();
           sim.settle();
         });
   }
 
   /** Checks that a leader transfer reaches the requested member, whenever it is requested. */
-  static void runHandOvers(long seed, int times, Path directory) {
+  static void runTransfers(long seed, int times, Path directory) {
     play(
-        new MetaSim(seed, directory.resolve("hand-over-" + seed), Bug.NONE, NOBODY),
+        new MetaSim(seed, directory.resolve("hand-over-" + seed), Bug.NONE, NO_LISTENER),
         seed,
         sim -> {
-          sim.calm();
+          sim.stopFaults();
           for (int i = 0; i < times; i++) {
-            sim.handOver(i);
+            sim.transferLeader(i);
           }
         });
   }
 
   /** The target of a leader transfer has just died, and stays down. */
-  static void runFailedHandOver(long seed, Path directory) {
+  static void runFailedTransfer(long seed, Path directory) {
     play(
-        new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NOBODY),
+        new MetaSim(seed, directory.resolve("failed-hand-over-" + seed), Bug.NONE, NO_LISTENER),
         seed,
-        MetaSim::failHandOver);
+        MetaSim::failTransfer);
   }
 
-  private static SimTally play(MetaSim sim, long seed, Consumer<MetaSim> life) {
+  private static SimTally play(MetaSim sim, long seed, Consumer<MetaSim> scenario) {
     try {
-      life.accept(sim);
+      scenario.accept(sim);
       return sim.tally;
     } catch (AssertionError | RuntimeException e) {
       throw new AssertionError("seed " + seed + ": " + e.getMessage(), e);
@@ -190,7 +190,7 @@ final class MetaSim {
     }
   }
 
-  private void handOver(int order) {
+  private void transferLeader(int order) {
     for (long left = random.nextInt(100); left > 0 || leader() == null; left--) {
       step();
     }
@@ -204,7 +204,7 @@ final class MetaSim {
     assertThat(leader()).as("leader after order %d", order).isSameAs(wanted);
   }
 
-  private void failHandOver() {
+  private void failTransfer() {
     recover();
     quiet = true; // so that the target has the whole log
     steps(50);
@@ -229,7 +229,7 @@ final class MetaSim {
         members.stream().filter(member -> leader().store().isVoter(member.id)).toList();
     SimMember survivor = group.get(random.nextInt(group.size()));
     if (random.nextBoolean()) {
-      missTheLast(survivor);
+      isolateBriefly(survivor);
     } else {
       awaitUnappliedWrite(survivor);
     }
@@ -239,7 +239,7 @@ final class MetaSim {
     known.removeIf(key -> survivor != leader && !find(survivor, key));
     acknowledged.clear(); // until we know which writes survived
     members.stream().filter(member -> member != survivor).forEach(member -> member.lose(random));
-    survivor.goOnAlone(random);
+    survivor.forceNewCluster(random);
     List<Long> others = members.stream().filter(m -> m != survivor).map(m -> m.id).toList();
     while (leader() == null) {
       step();
@@ -269,7 +269,7 @@ final class MetaSim {
   }
 
   /** Partitions the survivor briefly, so that the others allocate timestamps that it never sees. */
-  private void missTheLast(SimMember survivor) {
+  private void isolateBriefly(SimMember survivor) {
     wire.cut(1 << survivor.id, Long.MAX_VALUE);
     int left = 200;
     while (left-- > 0 || leader() == null || leader() == survivor) {
@@ -313,44 +313,44 @@ final class MetaSim {
   void step() {
     nanos += STEP_NANOS;
     if (!settling) {
-      trouble();
+      injectFault();
     }
     wire.deliver(nanos);
     List<SimMember> present = present();
     int first = random.nextInt(present.size());
     for (int i = 0; i < present.size(); i++) {
-      present.get((first + i) % present.size()).turn();
+      present.get((first + i) % present.size()).step();
     }
     if (!quiet) {
-      operator.turn();
+      operator.step();
     }
     clients(present.get(random.nextInt(present.size())));
     assertThat(violation).isNull();
   }
 
-  private void trouble() {
+  private void injectFault() {
     List<SimMember> present = present();
-    SimMember some = present.get(random.nextInt(present.size()));
+    SimMember target = present.get(random.nextInt(present.size()));
     switch (random.nextInt(900)) {
-      case 0, 1 -> some.kill(random);
-      case 2 -> some.pause(nanos + random.nextLong(20, 400) * 1_000_000L);
+      case 0, 1 -> target.kill(random);
+      case 2 -> target.pause(nanos + random.nextLong(20, 400) * 1_000_000L);
       case 3 -> {
         wire.cut(random.nextInt(), nanos + random.nextLong(50, 600) * 1_000_000L);
         tally.partitions++;
       }
       case 4, 5 -> {
-        some.clock.jumpWallMillis(random.nextLong(-7_200_000, 7_200_000));
+        target.clock.jumpWallMillis(random.nextLong(-7_200_000, 7_200_000));
         tally.jumps++;
       }
       case 6, 7 -> operator.add();
-      case 8, 9 -> operator.remove(some);
+      case 8, 9 -> operator.remove(target);
       case 10, 11 -> {
         if (leader() instanceof SimMember leader) {
-          leader.store().transferLeadership(some.id);
+          leader.store().transferLeadership(target.id);
         }
       }
       case 12 -> {
-        if (operator.loseVolume(some) && random.nextBoolean()) {
+        if (operator.loseVolume(target) && random.nextBoolean()) {
           present.forEach(member -> member.kill(random));
         }
       }
@@ -372,14 +372,14 @@ final class MetaSim {
     return newest;
   }
 
-  private void clients(SimMember some) {
-    if (some.runs()) {
-      timestamp(some);
+  private void clients(SimMember target) {
+    if (target.runs()) {
+      timestamp(target);
       if (!quiet && random.nextInt(4) == 0) {
-        write(some);
+        write(target);
       }
       if (random.nextInt(8) == 0) {
-        read(some);
+        read(target);
       }
     }
   }
@@ -445,7 +445,7 @@ final class MetaSim {
 
   /** Simulates a blocking wait, by stepping the simulation until the stage completes. */
   <T> CompletionStage<T> await(CompletionStage<T> stage) {
-    for (int i = 0; i < PATIENCE_STEPS && !stage.toCompletableFuture().isDone(); i++) {
+    for (int i = 0; i < TIMEOUT_STEPS && !stage.toCompletableFuture().isDone(); i++) {
       step();
     }
     if (!stage.toCompletableFuture().isDone()) {
@@ -455,24 +455,24 @@ final class MetaSim {
     return stage;
   }
 
-  private void calm() {
+  private void stopFaults() {
     settling = true;
     wire.heal();
     members.forEach(SimMember::heal);
   }
 
   /** Alternates between faults and recovery. */
-  private void troubleFor(int steps) {
+  private void runFaultsFor(int steps) {
     for (long end = nanos + steps * STEP_NANOS; nanos < end; recover()) {
       settling = false;
       wire.degrade();
-      steps(random.nextInt(2 * Math.min(steps, TROUBLE_STEPS)));
+      steps(random.nextInt(2 * Math.min(steps, FAULT_STEPS)));
     }
   }
 
   /** Ends all faults, and waits until every member has caught up and has its vote. */
   private void recover() {
-    calm();
+    stopFaults();
     long end = nanos + RECOVERY_STEPS_MAX * STEP_NANOS;
     long committed = members.stream().mapToLong(m -> m.store().progress().commit()).max().orElse(0);
     while (!operator.isDone() || !hasCaughtUp(leader(), committed + 1)) {

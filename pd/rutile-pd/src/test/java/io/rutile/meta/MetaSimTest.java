@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
  * -Drutile.from=N} sets the first.
  */
 class MetaSimTest {
-  private static final int TROUBLE_STEPS = 6_000;
+  private static final int FAULT_STEPS = 6_000;
   private static final int SEEDS = 10;
   private static final int LOSS_STEPS = 500;
   private static final long LOSS_SEEDS = 15;
@@ -24,18 +24,18 @@ class MetaSimTest {
   @TempDir Path directory;
 
   @Test
-  void promisesHoldForTheFirstSeeds() {
+  void invariantsHoldForTheFirstSeeds() {
     run("MetaSim", SeedRange.of(SEEDS));
   }
 
   @Test
   @Tag("night")
-  void promisesHoldAllNight() {
+  void invariantsHoldForTheNightlySeeds() {
     run("MetaSimNight", SeedRange.nightly(SEEDS, Duration.ofMinutes(10)));
   }
 
   @Test
-  void oneSurvivorGoesOnAlone() {
+  void aSingleSurvivorForcesANewCluster() {
     SimTally total = MetaSim.runLoss(1, LOSS_STEPS, directory);
     for (long seed = 2; seed <= LOSS_SEEDS; seed++) {
       total.add(MetaSim.runLoss(seed, LOSS_STEPS, directory));
@@ -44,13 +44,13 @@ class MetaSimTest {
   }
 
   @Test
-  void leadershipGoesToTheMemberThatIsNamed() {
-    MetaSim.runHandOvers(1, 200, directory);
+  void leadershipTransfersToTheRequestedMember() {
+    MetaSim.runTransfers(1, 200, directory);
   }
 
   @Test
   void timestampsResumeAfterATransferToADeadMember() {
-    MetaSim.runFailedHandOver(1, directory);
+    MetaSim.runFailedTransfer(1, directory);
   }
 
   /** Checks that the simulation detects the bug that leases prevent. */
@@ -76,7 +76,7 @@ class MetaSimTest {
     return assertThatThrownBy(
             () -> {
               for (long seed = firstSeed; seed < firstSeed + 200; seed++) {
-                MetaSim.run(seed, TROUBLE_STEPS, directory, bug, MetaSim.NOBODY);
+                MetaSim.run(seed, FAULT_STEPS, directory, bug, MetaSim.NO_LISTENER);
               }
             })
         .isInstanceOf(AssertionError.class);
@@ -92,7 +92,7 @@ class MetaSimTest {
     SimTally total = new SimTally();
     total.seeds = 0;
     seeds.forEach(
-        seed -> total.add(MetaSim.run(seed, TROUBLE_STEPS, directory)),
+        seed -> total.add(MetaSim.run(seed, FAULT_STEPS, directory)),
         () -> total.kills > 0 && total.snapshots > 0 && total.stoppedEmpty > 0);
     System.out.printf("RESULT %s %s violations=0%n", name, total);
     if (SeedRange.isReplay()) {

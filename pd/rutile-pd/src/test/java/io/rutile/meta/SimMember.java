@@ -223,7 +223,7 @@ final class SimMember {
   }
 
   /** Crashes the member, and restarts it with force-new-cluster. */
-  void goOnAlone(SplittableRandom random) {
+  void forceNewCluster(SplittableRandom random) {
     kill(random);
     forced = true;
     heal();
@@ -248,7 +248,7 @@ final class SimMember {
   }
 
   /** Runs each of the member's threads for one step. */
-  void turn() {
+  void step() {
     if (gone) {
       return;
     }
@@ -324,7 +324,7 @@ final class SimMember {
     TimestampOracle starting =
         new TimestampOracle(
             clock,
-            heard(new StoredWindow(kv, new MetaPaths(CLUSTER_ID).timestamp()), term),
+            observed(new StoredWindow(kv, new MetaPaths(CLUSTER_ID).timestamp()), term),
             MetaSim.SAVE_MILLIS,
             given -> sim.bug == MetaSim.Bug.NO_LEASES || mine.isLeaseValid(given),
             new TsoMetrics(new MetricRegistry(), clock));
@@ -335,7 +335,7 @@ final class SimMember {
     }
   }
 
-  private TimestampWindow heard(TimestampWindow window, long term) {
+  private TimestampWindow observed(TimestampWindow window, long term) {
     return new TimestampWindow() {
       @Override
       public long load() {

@@ -113,7 +113,7 @@ final class SimOperator {
   }
 
   /** Starts the members that were added, and replaces the lost one. */
-  void turn() {
+  void step() {
     SimMember leader = leader();
     if (leader == null) {
       return;

@@ -30,7 +30,7 @@ import tools.jackson.databind.json.JsonMapper;
  * Service may send each call to any member, so all go to a follower.
  */
 class DeploymentToolCallsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String V1 = "/pd/api/v1/";
   private static final String[] ALLOW_FOLLOWER = {"PD-Allow-follower-handle", "true"};
   private static final String EVICT = "evict-leader-scheduler";
@@ -178,7 +178,7 @@ class DeploymentToolCallsTest {
   /** Before it restarts the leader, an Operator repeats this request until it has taken effect. */
   private void transferTheLeadership() {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> {
           expect(200, "/pd/api/v2/ready");
           expect(200, "POST", "leader/transfer/" + follower.name(), "");
@@ -192,7 +192,7 @@ class DeploymentToolCallsTest {
     String old = group.leader().name();
     group.stop(old);
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(10))
         .until(() -> {
           HttpResponse<String> answer = send("GET", V1 + "members", "").join();
@@ -213,7 +213,7 @@ class DeploymentToolCallsTest {
     follower = group.follower();
     group.stop(group.leader().name());
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             !send("GET", V1 + "members", "", ALLOW_FOLLOWER).join().body().contains("etcd_leader"));
     // Each waits for an election, so they run at the same time.

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  * and members. It balances its calls over all three, so most writes arrive at a follower.
  */
 class EtcdClientTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir static Path directory;
   private static PdGroup group;
@@ -85,13 +85,13 @@ class EtcdClientTest {
 
   /** For the alert PD_etcd_network_peer_latency. */
   @Test
-  void eachMemberTellsHowFarTheOthersAre() {
+  void eachMemberExportsPeerRoundTripTimes() {
     HttpClient http = HttpClient.newHttpClient();
     for (PdServer member : group.members()) {
       HttpRequest metrics =
           HttpRequest.newBuilder(URI.create(member.clientUrl() + "/metrics")).build();
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(
               () -> http.send(metrics, BodyHandlers.ofString()).body(),
               page ->
@@ -105,7 +105,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void keysHaveRevisionsAndOrders() throws Exception {
+  void keysHaveRevisionsAndCanBeSorted() throws Exception {
     long first = get(kv.put(bytes("kv/a"), bytes("1"))).getHeader().getRevision();
     get(kv.put(bytes("kv/b"), bytes("2")));
     var replaced = get(kv.put(bytes("kv/a"), bytes("3"), PutOption.builder().withPrevKV().build()));
@@ -146,7 +146,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void transactionsDecideOnce() throws Exception {
+  void onlyOneConditionalTransactionWins() throws Exception {
     ByteSequence owner = bytes("txn/owner");
     int winners = 0;
     List<CompletableFuture<TxnResponse>> campaigns = new ArrayList<>();
@@ -173,7 +173,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void leasesEndUnlessTheyAreKept() throws Exception {
+  void leasesExpireUnlessKeptAlive() throws Exception {
     var leases = client.getLeaseClient();
     long kept = get(leases.grant(5)).getID();
     long left = get(leases.grant(5)).getID();
@@ -196,7 +196,7 @@ class EtcdClientTest {
       assertThat(alive.getTTL()).isBetween(0L, 5L);
       assertThat(alive.getKeys()).containsExactly(bytes("lease/kept"));
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> get(kv.get(bytes("lease/left"))).getKvs().isEmpty());
       assertThat(get(kv.get(bytes("lease/kept"))).getKvs()).hasSize(1);
     }
@@ -211,7 +211,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void watchesResumeWhereTheyWereAndAreToldOfCompaction() throws Exception {
+  void watchesStartAtARevisionAndReportCompaction() throws Exception {
     long first = get(kv.put(bytes("watch/a"), bytes("1"))).getHeader().getRevision();
     get(kv.put(bytes("watch/b"), bytes("2")));
     LinkedBlockingQueue<WatchEvent> events = new LinkedBlockingQueue<>();
@@ -263,7 +263,7 @@ class EtcdClientTest {
   }
 
   @Test
-  void membersAndStatusAreTold() throws Exception {
+  void membersAndStatusAreReported() throws Exception {
     var members = get(client.getClusterClient().listMember()).getMembers();
     assertThat(members.stream().map(member -> member.getName()).sorted())
         .containsExactly("pd1", "pd2", "pd3");
@@ -278,7 +278,7 @@ class EtcdClientTest {
 
   /** TiDB and other clients may read it from etcd instead of PD's gRPC API. */
   @Test
-  void theSafePointIsTheOneOfPd() throws Exception {
+  void theEtcdSafePointKeyMatchesPdsSafePoint() throws Exception {
     long point = group.timestamp();
     PDGrpc.newBlockingStub(group.channel(group.leader()))
         .updateServiceGCSafePoint(

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 class HalfReportedSplitTest {
   private static final Region BEFORE = PdHarness.region(2, "", "", 1, 1);
   private static final Region LOWER = PdHarness.region(4, "", "g", 3, 1);
-  private static final Region PART = PdHarness.region(5, "g", "m", 3, 1);
+  private static final Region MIDDLE = PdHarness.region(5, "g", "m", 3, 1);
   private static final Region UPPER = PdHarness.region(2, "m", "", 3, 1);
 
   @TempDir Path directory;
@@ -38,7 +38,7 @@ class HalfReportedSplitTest {
   void lookupsGetTheOldRegionWhole() {
     try (PdHarness pd = halfSplit()) {
       assertThat(Stream.of("a", "h", "z").map(text -> find(pd, text)))
-          .containsExactly(BEFORE, PART, BEFORE);
+          .containsExactly(BEFORE, MIDDLE, BEFORE);
       assertThat(pd.get("/pd/api/v1/region/key/z").get("start_key").asString()).isEmpty();
       QueryRegionResponse query = query(pd, "a", "h", "z");
       assertThat(query.getKeyIdMapList()).containsExactly(2L, 5L, 2L);
@@ -55,14 +55,14 @@ class HalfReportedSplitTest {
   void scansReturnOnlyCurrentRegions() {
     try (PdHarness pd = halfSplit()) {
       ScanRegionsRequest scan = ScanRegionsRequest.newBuilder().setHeader(pd.header()).build();
-      assertThat(pd.stub().scanRegions(scan).getRegionMetasList()).containsExactly(PART);
+      assertThat(pd.stub().scanRegions(scan).getRegionMetasList()).containsExactly(MIDDLE);
       assertThat(batchScan(pd).getHeader().getError().getType())
           .isEqualTo(ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE);
 
       pd.report(PdHarness.healthy(LOWER).build(), PdHarness.healthy(UPPER).build());
       assertThat(batchScan(pd).getRegionsList())
           .extracting(io.rutile.proto.pdpb.Region::getRegion)
-          .containsExactly(LOWER, PART, UPPER);
+          .containsExactly(LOWER, MIDDLE, UPPER);
     }
   }
 
@@ -72,7 +72,7 @@ class HalfReportedSplitTest {
       pd.report(PdHarness.healthy(PdHarness.region(5, "g", "k", 3, 1)).build());
 
       await().until(() -> pd.orders.stream().anyMatch(order -> order.getHeader().hasError()));
-      assertThat(find(pd, "h")).isEqualTo(PART);
+      assertThat(find(pd, "h")).isEqualTo(MIDDLE);
     }
   }
 
@@ -80,7 +80,7 @@ class HalfReportedSplitTest {
     PdHarness pd = new PdHarness(directory);
     pd.bootstrap(1);
     pd.report(PdHarness.healthy(BEFORE).build());
-    pd.report(PdHarness.healthy(PART).build());
+    pd.report(PdHarness.healthy(MIDDLE).build());
     return pd;
   }
 

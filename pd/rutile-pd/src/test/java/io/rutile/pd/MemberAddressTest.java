@@ -112,7 +112,7 @@ class MemberAddressTest {
   }
 
   @Test
-  void anUpdatedPeerUrlIsNotPublishedOver() {
+  void anUpdatedPeerUrlIsNotOverwritten() {
     String moved = "http://127.0.0.1:" + FreePorts.next();
     assertThat(update(moved).getMembers(0).getPeerURLsList()).containsExactly(moved);
     assertThat(pd.isPublished()).as("the member has nothing left to publish").isTrue();

@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
  * A PD member with corrupt files is rebuilt from the others, if they have a majority without it.
  */
 class MemberRebuildTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final String SEGMENT = "raft/00000000000000000001.raftlog";
 
   @TempDir Path directory;
@@ -84,7 +84,7 @@ class MemberRebuildTest {
 
         assertThat(members(group)).extracting(Member::getID).doesNotContain(oldId);
         assertThat(files("pd1").resolve("corrupt/raft")).isNotEmptyDirectory();
-        await().atMost(PATIENCE).until(() -> group.member("pd1").clusterId() == clusterId);
+        await().atMost(TIMEOUT).until(() -> group.member("pd1").clusterId() == clusterId);
         assertThat(group.timestamp()).isGreaterThan(timestamp);
       }
     }
@@ -105,7 +105,7 @@ class MemberRebuildTest {
       assertThat(files("pd1").resolve("corrupt")).doesNotExist();
       URI probed = group.clientUrl("pd1");
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> {
             try (Socket liveness = new Socket(probed.getHost(), probed.getPort())) {
@@ -114,7 +114,7 @@ class MemberRebuildTest {
           });
       group.start("pd2");
 
-      assertThat(start).succeedsWithin(PATIENCE);
+      assertThat(start).succeedsWithin(TIMEOUT);
       awaitVoters(group);
     }
   }
@@ -126,7 +126,7 @@ class MemberRebuildTest {
       PdServer follower = group.follower();
       String name = follower.name();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> members(group).stream().allMatch(m -> m.getClientURLsCount() > 0));
       group.stop(name);
       var file =
@@ -139,7 +139,7 @@ class MemberRebuildTest {
 
       var removal = MemberRemoveRequest.newBuilder().setID(follower.memberId()).build();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> cluster(group).memberRemove(removal).getMembersCount() == 2);
       file.save(retired);
@@ -194,7 +194,7 @@ class MemberRebuildTest {
   private static void awaitVoters(PdGroup group) {
     group.awaitComplete();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() -> assertThat(members(group)).hasSize(3).noneMatch(Member::getIsLearner));
   }
 }

@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 class PdApiQuotaTest {
   private static final String FULL = "database space exceeded";
   private static final String TOO_MANY = "too many watches";
-  private static final Duration PATIENCE = Duration.ofMinutes(1);
+  private static final Duration TIMEOUT = Duration.ofMinutes(1);
   private static final String LABEL = "/pd/api/v1/config/region-label/rule";
   private static final String LARGE = "x".repeat(100_000);
 
@@ -200,7 +200,7 @@ class PdApiQuotaTest {
       Runnable withAllPermits =
           () -> {
             scans.forEach(scan -> results.add(clients.submit(scan)));
-            await().atMost(PATIENCE).until(() -> Scans.waiting() == scans.size());
+            await().atMost(TIMEOUT).until(() -> Scans.waiting() == scans.size());
             assertThat(storage.get(key).getCount()).isZero();
             assertThat(stub.scanRegions(regions.toBuilder().setLimit(128).build()).hasHeader())
                 .isTrue();
@@ -259,7 +259,7 @@ class PdApiQuotaTest {
             .build();
     var first = storage.watch(request);
     assertThat(first.read().getEventsCount()).isOne();
-    await().pollInterval(Duration.ofMillis(1)).atMost(PATIENCE).until(() -> !watch(channel, key));
+    await().pollInterval(Duration.ofMillis(1)).atMost(TIMEOUT).until(() -> !watch(channel, key));
 
     assertThatThrownBy(() -> storage.watch(request).read()).hasMessageContaining(TOO_MANY);
     var config = WatchGlobalConfigRequest.newBuilder().setConfigPath(key).build();
@@ -267,7 +267,7 @@ class PdApiQuotaTest {
         .hasMessageContaining(TOO_MANY);
 
     first.cancel("no longer needed", null);
-    await().atMost(PATIENCE).until(() -> watch(channel, key));
+    await().atMost(TIMEOUT).until(() -> watch(channel, key));
   }
 
   private static boolean watch(ManagedChannel channel, String key) throws Exception {

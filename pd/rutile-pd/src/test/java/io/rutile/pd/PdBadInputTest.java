@@ -89,7 +89,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void aTikvStoreStaysOutWhereItCannotShareRegions() {
+  void aTikvStoreIsRejectedIfItCannotShareRegions() {
     List<Store> before = stores();
     Store tikv =
         Store.newBuilder()
@@ -112,7 +112,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void aClusterIsFoundedOnce() {
+  void aClusterIsBootstrappedOnlyOnce() {
     List<Store> before = stores();
     Store other = Store.newBuilder().setId(9).setAddress("127.0.0.1:9").setVersion("8.5.0").build();
 
@@ -135,7 +135,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void anUnknownStoreIsNotMadeByItsHeartbeat() {
+  void aHeartbeatDoesNotRegisterAnUnknownStore() {
     List<Store> before = stores();
 
     var answer =
@@ -205,7 +205,7 @@ class PdBadInputTest {
   }
 
   @Test
-  void impossibleSettingsAreRefusedAsAWhole() {
+  void anInvalidSettingRejectsTheWholeChange() {
     JsonNode before = pd.get(CONFIG);
 
     assertRefused(
@@ -221,9 +221,9 @@ class PdBadInputTest {
     assertThat(pd.get(CONFIG)).isEqualTo(before);
   }
 
-  private void assertRefused(String settings, String words) {
+  private void assertRefused(String settings, String message) {
     HttpResponse<String> answer = pd.send("POST", CONFIG, settings);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(400);
-    assertThat(answer.body().replace("\\\"", "\"")).contains(words);
+    assertThat(answer.body().replace("\\\"", "\"")).contains(message);
   }
 }

@@ -40,7 +40,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** PD processes with a 160 MB heap, filled to their quota with the largest and smallest values. */
 @Tag("night")
 class PdFullQuotaTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
   private static final RangeRequest ALL =
       RangeRequest.newBuilder()
           .setKey(MetaKv.key("k/"))
@@ -117,7 +117,7 @@ class PdFullQuotaTest {
                 Collections.nCopies(128, RequestOp.newBuilder().setRequestRange(ALL).build()))
             .build();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .untilAsserted(() ->
             assertThatThrownBy(() -> kv(a).txn(reads)).hasMessageContaining("exceeds the limit"));
 
@@ -211,7 +211,7 @@ class PdFullQuotaTest {
   /** Waits through starts and elections, but fails at once if a process has died. */
   private void eventually(Callable<Boolean> condition) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .failFast(() -> {
           assertThat(running.values()).as(log()).allMatch(Process::isAlive);
         })

@@ -41,7 +41,7 @@ import org.awaitility.Awaitility;
  * A test fixture that runs a PD group in this process, over real sockets. Used by one test thread.
  */
 public final class PdGroup implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   private final Path directory;
   private final Map<String, PdServerConfig> configs = new TreeMap<>();
@@ -158,12 +158,12 @@ public final class PdGroup implements AutoCloseable {
 
   /** Waits until a member has stopped with a fatal error, such as its removal. */
   void awaitEnd(String name) {
-    Awaitility.await().atMost(PATIENCE).until(() -> ended.contains(name));
+    Awaitility.await().atMost(TIMEOUT).until(() -> ended.contains(name));
   }
 
   void awaitComplete() {
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() ->
             running.values().stream().allMatch(PdServer::isPublished)
@@ -172,7 +172,7 @@ public final class PdGroup implements AutoCloseable {
 
   PdServer leader() {
     return Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(
             () -> running.values().stream().filter(PdServer::isLeader).findFirst(),
@@ -197,7 +197,7 @@ public final class PdGroup implements AutoCloseable {
   long timestamp() {
     long[] result = new long[1];
     Awaitility.await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(20))
         .until(() -> {
           try {

@@ -46,12 +46,12 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** Tests several members over real sockets: forwarding, failover and membership changes. */
 class PdGroupTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir Path directory;
 
   @Test
-  void anyMemberTellsWhoLeadsAndHandsOnWhatOnlyTheLeaderCan() throws Exception {
+  void followersReportTheLeaderAndForwardRequests() throws Exception {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       PdServer leader = group.leader();
       PdServer follower = group.follower();
@@ -84,7 +84,7 @@ class PdGroupTest {
             .newCall(PDGrpc.getTsoMethod(), CallOptions.DEFAULT)
             .start(new ClientCall.Listener<>() {}, new Metadata());
       }
-      var stub = PDGrpc.newBlockingStub(channel).withDeadlineAfter(PATIENCE);
+      var stub = PDGrpc.newBlockingStub(channel).withDeadlineAfter(TIMEOUT);
       assertThat(stub.getMembers(GetMembersRequest.getDefaultInstance()).getMembersCount())
           .isEqualTo(2);
     }
@@ -174,7 +174,7 @@ class PdGroupTest {
   private static void redirectsHttp(PdServer leader, PdServer follower) throws Exception {
     for (PdServer member : List.of(leader, follower)) {
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> request("GET", member, "/pd/api/v2/ready", "").statusCode() == 200);
     }
     assertThat(request("GET", follower, "/pd/api/v1/leader", "").body()).contains(leader.name());
@@ -218,7 +218,7 @@ class PdGroupTest {
   }
 
   @Test
-  void timestampsAndIdsGoOnOverLeadersAndRestarts() {
+  void timestampsAndIdsNeverRepeatAcrossFailovers() {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       long last = group.timestamp();
       Set<Long> ids = new HashSet<>();
@@ -252,27 +252,27 @@ class PdGroupTest {
   }
 
   @Test
-  void membersComeAndGo() throws Exception {
+  void membersJoinTransferLeadershipAndLeave() throws Exception {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       long first = group.timestamp();
       group.join("second");
       group.awaitComplete();
       PdServer third = group.joinByPeerUrl("third", "second");
       group.awaitComplete();
-      Awaitility.await().atMost(PATIENCE).until(() -> allVote(group));
+      Awaitility.await().atMost(TIMEOUT).until(() -> allVote(group));
 
       assertThat(request("POST", group.follower(), "/pd/api/v1/leader/transfer/third", "").body())
           .contains("The transfer command is submitted.");
       // As in TiUP's rolling restart, the next request follows as soon as the leader is named.
       Awaitility.await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofMillis(1))
           .until(() -> request("GET", third, "/pd/api/v1/leader", "").body().contains("third"));
       assertThat(
               request("POST", third, "/pd/api/v1/members/name/second", "{\"leader-priority\": 5}")
                   .statusCode())
           .isEqualTo(200);
-      Awaitility.await().atMost(PATIENCE).until(() -> group.leader().name().equals("second"));
+      Awaitility.await().atMost(TIMEOUT).until(() -> group.leader().name().equals("second"));
 
       assertThat(request("DELETE", group.leader(), "/pd/api/v1/members/name/nobody", "").body())
           .contains("not found, pd: nobody");
@@ -289,7 +289,7 @@ class PdGroupTest {
   }
 
   @Test
-  void theLastOfThreeMembersGoesOnAlone() throws Exception {
+  void theLastOfThreeMembersForcesANewCluster() throws Exception {
     try (PdGroup group = PdGroup.start(directory, 3)) {
       long id = allocate(group);
       long timestamp = group.timestamp();
@@ -313,7 +313,7 @@ class PdGroupTest {
       group.stop("pd2");
       group.join("fourth");
       group.awaitComplete();
-      Awaitility.await().atMost(PATIENCE).until(() -> allVote(group));
+      Awaitility.await().atMost(TIMEOUT).until(() -> allVote(group));
       long before = group.timestamp();
       group.stop("pd1");
       group.startForced("pd1"); // a leftover setting must not remove the new member
@@ -325,7 +325,7 @@ class PdGroupTest {
   }
 
   @Test
-  void aMemberWithoutDataCannotGoOnAlone() {
+  void aMemberWithoutDataCannotForceANewCluster() {
     PdServerConfig config =
         PdServerConfig.single("pd1", directory, "127.0.0.1", 0).withForceNewCluster(true);
     assertThatThrownBy(() -> PdServer.start(config))

@@ -120,7 +120,7 @@ class PdServerTest {
   }
 
   @Test
-  void tellsWhoItIs() {
+  void reportsItsMembershipAndHealth() {
     GetMembersResponse members = stub.getMembers(GetMembersRequest.getDefaultInstance());
 
     assertThat(members.getHeader().getClusterId()).isEqualTo(pd.clusterId()).isNotZero();
@@ -156,7 +156,7 @@ class PdServerTest {
   }
 
   @Test
-  void beforeBootstrapOnlySaysSo() {
+  void reportsNotBootstrappedBeforeBootstrap() {
     var stores = stub.getAllStores(GetAllStoresRequest.newBuilder().setHeader(header()).build());
 
     assertThat(stores.getHeader().getError().getType()).isEqualTo(ErrorType.NOT_BOOTSTRAPPED);
@@ -168,7 +168,7 @@ class PdServerTest {
   }
 
   @Test
-  void bootstrapsOnceAndRemembers() {
+  void bootstrapsOnceAndPersistsIt() {
     bootstrap();
 
     var again =
@@ -229,7 +229,7 @@ class PdServerTest {
   }
 
   @Test
-  void namesAnUnknownStoreInTheWordsThatClientsSearch() {
+  void reportsAnUnknownStoreWithTheTextThatClientsMatch() {
     bootstrap();
 
     var response =
@@ -240,7 +240,7 @@ class PdServerTest {
   }
 
   @Test
-  void refusesASecondStoreOfTheSameAddress() {
+  void rejectsADuplicateStoreAddress() {
     bootstrap();
     Store twin = store(5).toBuilder().setAddress(store(1).getAddress()).build();
 
@@ -251,7 +251,7 @@ class PdServerTest {
   }
 
   @Test
-  void givesIdsThatNeverRepeat() {
+  void allocatesIdsThatNeverRepeat() {
     long first = stub.allocID(AllocIDRequest.newBuilder().setHeader(header()).build()).getId();
     var block =
         stub.allocID(AllocIDRequest.newBuilder().setHeader(header()).setCount(5000).build());
@@ -400,7 +400,7 @@ class PdServerTest {
   }
 
   @Test
-  void takesStoreHeartbeats() {
+  void acceptsStoreHeartbeats() {
     bootstrap();
     StoreHeartbeatResponse response =
         stub.storeHeartbeat(
@@ -447,7 +447,7 @@ class PdServerTest {
   }
 
   @Test
-  void changesSettingsForGood() throws Exception {
+  void persistsConfigChanges() throws Exception {
     assertThat(post("/pd/api/v1/config", "{\"max-replicas\": 1}").statusCode()).isEqualTo(200);
     assertThat(post("/pd/api/v1/config", "{\"schedule.low-space-ratio\": 0.1}").statusCode())
         .isEqualTo(400);

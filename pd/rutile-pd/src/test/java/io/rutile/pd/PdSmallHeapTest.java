@@ -65,7 +65,7 @@ class PdSmallHeapTest {
   private static final int REGIONS = 30_000;
   private static final int CLIENTS = 6;
   private static final int VALUES = 20;
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   @TempDir private static Path directory;
 
@@ -104,7 +104,7 @@ class PdSmallHeapTest {
             .redirectOutput(directory.resolve("log").toFile())
             .start();
     channels = new ChannelPool(ChannelOptions.DEFAULT);
-    await().atMost(PATIENCE).until(() -> Files.exists(directory.resolve("url")));
+    await().atMost(TIMEOUT).until(() -> Files.exists(directory.resolve("url")));
     url = Files.readString(directory.resolve("url"));
     long clusterId =
         pd().getMembers(GetMembersRequest.getDefaultInstance()).getHeader().getClusterId();
@@ -125,7 +125,7 @@ class PdSmallHeapTest {
     }
     GetRegionByIDRequest last =
         GetRegionByIDRequest.newBuilder().setHeader(header).setRegionId(REGIONS).build();
-    await().atMost(PATIENCE).until(() -> pd().getRegionByID(last).hasRegion());
+    await().atMost(TIMEOUT).until(() -> pd().getRegionByID(last).hasRegion());
     heartbeats.cancel("all regions are reported", null);
   }
 

@@ -192,7 +192,7 @@ class PeerTransportTest {
   }
 
   @Test
-  void theSameMemberIdInAnotherClusterIsNotObeyed() throws IOException {
+  void theSameMemberIdInAnotherClusterRejectsMessages() throws IOException {
     assertRefusedAsMemberTwo(CLUSTER + 1, 2);
   }
 

@@ -29,7 +29,7 @@ class RegionFailoverTest {
   @TempDir private Path directory;
 
   @Test
-  void aMemberThatJoinedLaterKnowsTheRegionsAlsoAfterARestart() {
+  void aMemberThatJoinedLaterKeepsTheRegionsAcrossARestart() {
     try (PdGroup group = PdGroup.start(directory, 1)) {
       bootstrapAndReport(group);
       PdServer joined = group.join("pd2");

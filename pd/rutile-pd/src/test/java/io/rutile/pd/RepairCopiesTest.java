@@ -15,7 +15,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 class RepairCopiesTest {
   @Test
-  void storesHearOfCopiesThatRestoreRedundancy(@TempDir Path directory) {
+  void heartbeatResponsesFlagRepairsInProgress(@TempDir Path directory) {
     try (PdHarness pd = new PdHarness(directory)) {
       pd.bootstrap(4);
       Peer learner = Peer.newBuilder().setId(900).setStoreId(4).setRole(PeerRole.Learner).build();

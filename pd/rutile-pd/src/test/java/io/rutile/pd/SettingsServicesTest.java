@@ -96,7 +96,7 @@ class SettingsServicesTest {
   }
 
   @Test
-  void groupsAreKeptAndTheDefaultOneIsAlwaysThere() {
+  void groupsArePersistedAndTheDefaultAlwaysExists() {
     assertThat(names()).containsExactly("default");
     PutResourceGroupRequest add =
         PutResourceGroupRequest.newBuilder().setGroup(group("batch", 100)).build();
@@ -217,7 +217,7 @@ class SettingsServicesTest {
 
   /** PD's own client sends no header, and TiDB does not start without these settings. */
   @Test
-  void settingsOfTokenClientsAreReadWithoutAHeader() {
+  void controllerSettingsAreReadWithoutAHeader() {
     ByteString key = ByteString.copyFromUtf8("resource_group/controller");
     GetResponse found = storage.get(GetRequest.newBuilder().setKey(key).build());
     assertThat(found.getKvs(0).getValue().toStringUtf8())
@@ -228,7 +228,7 @@ class SettingsServicesTest {
   }
 
   @Test
-  void sharedSettingsAreKeysBelowTheirPath() {
+  void globalConfigItemsAreStoredUnderTheirPath() {
     PDGrpc.PDBlockingStub calls = PDGrpc.newBlockingStub(channels.channel(pd.clientUrl()));
     calls.storeGlobalConfig(
         StoreGlobalConfigRequest.newBuilder()

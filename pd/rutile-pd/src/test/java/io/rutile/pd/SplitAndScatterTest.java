@@ -66,7 +66,7 @@ class SplitAndScatterTest {
   }
 
   @Test
-  void splitsAndTellsTheNewRegions() throws Exception {
+  void splitsAndReturnsTheNewRegions() throws Exception {
     SplitRegionsRequest request =
         SplitRegionsRequest.newBuilder()
             .setHeader(pd.header())
@@ -83,7 +83,7 @@ class SplitAndScatterTest {
   }
 
   @Test
-  void aRegionThatCannotSplitIsTriedAgainAndThenCountedOut() {
+  void aRegionThatCannotSplitIsRetriedAndThenReportedUnfinished() {
     pd.report(
         PdHarness.healthy(PdHarness.region(2, "", "m", 2, 1, 2, 3)).build(),
         PdHarness.healthy(PdHarness.region(5, "m", "", 2, 1, 2, 3))
@@ -163,7 +163,7 @@ class SplitAndScatterTest {
   }
 
   @Test
-  void anOrderWaitsForPeerIds() {
+  void anAdminOperatorWaitsForPeerIds() {
     // An allocation beyond the reserve leaves 999 IDs in it.
     for (int count : List.of(5_000, 999)) {
       var request = AllocIDRequest.newBuilder().setHeader(pd.header()).setCount(count).build();
@@ -175,7 +175,7 @@ class SplitAndScatterTest {
   }
 
   @Test
-  void byHttp() throws Exception {
+  void splitsAndScattersOverHttp() throws Exception {
     CompletableFuture<String> answer =
         CompletableFuture.supplyAsync(() ->
             pd.send("POST", "/pd/api/v1/regions/split", "{\"split_keys\":[\"6d\",\"74\"]}").body());

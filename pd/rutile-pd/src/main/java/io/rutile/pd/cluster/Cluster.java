@@ -114,7 +114,7 @@ public final class Cluster implements AutoCloseable {
     this.usage = new ClusterUsage(loop::image);
     this.regionCapacity = new RegionCapacity(clock, Runtime.getRuntime().maxMemory());
     this.recovery =
-        new UnsafeRecovery(clock, new Recovered(ids, new RecoveryGaps(meta, timestamps)));
+        new UnsafeRecovery(clock, new RecoveryAdapter(ids, new RecoveryGaps(meta, timestamps)));
     this.replicationMode =
         new ReplicationMode(
             clock,
@@ -137,11 +137,11 @@ public final class Cluster implements AutoCloseable {
   }
 
   /** The cluster operations that unsafe recovery needs. */
-  private final class Recovered implements RecoveryCluster {
+  private final class RecoveryAdapter implements RecoveryCluster {
     private final IdAllocator ids;
     private final RecoveryGaps gaps;
 
-    private Recovered(IdAllocator ids, RecoveryGaps gaps) {
+    private RecoveryAdapter(IdAllocator ids, RecoveryGaps gaps) {
       this.ids = ids;
       this.gaps = gaps;
     }
@@ -195,15 +195,15 @@ public final class Cluster implements AutoCloseable {
 
   /** Loads the cluster from the metadata store. The caller starts its {@link #loop}. */
   public static Cluster load(
-      Surroundings surroundings,
+      LeaderEnvironment environment,
       MetaKv meta,
       MetaPaths paths,
       PdConfig config,
       long clusterId,
       IdAllocator ids,
       LongSupplier timestamps) {
-    Clock clock = surroundings.clock();
-    LocalRecords records = surroundings.records();
+    Clock clock = environment.clock();
+    LocalRecords records = environment.records();
     HeartbeatStreams streams = new HeartbeatStreams(clusterId);
     ClusterLoop loop = new ClusterLoop(clock, config, streams, records.regions().get());
     OperatorController operators =
@@ -218,12 +218,12 @@ public final class Cluster implements AutoCloseable {
     PlacementRules placement = new PlacementRules(meta, paths, config.replication(), loop::image);
     RegionLabeler labeler = new RegionLabeler(clock, meta, paths);
     PeerIds peerIds =
-        new PeerIds(ids, work -> surroundings.threads().background("pd-peer-ids", work));
+        new PeerIds(ids, work -> environment.threads().background("pd-peer-ids", work));
     SchedulingCoordinator scheduling =
         new SchedulingCoordinator(
             operators,
             peerIds,
-            surroundings.random(),
+            environment.random(),
             placement::current,
             labeler::current,
             clock.monotonicNanos());
@@ -313,8 +313,8 @@ public final class Cluster implements AutoCloseable {
     require(region.getPeers(0).getId() != 0, "invalid zero peer id");
   }
 
-  private static void require(boolean holds, String message) {
-    if (!holds) {
+  private static void require(boolean condition, String message) {
+    if (!condition) {
       throw ClusterException.unknown(message);
     }
   }
@@ -510,7 +510,7 @@ public final class Cluster implements AutoCloseable {
   public void housekeep() {
     regionCapacity.check(image().regions().size(), meta.heapBytes());
     stores.advanceStates();
-    schedulers.remember(clock.wallMillis());
+    schedulers.persistState(clock.wallMillis());
     storeProgress.update(image(), scheduling.rebalancedMib());
     labeler.expire();
     minResolvedTs.persist(image());

@@ -72,8 +72,8 @@ public final class ClusterLoop implements AutoCloseable {
   }
 
   /** Sets the coordinator. Call before the loop starts. */
-  public void coordinator(Coordinator side) {
-    this.coordinator = side;
+  public void coordinator(Coordinator coordinator) {
+    this.coordinator = coordinator;
   }
 
   /** Adds a store that was loaded from disk. Call before the loop starts. */
@@ -148,7 +148,7 @@ public final class ClusterLoop implements AutoCloseable {
   private void run() {
     while (running) {
       try {
-        if (!turn()) {
+        if (!runOnce()) {
           ClusterCommand command = queue.poll(TICK_NANOS, TimeUnit.NANOSECONDS);
           if (command != null) {
             handle(command);
@@ -163,7 +163,7 @@ public final class ClusterLoop implements AutoCloseable {
   }
 
   /** Runs one iteration: pending commands, then due timers. Returns whether there was a command. */
-  public boolean turn() {
+  public boolean runOnce() {
     int handled = 0;
     ClusterCommand command = queue.poll();
     while (command != null) {

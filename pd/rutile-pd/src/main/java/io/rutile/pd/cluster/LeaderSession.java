@@ -43,7 +43,7 @@ public final class LeaderSession implements AutoCloseable {
 
   private static final long BOUNDS_POLL_NANOS = 50_000_000L;
 
-  private final Surroundings surroundings;
+  private final LeaderEnvironment environment;
   private final Clock clock;
   private final long term;
   private final long clusterId;
@@ -65,20 +65,20 @@ public final class LeaderSession implements AutoCloseable {
    * @param oracle already started for this term
    */
   public LeaderSession(
-      Surroundings surroundings,
+      LeaderEnvironment environment,
       long term,
       long clusterId,
       MetaKv meta,
       TimestampOracle oracle,
       PdConfig initialConfig) {
-    this.surroundings = surroundings;
-    this.clock = surroundings.clock();
+    this.environment = environment;
+    this.clock = environment.clock();
     this.term = term;
     this.clusterId = clusterId;
     this.meta = meta;
     this.paths = new MetaPaths(clusterId);
     this.oracle = oracle;
-    KeyDigits.putRight(meta.exempt(), paths);
+    KeyDigits.migrate(meta.exempt(), paths);
     this.ids = new IdAllocator(meta, paths.allocId());
     boolean exists = Cluster.exists(meta, paths);
     ids.rebase(exists ? oracle.downtimeMillis() : 0);
@@ -123,10 +123,10 @@ public final class LeaderSession implements AutoCloseable {
 
   private void startCluster() {
     Cluster loaded =
-        Cluster.load(surroundings, meta, paths, config.inForce(), clusterId, ids, this::timestamp);
+        Cluster.load(environment, meta, paths, config.inForce(), clusterId, ids, this::timestamp);
     cluster = loaded;
     markKeyspaces(loaded);
-    surroundings.threads().start(loaded.loop());
+    environment.threads().start(loaded.loop());
   }
 
   private long timestamp() {

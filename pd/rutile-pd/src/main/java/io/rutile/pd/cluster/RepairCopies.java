@@ -44,7 +44,7 @@ final class RepairCopies {
     var replication = image.config().replication();
     RuleSet rules = replication.enablePlacementRules() ? placement : RuleSet.ofConfig(replication);
     return image.liveStores().stream()
-        .anyMatch(store -> canReceive(store, image) && receivesOne(store, image, rules));
+        .anyMatch(store -> canReceive(store, image) && isReceivingRepair(store, image, rules));
   }
 
   private static boolean canReceive(StoreInfo store, ClusterImage image) {
@@ -54,7 +54,7 @@ final class RepairCopies {
         && !store.refusesSnapshots();
   }
 
-  private static boolean receivesOne(StoreInfo store, ClusterImage image, RuleSet rules) {
+  private static boolean isReceivingRepair(StoreInfo store, ClusterImage image, RuleSet rules) {
     LongTree<Boolean> pending = image.regions().onStore(store.id()).pending();
     for (int rank = 0; rank < Math.min(pending.size(), MAX_PENDING_PER_STORE); rank++) {
       RegionInfo region = image.regions().region(pending.keyAt(rank));
@@ -70,11 +70,11 @@ final class RepairCopies {
   }
 
   private static boolean lacksVoters(RegionInfo region, ClusterImage image, RuleSet rules) {
-    long sound =
+    long healthy =
         region.voters().stream()
             .filter(voter -> !image.isLost(region, voter) && !image.isDamaged(region, voter))
             .count();
-    return sound
+    return healthy
         < rules.of(region).stream()
             .filter(rule -> rule.role() != RuleRole.LEARNER)
             .mapToInt(PlacementRule::count)

@@ -69,7 +69,7 @@ public final class StoreProgress {
    * @param sizeMib its current size
    * @param shareMib the target size of a receiving store
    */
-  record Journey(long storeId, Action action, double sizeMib, double shareMib) {}
+  record Observation(long storeId, Action action, double sizeMib, double shareMib) {}
 
   private record Sample(long nanos, double doneMib) {}
 
@@ -80,12 +80,12 @@ public final class StoreProgress {
     private final double startMib;
     private double totalMib;
 
-    Track(Journey first) {
+    Track(Observation first) {
       this.action = first.action;
       this.startMib = first.sizeMib;
     }
 
-    Progress advance(Journey now, long nowNanos) {
+    Progress advance(Observation now, long nowNanos) {
       totalMib =
           switch (action) {
             case PREPARING -> now.shareMib;
@@ -123,7 +123,7 @@ public final class StoreProgress {
    * @param rebalancedMib the expected final size of each store that a rebalance is filling
    */
   public void update(ClusterImage image, Map<Long, Double> rebalancedMib) {
-    List<Journey> journeys = new ArrayList<>();
+    List<Observation> observations = new ArrayList<>();
     double share = StoreRegistry.shareMib(image);
     for (StoreInfo store : image.liveStores()) {
       double size = image.regions().onStore(store.id()).regionSizeMib();
@@ -135,24 +135,25 @@ public final class StoreProgress {
       if (store.isPreparing() || store.isRemoving() || repairing) {
         Action action =
             store.isRemoving() ? Action.REMOVING : repairing ? Action.REPAIRING : Action.PREPARING;
-        journeys.add(
-            new Journey(store.id(), action, size, forecastShares.getOrDefault(store.id(), share)));
+        observations.add(
+            new Observation(
+                store.id(), action, size, forecastShares.getOrDefault(store.id(), share)));
       } else if (forecast != null) {
-        journeys.add(new Journey(store.id(), Action.BALANCING, size, forecast));
+        observations.add(new Observation(store.id(), Action.BALANCING, size, forecast));
       }
     }
-    update(journeys, image.nowNanos());
+    update(observations, image.nowNanos());
   }
 
-  void update(Collection<Journey> journeys, long nowNanos) {
+  void update(Collection<Observation> observations, long nowNanos) {
     Map<Long, Progress> now = new TreeMap<>();
-    for (Journey journey : journeys) {
-      Track track = tracks.get(journey.storeId);
-      if (track == null || track.action != journey.action) {
-        track = new Track(journey);
-        tracks.put(journey.storeId, track);
+    for (Observation observation : observations) {
+      Track track = tracks.get(observation.storeId);
+      if (track == null || track.action != observation.action) {
+        track = new Track(observation);
+        tracks.put(observation.storeId, track);
       }
-      now.put(journey.storeId, track.advance(journey, nowNanos));
+      now.put(observation.storeId, track.advance(observation, nowNanos));
     }
     tracks.keySet().retainAll(now.keySet());
     forecastShares.keySet().retainAll(now.keySet());

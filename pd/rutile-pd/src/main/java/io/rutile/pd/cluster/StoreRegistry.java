@@ -42,7 +42,7 @@ public final class StoreRegistry {
   static final int PREPARING_REGION_COUNT = 100;
 
   /** A pseudo store ID for the limits of stores that have none of their own. */
-  private static final long STORES_TO_COME = 0;
+  private static final long DEFAULT_LIMITS_ID = 0;
 
   /** How long tombstone stores stay listed. */
   private static final long TOMBSTONE_NANOS = Duration.ofDays(30).toNanos();
@@ -82,7 +82,7 @@ public final class StoreRegistry {
     }
     String limits = meta.text(paths.storeLimit(storeId));
     if (limits == null) {
-      limits = meta.text(paths.storeLimit(STORES_TO_COME));
+      limits = meta.text(paths.storeLimit(DEFAULT_LIMITS_ID));
     }
     return limits == null ? settings : settings.withStoredLimits(limits);
   }
@@ -381,7 +381,7 @@ public final class StoreRegistry {
   public void setAllLimits(UnaryOperator<StoreSettings> change) {
     lock.lock();
     try {
-      storeLimits(STORES_TO_COME, change.apply(storedSettings(STORES_TO_COME)));
+      storeLimits(DEFAULT_LIMITS_ID, change.apply(storedSettings(DEFAULT_LIMITS_ID)));
       for (StoreInfo store : loop.image().liveStores()) {
         setLimits(store.id(), change);
       }

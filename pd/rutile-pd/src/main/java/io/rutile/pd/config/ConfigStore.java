@@ -119,13 +119,13 @@ public final class ConfigStore {
    * Sets a check that receives the old and new settings, and throws to reject the change. It runs
    * on the changing thread, before the change is persisted.
    */
-  public void guard(BiConsumer<PdConfig, PdConfig> judge) {
-    this.guard = judge;
+  public void guard(BiConsumer<PdConfig, PdConfig> check) {
+    this.guard = check;
   }
 
   /** Sets a listener for the effective settings. It runs on the changing thread. */
-  public void onChange(Consumer<PdConfig> hearer) {
-    this.listener = hearer;
+  public void onChange(Consumer<PdConfig> listener) {
+    this.listener = listener;
   }
 
   /**

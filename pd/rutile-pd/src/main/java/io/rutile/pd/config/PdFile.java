@@ -195,11 +195,11 @@ public record PdFile(
     if (!advertiseClientUrls.isEmpty()) {
       checkUrl("advertise-client-urls", advertiseClientUrls, scheme);
     }
-    String told = advertiseClientUrls.isEmpty() ? clientUrls : advertiseClientUrls;
-    if (WildcardHost.is(HostPort.parse(told).host())) {
+    String advertised = advertiseClientUrls.isEmpty() ? clientUrls : advertiseClientUrls;
+    if (WildcardHost.is(HostPort.parse(advertised).host())) {
       throw new io.rutile.base.config.ConfigException(
           "clients and stores cannot connect to the advertised URL \""
-              + told
+              + advertised
               + "\": set advertise-client-urls to a URL of this machine that they can reach");
     }
     if (!advertisePeerUrls.isEmpty()) {

@@ -187,21 +187,21 @@ public final class RegionFile implements RegionStorage {
   }
 
   private void rewrite() {
-    Path fresh = file.resolveSibling(file.getFileName() + ".new");
+    Path temp = file.resolveSibling(file.getFileName() + ".new");
     try {
-      Files.deleteIfExists(fresh);
+      Files.deleteIfExists(temp);
       channel.close();
-      channel = open(fresh);
+      channel = open(temp);
       fileBytes = 0;
       for (Region region : live.values()) {
         append(region.getId(), region.toByteArray());
       }
       writeBuffer();
       channel.force(false);
-      Files.move(fresh, file, StandardCopyOption.ATOMIC_MOVE);
+      Files.move(temp, file, StandardCopyOption.ATOMIC_MOVE);
     } catch (IOException e) {
       throw new UncheckedIOException(
-          "cannot rewrite region metadata file " + fresh + ": " + Causes.describe(e, fresh), e);
+          "cannot rewrite region metadata file " + temp + ": " + Causes.describe(e, temp), e);
     }
   }
 

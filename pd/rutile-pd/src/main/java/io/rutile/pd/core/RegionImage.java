@@ -208,7 +208,7 @@ public record RegionImage(
     return new RegionImage(
         changedTree,
         image.byId.put(region.id(), region),
-        restored(image.byStore, known, region),
+        reindexed(image.byStore, known, region),
         image.totalSizeMib - (known == null ? 0 : known.sizeMib()) + region.sizeMib(),
         changedSuperseded);
   }
@@ -221,7 +221,7 @@ public record RegionImage(
     return new RegionImage(
         tree.remove(known.startKey()),
         byId.remove(regionId),
-        restored(byStore, known, null),
+        reindexed(byStore, known, null),
         totalSizeMib - known.sizeMib(),
         superseded);
   }
@@ -232,7 +232,7 @@ public record RegionImage(
     return left == superseded ? this : new RegionImage(tree, byId, byStore, totalSizeMib, left);
   }
 
-  private static LongTree<StoreRegions> restored(
+  private static LongTree<StoreRegions> reindexed(
       LongTree<StoreRegions> byStore, @Nullable RegionInfo old, @Nullable RegionInfo now) {
     Set<Long> touched = new LinkedHashSet<>();
     collectStores(old, touched);

@@ -18,8 +18,8 @@ import org.jspecify.annotations.Nullable;
  * @param damagedRegions the regions whose replicas it reported as corrupt
  * @param constraints null for a store that does not report them, such as TiKV
  * @param freeSpace its recent reports of free space
- * @param heardNanos monotonic time of the last heartbeat; derived from the persisted metadata until
- *     the store sends one to this process
+ * @param lastHeartbeatNanos monotonic time of the last heartbeat; derived from the persisted
+ *     metadata until the store sends one to this process
  * @param persistedNanos monotonic time at which the metadata was last persisted
  * @param settings the weights and limits that an administrator set
  */
@@ -29,7 +29,7 @@ public record StoreInfo(
     Set<Long> damagedRegions,
     @Nullable StoreConstraints constraints,
     FreeSpace freeSpace,
-    long heardNanos,
+    long lastHeartbeatNanos,
     long persistedNanos,
     StoreSettings settings) {
   /** Silence after which a store counts as disconnected. */
@@ -43,16 +43,16 @@ public record StoreInfo(
 
   private static final int STATS_BYTES_MAX = 16 << 10;
   private static final int FEW_REGIONS = 100;
-  private static final long ROOM_TO_BEGIN = 8L << 30;
+  private static final long EXEMPT_FREE_BYTES = 8L << 30;
 
-  public static StoreInfo of(Store meta, long heardNanos, long nowNanos) {
+  public static StoreInfo of(Store meta, long lastHeartbeatNanos, long nowNanos) {
     return new StoreInfo(
         meta,
         StoreStats.getDefaultInstance(),
         Set.of(),
         null,
         FreeSpace.UNKNOWN,
-        heardNanos,
+        lastHeartbeatNanos,
         nowNanos,
         StoreSettings.DEFAULT);
   }
@@ -84,7 +84,7 @@ public record StoreInfo(
   }
 
   public long silentNanos(long nowNanos) {
-    return Math.max(0, nowNanos - heardNanos);
+    return Math.max(0, nowNanos - lastHeartbeatNanos);
   }
 
   /**
@@ -146,8 +146,8 @@ public record StoreInfo(
    * disks would never get beyond one replica.
    */
   public boolean isLowSpace(double lowSpaceRatio, StoreRegions held) {
-    boolean begins = held.regionCount() < FEW_REGIONS && stats.getAvailable() > ROOM_TO_BEGIN;
-    return !begins && stats.getCapacity() > 0 && availableRatio() < 1 - lowSpaceRatio;
+    boolean exempt = held.regionCount() < FEW_REGIONS && stats.getAvailable() > EXEMPT_FREE_BYTES;
+    return !exempt && stats.getCapacity() > 0 && availableRatio() < 1 - lowSpaceRatio;
   }
 
   public boolean refusesLeaders() {
@@ -169,7 +169,7 @@ public record StoreInfo(
         damagedRegions,
         constraints,
         freeSpace,
-        heardNanos,
+        lastHeartbeatNanos,
         persistedNanos,
         settings);
   }
@@ -212,11 +212,18 @@ public record StoreInfo(
 
   public StoreInfo withPersisted(long nanos) {
     return new StoreInfo(
-        meta, stats, damagedRegions, constraints, freeSpace, heardNanos, nanos, settings);
+        meta, stats, damagedRegions, constraints, freeSpace, lastHeartbeatNanos, nanos, settings);
   }
 
   public StoreInfo withSettings(StoreSettings changed) {
     return new StoreInfo(
-        meta, stats, damagedRegions, constraints, freeSpace, heardNanos, persistedNanos, changed);
+        meta,
+        stats,
+        damagedRegions,
+        constraints,
+        freeSpace,
+        lastHeartbeatNanos,
+        persistedNanos,
+        changed);
   }
 }

@@ -40,10 +40,10 @@ public final class SupersededRegions {
    * @param replaced the entries that were removed to make room for {@code added}
    * @param current the map, including {@code added}
    */
-  SupersededRegions update(RegionInfo fresh, List<RegionInfo> replaced, RegionTree current) {
+  SupersededRegions update(RegionInfo added, List<RegionInfo> replaced, RegionTree current) {
     RegionTree kept = tree;
-    for (RegionInfo old : tree.overlaps(fresh.startKey(), fresh.endKey())) {
-      if (hasNeighbors(fresh, old, current) && isCovered(old, current)) {
+    for (RegionInfo old : tree.overlaps(added.startKey(), added.endKey())) {
+      if (hasNeighbors(added, old, current) && isCovered(old, current)) {
         kept = kept.remove(old.startKey());
       }
     }
@@ -56,10 +56,10 @@ public final class SupersededRegions {
   }
 
   /** A cheap precondition of coverage, so that a split into n regions does not cost n walks. */
-  private static boolean hasNeighbors(RegionInfo fresh, RegionInfo old, RegionTree current) {
-    boolean first = Bytes.compare(fresh.startKey(), old.startKey()) <= 0;
-    boolean last = fresh.endKey().length == 0 || !old.endsAfter(fresh.endKey());
-    return (first || current.before(fresh) != null) && (last || current.after(fresh) != null);
+  private static boolean hasNeighbors(RegionInfo added, RegionInfo old, RegionTree current) {
+    boolean first = Bytes.compare(added.startKey(), old.startKey()) <= 0;
+    boolean last = added.endKey().length == 0 || !old.endsAfter(added.endKey());
+    return (first || current.before(added) != null) && (last || current.after(added) != null);
   }
 
   private static boolean isCovered(RegionInfo old, RegionTree current) {

@@ -539,7 +539,7 @@ public final class GcStates {
     try {
       GcScope scope = userScope(keyspaceId);
       if (scope.isUnified() && serviceId.equals(NATIVE_BR)) {
-        return holdEverywhere(serviceId, ttlSeconds, safePoint);
+        return updateGlobalService(serviceId, ttlSeconds, safePoint);
       }
       String holder = GC_WORKER;
       if (serviceId.equals(GC_WORKER)) {
@@ -566,7 +566,7 @@ public final class GcStates {
    * A cluster backup holds back all keyspaces. The response has the highest txn safe point of any,
    * so that the caller notices if it is too late for one of them.
    */
-  private ServiceSafePoint holdEverywhere(String serviceId, long ttlSeconds, long safePoint) {
+  private ServiceSafePoint updateGlobalService(String serviceId, long ttlSeconds, long safePoint) {
     long highest = 0;
     for (State state : allStates()) {
       long txn = state.txnSafePoint();

@@ -18,7 +18,7 @@ import java.util.function.Supplier;
 public final class HeatHistory {
   private static final long MINUTE_NANOS = TimeUnit.MINUTES.toNanos(1);
   private static final int MINUTES = 180;
-  private static final int MINUTES_TOGETHER = 15;
+  private static final int MINUTES_PER_QUARTER = 15;
   private static final int QUARTERS = 192;
 
   private final Clock clock;
@@ -40,12 +40,12 @@ public final class HeatHistory {
       return;
     }
     lastNanos = now;
-    HeatColumn column = present();
+    HeatColumn column = sample();
     synchronized (this) {
       minutes.add(column);
       if (minutes.size() > MINUTES) {
         List<HeatColumn> oldest = new ArrayList<>();
-        for (int i = 0; i < MINUTES_TOGETHER; i++) {
+        for (int i = 0; i < MINUTES_PER_QUARTER; i++) {
           oldest.add(minutes.remove());
         }
         quarters.add(HeatColumn.mean(oldest).reduced(HeatColumn.MAX_RANGES));
@@ -56,7 +56,7 @@ public final class HeatHistory {
     }
   }
 
-  private HeatColumn present() {
+  private HeatColumn sample() {
     return HeatColumn.of(image.get().regions(), clock.wallMillis());
   }
 
@@ -68,7 +68,7 @@ public final class HeatHistory {
       columns.addAll(minutes);
     }
     columns.removeIf(column -> column.endMillis() < sinceMillis);
-    columns.add(present());
+    columns.add(sample());
     return HeatMap.of(kind, columns);
   }
 }

@@ -134,13 +134,13 @@ public final class Json {
     optional(json, "receiving_snap_count", stats.getReceivingSnapCount());
     optional(json, "is_busy", stats.getIsBusy());
     long startSeconds = store.meta().getStartTimestamp();
-    long heardNanos = store.meta().getLastHeartbeat();
+    long lastHeartbeatNanos = store.meta().getLastHeartbeat();
     if (startSeconds > 0) {
       json.put("start_ts", Units.time(startSeconds * 1000));
     }
-    if (heardNanos > 0) {
-      json.put("last_heartbeat_ts", Units.time(heardNanos / 1_000_000));
-      long upNanos = heardNanos - startSeconds * 1_000_000_000L;
+    if (lastHeartbeatNanos > 0) {
+      json.put("last_heartbeat_ts", Units.time(lastHeartbeatNanos / 1_000_000));
+      long upNanos = lastHeartbeatNanos - startSeconds * 1_000_000_000L;
       if (startSeconds > 0 && upNanos > 0) {
         json.put("uptime", GoDuration.text(Duration.ofNanos(upNanos)));
       }

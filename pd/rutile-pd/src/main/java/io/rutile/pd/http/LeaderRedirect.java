@@ -42,10 +42,10 @@ public final class LeaderRedirect implements AutoCloseable {
   private static final long MAX_SECONDS = 600;
 
   /** {@code accept} is included because it selects the format of a profile. */
-  private static final List<String> HANDED_ON =
+  private static final List<String> REQUEST_HEADERS =
       List.of("accept", "content-type", CallerChain.HEADER);
 
-  private static final List<String> HANDED_BACK =
+  private static final List<String> RESPONSE_HEADERS =
       List.of("content-type", "content-disposition", "content-security-policy");
 
   private static final Duration PING_TIMEOUT = Duration.ofSeconds(1);
@@ -76,24 +76,24 @@ public final class LeaderRedirect implements AutoCloseable {
     if (closed) {
       throw new IOException("this PD member is shutting down");
     }
-    HttpClient made = client;
-    if (made == null) {
-      made = newClient.get();
-      client = made;
+    HttpClient existing = client;
+    if (existing == null) {
+      existing = newClient.get();
+      client = existing;
     }
-    return made;
+    return existing;
   }
 
   @Override
   public void close() {
-    HttpClient made;
+    HttpClient existing;
     synchronized (this) {
       closed = true;
-      made = client;
+      existing = client;
     }
-    if (made != null) {
-      made.shutdownNow(); // or close() would wait for the probe of a frozen store
-      made.close();
+    if (existing != null) {
+      existing.shutdownNow(); // or close() would wait for the probe of a frozen store
+      existing.close();
     }
   }
 
@@ -133,20 +133,20 @@ public final class LeaderRedirect implements AutoCloseable {
     }
     String target = request.header(HttpRequest.TARGET);
     String url = leader.getClientUrls(0) + (target == null ? request.path() : target);
-    java.net.http.HttpRequest.Builder onward =
+    java.net.http.HttpRequest.Builder forwarded =
         java.net.http.HttpRequest.newBuilder()
             .timeout(timeout.plusSeconds(seconds(request)))
             .header(REDIRECTED, members.selfName())
             .method(request.method(), BodyPublishers.ofByteArray(request.body()));
-    check.headersFor(leader.getMemberId()).forEach(onward::header);
-    HANDED_ON.forEach(name -> {
+    check.headersFor(leader.getMemberId()).forEach(forwarded::header);
+    REQUEST_HEADERS.forEach(name -> {
       String value = request.header(name);
       if (value != null) {
-        onward.header(name, value);
+        forwarded.header(name, value);
       }
     });
     try {
-      return send(onward.uri(HostPort.httpUri(url)).build());
+      return send(forwarded.uri(HostPort.httpUri(url)).build());
     } catch (IOException e) {
       throw new HttpException(
           503, "leader " + leader.getName() + " is unreachable: " + Causes.describe(e));
@@ -175,7 +175,7 @@ public final class LeaderRedirect implements AutoCloseable {
     }
     Map<String, String> headers = new HashMap<>();
     headers.put("content-type", "application/octet-stream");
-    for (String name : HANDED_BACK) {
+    for (String name : RESPONSE_HEADERS) {
       answer.headers().firstValue(name).ifPresent(value -> headers.put(name, value));
     }
     return HttpResponse.streamed(

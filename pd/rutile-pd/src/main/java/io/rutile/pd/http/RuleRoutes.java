@@ -283,18 +283,18 @@ public final class RuleRoutes {
 
   private static HttpResponse deleteBundle(LeaderSession session, HttpRequest request) {
     String group = request.pathParameter("group");
-    Predicate<String> meant = group::equals;
+    Predicate<String> matcher = group::equals;
     if (request.query().containsKey("regexp")) {
       try {
-        meant = Pattern.compile(group).asPredicate();
+        matcher = Pattern.compile(group).asPredicate();
       } catch (PatternSyntaxException e) {
         throw new HttpException(400, "not a regular expression: " + e.getMessage());
       }
     }
-    Predicate<String> doomed = meant;
+    Predicate<String> selected = matcher;
     session.changeRules(draft ->
         draft.groupIds().stream()
-            .filter(doomed)
+            .filter(selected)
             .forEach(id -> {
               draft.deleteFrom(id, any -> true);
               draft.deleteGroup(id);

@@ -21,7 +21,7 @@ import java.util.Objects;
  * only from the server's registration, so a client cannot make PD contact an arbitrary host.
  */
 public final class ServerPages {
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
   private static final long MAX_SECONDS = 60;
 
   /** Maps a page to its path on a store's status port. */
@@ -82,7 +82,7 @@ public final class ServerPages {
     return path;
   }
 
-  private HttpResponse fetch(String who, String server, String path, HttpRequest request) {
+  private HttpResponse fetch(String serverName, String server, String path, HttpRequest request) {
     long seconds = request.longQueryParameter("seconds", 0);
     if (seconds < 0 || seconds > MAX_SECONDS) {
       throw new HttpException(400, "seconds must be in the range 0.." + MAX_SECONDS);
@@ -90,18 +90,18 @@ public final class ServerPages {
     String target = Objects.requireNonNullElse(request.header(HttpRequest.TARGET), "");
     int query = target.indexOf('?');
     try {
-      var onward =
+      var forwarded =
           java.net.http.HttpRequest.newBuilder(
                   HostPort.httpUri(server + path + (query < 0 ? "" : target.substring(query))))
-              .timeout(PATIENCE.plusSeconds(seconds));
+              .timeout(TIMEOUT.plusSeconds(seconds));
       String accepted = request.header("accept");
       if (accepted != null) {
-        onward.header("accept", accepted);
+        forwarded.header("accept", accepted);
       }
-      return client.send(onward.build());
+      return client.send(forwarded.build());
     } catch (IOException | IllegalArgumentException e) {
       throw new HttpException(
-          502, who + " is unreachable at " + server + ": " + Causes.describe(e));
+          502, serverName + " is unreachable at " + server + ": " + Causes.describe(e));
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
       throw new HttpException(503, "this PD member is shutting down");

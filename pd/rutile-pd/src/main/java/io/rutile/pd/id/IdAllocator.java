@@ -41,7 +41,7 @@ public final class IdAllocator {
   private final ReentrantLock lock = new ReentrantLock();
   private final AtomicLong floor = new AtomicLong();
 
-  private final AtomicLong lastGiven = new AtomicLong();
+  private final AtomicLong lastAllocated = new AtomicLong();
 
   // Written under the lock.
   private volatile long inheritedEnd;
@@ -63,7 +63,7 @@ public final class IdAllocator {
     try {
       inheritedEnd = stored();
       skippedEnd = inheritedEnd + downtimeMillis * IDS_PER_DOWNTIME_MILLI;
-      lastGiven.set(skippedEnd);
+      lastAllocated.set(skippedEnd);
       durableEnd = inheritedEnd;
     } finally {
       lock.unlock();
@@ -72,7 +72,7 @@ public final class IdAllocator {
 
   /** Notes an ID that a store uses. Never blocks. */
   public void observe(long id) {
-    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastGiven.get());
+    boolean given = id <= inheritedEnd || (id > skippedEnd && id <= lastAllocated.get());
     if (given || id > MAX_CREDIBLE) {
       return;
     }
@@ -134,12 +134,12 @@ public final class IdAllocator {
   /** Like {@link #allocate(long)}, but never blocks: returns 0 if too few IDs are reserved. */
   public long tryAllocate(long count) {
     while (true) {
-      long given = lastGiven.get();
+      long given = lastAllocated.get();
       long last = Math.max(given, floor.get()) + count;
       if (last > durableEnd) {
         return 0;
       }
-      if (lastGiven.compareAndSet(given, last)) {
+      if (lastAllocated.compareAndSet(given, last)) {
         return last;
       }
     }
@@ -147,7 +147,7 @@ public final class IdAllocator {
 
   /** Whether the next {@code count} IDs can be allocated without a commit. */
   public boolean hasReserved(long count) {
-    return Math.max(lastGiven.get(), floor.get()) + count <= durableEnd;
+    return Math.max(lastAllocated.get(), floor.get()) + count <= durableEnd;
   }
 
   /** Makes the next {@code count} IDs durable, without allocating them. May block on a commit. */
@@ -155,7 +155,7 @@ public final class IdAllocator {
     lock.lock();
     try {
       if (!hasReserved(count)) {
-        long end = Math.max(lastGiven.get(), floor.get()) + count + STEP - 1;
+        long end = Math.max(lastAllocated.get(), floor.get()) + count + STEP - 1;
         meta.put(path, MetaKv.number(end));
         durableEnd = end;
       }

@@ -73,10 +73,10 @@ public final class Keyspaces {
         .build();
   }
 
-  private void save(MetaKv target, KeyspaceMeta keyspace, boolean fresh) {
+  private void save(MetaKv target, KeyspaceMeta keyspace, boolean isNew) {
     String metaPath = metaPath(keyspace.getId());
     TxnRequest.Builder txn = TxnRequest.newBuilder();
-    if (fresh) {
+    if (isNew) {
       String idPath = paths.keyspaceIdPrefix() + keyspace.getName();
       txn.addCompare(MetaKv.absent(idPath))
           .addCompare(MetaKv.absent(metaPath))

@@ -5,10 +5,10 @@ import io.rutile.base.error.RutileException;
 import io.rutile.meta.HistoryCompactor;
 import io.rutile.meta.Leadership;
 import io.rutile.meta.MetaKv;
+import io.rutile.pd.cluster.LeaderEnvironment;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.LeaderThreads;
 import io.rutile.pd.cluster.LocalRecords;
-import io.rutile.pd.cluster.Surroundings;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.StoreInfo;
 import io.rutile.pd.meta.MetaPaths;
@@ -46,7 +46,7 @@ public final class LeaderCycle implements AutoCloseable {
   private static final long RETRY_MILLIS = 50;
 
   /** The number of consecutive attempts that count as {@linkplain #isLoading loading}. */
-  private static final int PATIENT_LOADS = 3;
+  private static final int MAX_LOAD_ATTEMPTS = 3;
 
   private static final long HOUSEKEEPING_NANOS = 1_000_000_000L;
 
@@ -62,7 +62,7 @@ public final class LeaderCycle implements AutoCloseable {
   private final Origins origins;
   private final LinkedBlockingQueue<Leadership> changes = new LinkedBlockingQueue<>();
   private final Thread thread;
-  private final Thread timekeeper;
+  private final Thread tsoUpdater;
   private final Thread housekeeper;
   private volatile boolean loading;
   private volatile boolean running = true;
@@ -109,13 +109,13 @@ public final class LeaderCycle implements AutoCloseable {
     this.origins = origins;
     this.random = random;
     this.thread = Thread.ofVirtual().name("pd-leader").unstarted(this::run);
-    this.timekeeper = Thread.ofPlatform().daemon().name("pd-tso").unstarted(this::keepTime);
+    this.tsoUpdater = Thread.ofPlatform().daemon().name("pd-tso").unstarted(this::updateTsoLoop);
     this.housekeeper = Thread.ofVirtual().name("pd-housekeeping").unstarted(this::housekeep);
   }
 
   public void start() {
     thread.start();
-    timekeeper.start();
+    tsoUpdater.start();
     housekeeper.start();
     meta.store().onLeadershipChange(changes::add);
   }
@@ -173,7 +173,7 @@ public final class LeaderCycle implements AutoCloseable {
     }
   }
 
-  private void keepTime() {
+  private void updateTsoLoop() {
     Semaphore never = new Semaphore(0);
     long pauseMillis = config.tsoUpdatePhysicalInterval().toMillis();
     try {
@@ -226,7 +226,7 @@ public final class LeaderCycle implements AutoCloseable {
         serve(serving);
       }
     }
-    loading = ++loadAttempts <= PATIENT_LOADS;
+    loading = ++loadAttempts <= MAX_LOAD_ATTEMPTS;
     try {
       load(term, id, own, serving);
     } finally {
@@ -235,8 +235,9 @@ public final class LeaderCycle implements AutoCloseable {
   }
 
   private void load(long term, long id, MetaKv own, Timestamps serving) {
-    Surroundings surroundings = new Surroundings(clock, records, random, LeaderThreads.OWN);
-    LeaderSession loaded = new LeaderSession(surroundings, term, id, own, serving.oracle, config);
+    LeaderEnvironment environment =
+        new LeaderEnvironment(clock, records, random, LeaderThreads.OWN);
+    LeaderSession loaded = new LeaderSession(environment, term, id, own, serving.oracle, config);
     if (coldStart) {
       catchUpWithStores(loaded);
       serving.oracle.update();
@@ -289,8 +290,8 @@ public final class LeaderCycle implements AutoCloseable {
     if (known != 0) {
       return known;
     }
-    long fresh = (clock.wallMillis() / 1000 << 32) | (random.nextInt() & 0xFFFFFFFFL);
-    own.putIfAbsent(MetaPaths.CLUSTER_ID, MetaKv.number(fresh));
+    long generated = (clock.wallMillis() / 1000 << 32) | (random.nextInt() & 0xFFFFFFFFL);
+    own.putIfAbsent(MetaPaths.CLUSTER_ID, MetaKv.number(generated));
     return clusterId();
   }
 
@@ -329,14 +330,14 @@ public final class LeaderCycle implements AutoCloseable {
         if (checkPriority) {
           nextPriorityCheck += PRIORITY_CHECK_NANOS;
         }
-        keepHouse(now, history, checkPriority);
+        housekeepOnce(now, history, checkPriority);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();
     }
   }
 
-  private void keepHouse(LeaderSession now, HistoryCompactor history, boolean checkPriority) {
+  private void housekeepOnce(LeaderSession now, HistoryCompactor history, boolean checkPriority) {
     try {
       new CopyMerge(now).drainInbox();
       LeaderRecords.publishSkew(now.meta(), now.oracle().skewMillis());
@@ -356,11 +357,11 @@ public final class LeaderCycle implements AutoCloseable {
   public void close() {
     running = false;
     housekeeper.interrupt();
-    timekeeper.interrupt();
+    tsoUpdater.interrupt();
     thread.interrupt();
     try {
       housekeeper.join();
-      timekeeper.join();
+      tsoUpdater.join();
       thread.join();
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -19,26 +19,26 @@ public final class KeyDigits {
   private KeyDigits() {}
 
   /** If a key exists under two names, the more recently modified value wins. */
-  public static void putRight(MetaKv meta, MetaPaths paths) {
+  public static void migrate(MetaKv meta, MetaPaths paths) {
     int moved = 0;
     for (String prefix : paths.numberedPrefixes()) {
       Map<String, KeyValue> newest = new TreeMap<>();
-      Map<String, String> wrong = new TreeMap<>();
+      Map<String, String> renames = new TreeMap<>();
       for (KeyValue pair : meta.prefix(prefix)) {
         String name = pair.getKey().toStringUtf8();
-        String right = prefix + inAscii(name.substring(prefix.length()));
-        newest.merge(right, pair, (a, b) -> a.getModRevision() > b.getModRevision() ? a : b);
-        if (!right.equals(name)) {
-          wrong.put(name, right);
+        String asciiName = prefix + toAscii(name.substring(prefix.length()));
+        newest.merge(asciiName, pair, (a, b) -> a.getModRevision() > b.getModRevision() ? a : b);
+        if (!asciiName.equals(name)) {
+          renames.put(name, asciiName);
         }
       }
-      wrong.forEach((name, right) -> {
-        KeyValue value = newest.get(right);
+      renames.forEach((name, asciiName) -> {
+        KeyValue value = newest.get(asciiName);
         if (value != null) {
-          move(meta, name, right, value);
+          move(meta, name, asciiName, value);
         }
       });
-      moved += wrong.size();
+      moved += renames.size();
     }
     if (moved > 0) {
       LOG.atInfo()
@@ -48,16 +48,16 @@ public final class KeyDigits {
     }
   }
 
-  private static void move(MetaKv meta, String name, String right, KeyValue newest) {
+  private static void move(MetaKv meta, String name, String asciiName, KeyValue newest) {
     meta.commit(
         TxnRequest.newBuilder()
-            .addSuccess(MetaKv.putOp(right, newest.getValue().toByteArray()))
+            .addSuccess(MetaKv.putOp(asciiName, newest.getValue().toByteArray()))
             .addSuccess(MetaKv.deleteOp(name))
             .build());
   }
 
   /** Converts only the ID, because the rest may be a user-supplied name. */
-  private static String inAscii(String path) {
+  private static String toAscii(String path) {
     int slash = path.indexOf('/');
     String id = slash < 0 ? path : path.substring(0, slash);
     StringBuilder ascii = new StringBuilder();

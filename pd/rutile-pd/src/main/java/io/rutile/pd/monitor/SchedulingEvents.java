@@ -26,12 +26,13 @@ final class SchedulingEvents {
    */
   List<Event> since(
       RegionImage regions, List<Operator> running, List<Operator> ended, long nowMillis) {
-    List<Operator> fresh = ended.stream().filter(operator -> !reported.contains(operator)).toList();
+    List<Operator> newlyEnded =
+        ended.stream().filter(operator -> !reported.contains(operator)).toList();
     reported = Set.copyOf(ended);
     Map<String, List<Operator>> groups = new LinkedHashMap<>();
     Set<Long> scheduled = new HashSet<>();
     running.forEach(operator -> scheduled.add(operator.regionId()));
-    for (Operator operator : fresh) {
+    for (Operator operator : newlyEnded) {
       scheduled.add(operator.regionId());
       groups
           .computeIfAbsent(operator.description() + operator.status(), _ -> new ArrayList<>())

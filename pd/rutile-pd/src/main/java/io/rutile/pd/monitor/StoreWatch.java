@@ -49,7 +49,7 @@ final class StoreWatch {
 
   void tick(StoreInfo current) {
     ticks++;
-    boolean heartbeat = current.heardNanos() != store.heardNanos();
+    boolean heartbeat = current.lastHeartbeatNanos() != store.lastHeartbeatNanos();
     store = current;
     if (heartbeat) {
       heartbeatTick = ticks;

@@ -12,21 +12,21 @@ import java.util.Set;
  */
 final class DryRun {
   private final long firstNanos;
-  private final Set<Long> hopeful;
+  private final Set<Long> recoverable;
   private List<KeyRange> gaps;
 
   DryRun(RangeSurvey first, long nowNanos) {
     this.firstNanos = nowNanos;
-    this.hopeful = new HashSet<>(first.hopeful());
+    this.recoverable = new HashSet<>(first.recoverable());
     this.gaps = first.gaps();
   }
 
   /** Adds a round, and returns whether regions still have time to recover on their own. */
   boolean isSettling(RangeSurvey survey, long nowNanos) {
-    hopeful.retainAll(survey.hopeful());
+    recoverable.retainAll(survey.recoverable());
     KeyRanges earlier = new KeyRanges(gaps);
     gaps = survey.gaps().stream().flatMap(gap -> earlier.take(gap).stream()).toList();
-    return !hopeful.isEmpty() && nowNanos - firstNanos < RangeRecovery.GRACE_NANOS;
+    return !recoverable.isEmpty() && nowNanos - firstNanos < RangeRecovery.GRACE_NANOS;
   }
 
   /** The ranges that were unserved in every round. */

@@ -60,9 +60,9 @@ final class LostStores {
                     + " list the failed stores instead of using auto-detect",
                 store.id()));
       }
-      boolean heardInTerm =
+      boolean reportedInTerm =
           store.hasReported() && store.silentNanos(image.nowNanos()) <= leadingNanos;
-      if (leadingNanos < RECONNECT_NANOS && !heardInTerm) {
+      if (leadingNanos < RECONNECT_NANOS && !reportedInTerm) {
         throw RecoveryException.invalid(
             Texts.format(
                 "store %d may still be reconnecting to PD's new leader; try again in a minute",

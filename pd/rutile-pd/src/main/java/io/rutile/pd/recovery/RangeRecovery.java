@@ -48,7 +48,7 @@ final class RangeRecovery {
 
   private final RecoveryCluster cluster;
   private final AffectedRegions affected;
-  private final Map<Long, Long> hopefulSinceNanos = new HashMap<>();
+  private final Map<Long, Long> recoverableSinceNanos = new HashMap<>();
   private final CopyChoice choice = new CopyChoice();
   private Set<Long> awaited = Set.of();
   private boolean justStopped;
@@ -88,12 +88,15 @@ final class RangeRecovery {
     // The wait for a lagging member must not use up the time for an election.
     worked.stream()
         .filter(region -> !survey.working().contains(region))
-        .forEach(hopefulSinceNanos::remove);
+        .forEach(recoverableSinceNanos::remove);
     worked =
-        survey.hopeful().stream().filter(survey.working()::contains).collect(Collectors.toSet());
-    hopefulSinceNanos.keySet().retainAll(survey.hopeful());
-    survey.hopeful().forEach(region -> hopefulSinceNanos.putIfAbsent(region, nowNanos));
-    return hopefulSinceNanos.values().stream().anyMatch(since -> nowNanos - since < GRACE_NANOS);
+        survey.recoverable().stream()
+            .filter(survey.working()::contains)
+            .collect(Collectors.toSet());
+    recoverableSinceNanos.keySet().retainAll(survey.recoverable());
+    survey.recoverable().forEach(region -> recoverableSinceNanos.putIfAbsent(region, nowNanos));
+    return recoverableSinceNanos.values().stream()
+        .anyMatch(since -> nowNanos - since < GRACE_NANOS);
   }
 
   RangeSurvey survey(Map<Long, StoreReport> reports) {

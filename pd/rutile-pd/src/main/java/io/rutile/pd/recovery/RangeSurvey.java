@@ -27,7 +27,7 @@ final class RangeSurvey {
   private final Map<Long, ReportedPeer> working = new TreeMap<>();
   private final Set<Long> stoppedPeers = new HashSet<>();
   private final Map<Long, List<Long>> stranded = new TreeMap<>();
-  private final Set<Long> hopeful = new TreeSet<>();
+  private final Set<Long> recoverable = new TreeSet<>();
 
   /** Peers whose rows are not remnants yet. */
   private final List<Region> occupants = new ArrayList<>();
@@ -114,7 +114,7 @@ final class RangeSurvey {
     if (leader == null
         ? hasQuorum(peer.region(), List.of()) || peer.isApplying()
         : leader.region().getPeersList().stream().anyMatch(peer::is)) {
-      hopeful.add(peer.regionId());
+      recoverable.add(peer.regionId());
     }
   }
 
@@ -158,8 +158,8 @@ final class RangeSurvey {
   }
 
   /** The regions with peers in the gaps that may yet elect a leader or catch up. */
-  Set<Long> hopeful() {
-    return hopeful;
+  Set<Long> recoverable() {
+    return recoverable;
   }
 
   /** The regions that still have peers in the gaps. */

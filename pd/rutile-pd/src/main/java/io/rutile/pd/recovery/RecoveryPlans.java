@@ -42,17 +42,17 @@ final class RecoveryPlans {
    */
   static Map<Long, RecoveryPlan> tombstoneLearners(
       RecoverySurvey survey, AffectedRegions affected) {
-    RecoveryPlans made = new RecoveryPlans(survey);
+    RecoveryPlans builder = new RecoveryPlans(survey);
     for (ReportedPeer peer : survey.newest()) {
       if (!survey.canElect(peer.region())) {
         ReportedPeer best = survey.bestPeer(peer.region());
         if (survey.isColumnar(best.storeId())) {
-          made.of(best.storeId()).addTombstones(peer.regionId());
+          builder.of(best.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
       }
     }
-    return made.build();
+    return builder.build();
   }
 
   /**
@@ -66,7 +66,7 @@ final class RecoveryPlans {
    */
   static Map<Long, RecoveryPlan> forceLeaders(
       RecoverySurvey survey, AffectedRegions affected, boolean afterMerge, Set<Long> failedStores) {
-    RecoveryPlans made = new RecoveryPlans(survey);
+    RecoveryPlans builder = new RecoveryPlans(survey);
     Map<Long, Set<Long>> failedByStore = new TreeMap<>();
     Map<Long, Set<Long>> vacatedByStore = new TreeMap<>();
     for (ReportedPeer peer : survey.newest()) {
@@ -88,15 +88,15 @@ final class RecoveryPlans {
           failedByStore.computeIfAbsent(best.storeId(), id -> new TreeSet<>(failedStores));
       failed.addAll(survey.lostStores(best.region()));
       failed.addAll(vacated);
-      made.of(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
+      builder.of(best.storeId()).getForceLeaderBuilder().addEnterForceLeaders(peer.regionId());
       affected.add(best.region());
     }
     failedByStore.forEach(
-        (store, failed) -> made.of(store).getForceLeaderBuilder().addAllFailedStores(failed));
-    if (!made.plans.isEmpty()) {
-      made.keepForcedLeaders();
+        (store, failed) -> builder.of(store).getForceLeaderBuilder().addAllFailedStores(failed));
+    if (!builder.plans.isEmpty()) {
+      builder.keepForcedLeaders();
     }
-    return made.build();
+    return builder.build();
   }
 
   /** A store exits force leader if its plan has no such section, so every store gets one. */
@@ -113,11 +113,12 @@ final class RecoveryPlans {
    * that have no quorum to remove them, unless they hold the last copy of some keys.
    */
   static Map<Long, RecoveryPlan> demotions(RecoverySurvey survey, AffectedRegions affected) {
-    RecoveryPlans made = new RecoveryPlans(survey);
+    RecoveryPlans builder = new RecoveryPlans(survey);
     for (ReportedPeer peer : survey.newest()) {
       ReportedPeer leader = survey.forcedLeader(peer.regionId());
       if (leader != null && !survey.canElect(peer.region())) {
-        made.of(leader.storeId())
+        builder
+            .of(leader.storeId())
             .addDemotes(
                 DemoteFailedVoters.newBuilder()
                     .setRegionId(peer.regionId())
@@ -130,12 +131,12 @@ final class RecoveryPlans {
         if (!survey.isValid(peer.regionId())
             && !survey.canElect(peer.region())
             && !survey.holdsUncoveredKeys(peer)) {
-          made.of(peer.storeId()).addTombstones(peer.regionId());
+          builder.of(peer.storeId()).addTombstones(peer.regionId());
           affected.add(peer.region());
         }
       }
     }
-    return made.build();
+    return builder.build();
   }
 
   /**
@@ -148,8 +149,8 @@ final class RecoveryPlans {
    */
   static Map<Long, RecoveryPlan> emptyRegions(
       RecoverySurvey survey, AffectedRegions affected, long version, LongSupplier ids) {
-    checkNobodyThere(survey);
-    RecoveryPlans made = new RecoveryPlans(survey);
+    checkNoUncoveredData(survey);
+    RecoveryPlans builder = new RecoveryPlans(survey);
     KeyRanges holes = new KeyRanges(List.of(KeyRange.ALL));
     TreeMap<byte[], Long> storeByStart = new TreeMap<>(Bytes.ORDER);
     for (ReportedPeer peer : survey.newest()) {
@@ -169,9 +170,9 @@ final class RecoveryPlans {
         region = source.region(copy.storeId(), version, ids);
         affected.add(region);
       }
-      made.of(region.getPeers(0).getStoreId()).addCreates(region);
+      builder.of(region.getPeers(0).getStoreId()).addCreates(region);
     }
-    return made.build();
+    return builder.build();
   }
 
   private static long rowStore(RecoverySurvey survey, long preferred) {
@@ -185,7 +186,7 @@ final class RecoveryPlans {
             () -> RecoveryException.stuck("no store is available to create an empty region on"));
   }
 
-  private static void checkNobodyThere(RecoverySurvey survey) {
+  private static void checkNoUncoveredData(RecoverySurvey survey) {
     Map<Long, Set<Long>> regionsByStore = new TreeMap<>();
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
@@ -203,14 +204,14 @@ final class RecoveryPlans {
 
   /** Has stores that still have force leaders exit that state. */
   static Map<Long, RecoveryPlan> exits(RecoverySurvey survey) {
-    RecoveryPlans made = new RecoveryPlans(survey);
+    RecoveryPlans builder = new RecoveryPlans(survey);
     for (List<ReportedPeer> peers : survey.allPeers()) {
       for (ReportedPeer peer : peers) {
         if (peer.report().getIsForceLeader()) {
-          made.of(peer.storeId());
+          builder.of(peer.storeId());
         }
       }
     }
-    return made.build();
+    return builder.build();
   }
 }

@@ -251,7 +251,7 @@ final class RecoverySurvey {
   ReportedPeer bestPeer(Region region) {
     ReportedPeer best = null;
     for (ReportedPeer peer : peersOf(region.getId())) {
-      if (best == null || compareWorth(best, peer) < 0) {
+      if (best == null || compareCandidates(best, peer) < 0) {
         best = peer;
       }
     }
@@ -261,7 +261,7 @@ final class RecoverySurvey {
     return best;
   }
 
-  private int compareWorth(ReportedPeer a, ReportedPeer b) {
+  private int compareCandidates(ReportedPeer a, ReportedPeer b) {
     int byLog = a.compareLog(b);
     if (byLog != 0) {
       return byLog;

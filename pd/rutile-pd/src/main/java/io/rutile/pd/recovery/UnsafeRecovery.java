@@ -204,7 +204,7 @@ public final class UnsafeRecovery {
    *
    * @return the plan to send in the response, or null
    */
-  public @Nullable RecoveryPlan heard(StoreHeartbeatRequest heartbeat) {
+  public @Nullable RecoveryPlan onHeartbeat(StoreHeartbeatRequest heartbeat) {
     lock.lock();
     try {
       long storeId = heartbeat.getStats().getStoreId();
@@ -350,16 +350,16 @@ public final class UnsafeRecovery {
         lines.isEmpty()
             ? "no region has lost its majority"
             : "recent writes in these ranges may be lost, and transactions left incomplete");
-    say(new RecoveryOutput("Unsafe recovery plan", now(), Map.of(), details));
+    addOutput(new RecoveryOutput("Unsafe recovery plan", now(), Map.of(), details));
   }
 
   private void advanceMixed() {
-    Set<Long> living = reports.keySet();
+    Set<Long> live = reports.keySet();
     ClusterImage image = cluster.image();
     RecoverySurvey survey =
         new RecoverySurvey(
             reports,
-            id -> failedStores.contains(id) || (autoDetect && !living.contains(id)),
+            id -> failedStores.contains(id) || (autoDetect && !live.contains(id)),
             id -> {
               StoreInfo store = image.store(id);
               return store != null && store.isTiFlash();
@@ -385,9 +385,9 @@ public final class UnsafeRecovery {
     boolean checkedAgain = from == 0;
     for (int i = from; i < PLANNED.size(); i++) {
       RecoveryStage next = PLANNED.get(i);
-      Map<Long, RecoveryPlan> made = plan(next, survey);
-      if (!made.isEmpty()) {
-        enter(next, made);
+      Map<Long, RecoveryPlan> nextPlans = plan(next, survey);
+      if (!nextPlans.isEmpty()) {
+        enter(next, nextPlans);
         return true;
       }
       if (next == RecoveryStage.DEMOTE_FAILED_VOTER && !checkedAgain) {
@@ -512,14 +512,14 @@ public final class UnsafeRecovery {
     reports.clear();
     plans = Map.of();
     planExpiryNanos.clear();
-    say(new RecoveryOutput(info, now(), Map.of(), details));
+    addOutput(new RecoveryOutput(info, now(), Map.of(), details));
     cluster.haltScheduling(guardsLastCopy);
   }
 
-  private void enter(RecoveryStage next, Map<Long, RecoveryPlan> made) {
+  private void enter(RecoveryStage next, Map<Long, RecoveryPlan> nextPlans) {
     boolean stillWaiting = stage == next && next == RecoveryStage.WAIT_FOR_REGIONS;
     stage = next;
-    plans = made;
+    plans = nextPlans;
     planExpiryNanos.clear();
     silent.addAll(reports.keySet());
     reports.clear();
@@ -537,15 +537,15 @@ public final class UnsafeRecovery {
     if (next == RecoveryStage.EXIT_FORCE_LEADER && failure != null) {
       details.add("triggered by error: " + failure);
     }
-    say(
+    addOutput(
         new RecoveryOutput(
             "Unsafe recovery enters " + next.title() + " stage",
             now(),
-            PlanDigest.of(made),
+            PlanDigest.of(nextPlans),
             details));
   }
 
-  private void say(RecoveryOutput output) {
+  private void addOutput(RecoveryOutput output) {
     outputs.add(output);
     LOG.atInfo()
         .addKeyValue("actions", output.actions())

@@ -63,7 +63,7 @@ final class DrAutoSync {
         if (!survivors.equals(now.availableStores())) {
           yield new Change(DRAutoSyncState.ASYNC_WAIT, survivors);
         }
-        yield allKnow(survivors, now, facts.reported())
+        yield allAcknowledged(survivors, now, facts.reported())
             ? new Change(DRAutoSyncState.ASYNC, survivors)
             : null;
       }
@@ -74,7 +74,8 @@ final class DrAutoSync {
               ? new Change(DRAutoSyncState.SYNC_RECOVER, List.of())
               : null;
         }
-        yield !survivors.equals(now.availableStores()) && allKnow(survivors, now, facts.reported())
+        yield !survivors.equals(now.availableStores())
+                && allAcknowledged(survivors, now, facts.reported())
             ? new Change(DRAutoSyncState.ASYNC, survivors)
             : null;
       }
@@ -89,11 +90,13 @@ final class DrAutoSync {
   }
 
   /** Whether all these stores have acknowledged the state. */
-  static boolean allKnow(
+  static boolean allAcknowledged(
       List<Long> stores, DrState now, Map<Long, StoreDRAutoSyncStatus> reported) {
     for (long store : stores) {
-      StoreDRAutoSyncStatus said = reported.get(store);
-      if (said == null || said.getState() != now.state() || said.getStateId() != now.stateId()) {
+      StoreDRAutoSyncStatus status = reported.get(store);
+      if (status == null
+          || status.getState() != now.state()
+          || status.getStateId() != now.stateId()) {
         return false;
       }
     }

@@ -25,17 +25,17 @@ public record DrState(
   }
 
   /** The state's name in PD's API, such as {@code sync_recover}. */
-  public String word() {
+  public String stateName() {
     return state.name().toLowerCase(Locale.ROOT);
   }
 
   Map<String, Object> toJson() {
     Map<String, Object> json = new LinkedHashMap<>();
-    json.put("state", word());
+    json.put("state", stateName());
     json.put("state_id", stateId);
-    String begin = beginItem(state);
-    if (!begin.isEmpty()) {
-      json.put(begin, Instant.ofEpochMilli(sinceMillis).toString());
+    String startField = startTimeField(state);
+    if (!startField.isEmpty()) {
+      json.put(startField, Instant.ofEpochMilli(sinceMillis).toString());
     }
     if (!availableStores.isEmpty()) {
       json.put("available_stores", availableStores);
@@ -44,7 +44,7 @@ public record DrState(
   }
 
   /** The JSON field with the state's start time, or empty if it has none. */
-  private static String beginItem(DRAutoSyncState state) {
+  private static String startTimeField(DRAutoSyncState state) {
     return switch (state) {
       case ASYNC -> "async_start";
       case SYNC_RECOVER -> "recover_start";
@@ -63,11 +63,13 @@ public record DrState(
             : List.of();
     DRAutoSyncState state =
         DRAutoSyncState.valueOf(String.valueOf(json.get("state")).toUpperCase(Locale.ROOT));
-    String begin = beginItem(state);
+    String startField = startTimeField(state);
     return new DrState(
         state,
         Long.parseLong(String.valueOf(json.get("state_id"))),
         stores,
-        begin.isEmpty() ? 0 : Instant.parse(String.valueOf(json.get(begin))).toEpochMilli());
+        startField.isEmpty()
+            ? 0
+            : Instant.parse(String.valueOf(json.get(startField))).toEpochMilli());
   }
 }

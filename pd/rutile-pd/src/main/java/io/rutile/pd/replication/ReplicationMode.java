@@ -112,8 +112,8 @@ public final class ReplicationMode {
   }
 
   /** Records the state that a store reported. Thread-safe. */
-  public void heard(long storeId, StoreDRAutoSyncStatus said) {
-    reported.put(storeId, said);
+  public void onStoreStatus(long storeId, StoreDRAutoSyncStatus storeStatus) {
+    reported.put(storeId, storeStatus);
   }
 
   /** Applies a configuration change. */
@@ -145,7 +145,7 @@ public final class ReplicationMode {
       if (sites.corruptCopy()) {
         progress = new RecoverProgress(state.stateId());
       } else if (state.state() == DRAutoSyncState.SYNC_RECOVER
-          && DrAutoSync.allKnow(sites.up(), state, reported)) {
+          && DrAutoSync.allAcknowledged(sites.up(), state, reported)) {
         progress.advance(image, config.drAutoSync());
       }
       DrAutoSync.Change next =
@@ -201,7 +201,7 @@ public final class ReplicationMode {
   }
 
   /** Whether the DR data center is guaranteed to have every acknowledged commit. */
-  private static boolean isWhole(DRAutoSyncState state) {
+  private static boolean isAcidConsistent(DRAutoSyncState state) {
     return state == DRAutoSyncState.SYNC || state == DRAutoSyncState.ASYNC_WAIT;
   }
 
@@ -212,11 +212,11 @@ public final class ReplicationMode {
       Map<String, Object> dr = new LinkedHashMap<>();
       boolean on = config.isDrAutoSync();
       dr.put("label_key", on ? config.drAutoSync().labelKey() : "");
-      dr.put("state", on ? state.word() : "");
+      dr.put("state", on ? state.stateName() : "");
       if (on) {
         dr.put("state_id", state.stateId());
       }
-      dr.put("acid_consistent", on && isWhole(state.state()));
+      dr.put("acid_consistent", on && isAcidConsistent(state.state()));
       if (on && state.state() == DRAutoSyncState.SYNC_RECOVER) {
         dr.put("total_regions", progress.total());
         dr.put("synced_regions", progress.recovered());

@@ -235,7 +235,7 @@ public final class ResourceGroups {
           Consumptions.sum(account.consumed, request.getConsumptionSinceLastRequest());
       for (RequestUnitItem item : request.getRuItems().getRequestRUList()) {
         int before = account.bucket.clients();
-        long id = clients.get() < CLIENTS_MAX || account.bucket.knows(client) ? client : 0;
+        long id = clients.get() < CLIENTS_MAX || account.bucket.hasClient(client) ? client : 0;
         TokenBucket.Grant grant =
             account.bucket.take(id, item.getValue(), periodMillis, clock.monotonicNanos());
         clients.addAndGet(account.bucket.clients() - before);
@@ -251,11 +251,11 @@ public final class ResourceGroups {
       return known;
     }
     long now = clock.monotonicNanos();
-    Account fresh =
+    Account created =
         new Account(
             new TokenBucket(limits.getFillRate(), limits.getBurstLimit(), INITIAL_TOKENS, now));
     boolean kept = accounts.size() < ACCOUNTS_MAX || meta.pair(path) != null;
-    return kept ? accounts.computeIfAbsent(path, _ -> fresh) : fresh;
+    return kept ? accounts.computeIfAbsent(path, _ -> created) : created;
   }
 
   private static GrantedRUTokenBucket granted(TokenBucket.Grant grant) {

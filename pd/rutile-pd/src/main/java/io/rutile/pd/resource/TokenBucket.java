@@ -16,7 +16,7 @@ final class TokenBucket {
   private static final double NANOS = 1_000_000_000.0;
 
   /** A client that has been idle for this long loses its slot. */
-  private static final long GONE_NANOS = 600_000_000_000L;
+  private static final long IDLE_NANOS = 600_000_000_000L;
 
   /** The burst limit that marks a group which may exceed its rate by a bounded amount. */
   private static final long MODERATED = -2;
@@ -25,7 +25,7 @@ final class TokenBucket {
   private static final double MODERATED_EXCESS = 10_000;
 
   /** The fraction of its rate that a client gets regardless of its debt. */
-  private static final double LEAST_PART = 0.5;
+  private static final double MIN_RATE_FRACTION = 0.5;
 
   /**
    * Tokens granted to a client.
@@ -36,14 +36,14 @@ final class TokenBucket {
   record Grant(double tokens, long trickleMillis, long burstLimit) {}
 
   /** One client's share of the bucket. */
-  private static final class Part {
+  private static final class Slot {
     private double tokens;
     private double rate;
     private double wantedRate;
-    private long askedNanos;
+    private long lastRequestNanos;
   }
 
-  private final Map<Long, Part> parts = new HashMap<>();
+  private final Map<Long, Slot> slots = new HashMap<>();
   private double fillRate;
   private long burstLimit;
 
@@ -80,37 +80,37 @@ final class TokenBucket {
       return new Grant(wanted, 0, burstLimit);
     }
     double periodSeconds = Math.max(1, periodMillis) / MILLIS;
-    boolean isNew = !parts.containsKey(client);
-    Part part = parts.computeIfAbsent(client, id -> new Part());
+    boolean isNew = !slots.containsKey(client);
+    Slot slot = slots.computeIfAbsent(client, id -> new Slot());
     double sinceSeconds =
-        isNew ? periodSeconds : Math.min(periodSeconds, (nowNanos - part.askedNanos) / NANOS);
-    part.askedNanos = nowNanos;
-    part.wantedRate = wanted / periodSeconds;
+        isNew ? periodSeconds : Math.min(periodSeconds, (nowNanos - slot.lastRequestNanos) / NANOS);
+    slot.lastRequestNanos = nowNanos;
+    slot.wantedRate = wanted / periodSeconds;
     share();
-    long burst = (long) (burstLimit * part.rate / fillRate);
-    if (wanted <= part.tokens) {
-      part.tokens -= wanted;
+    long burst = (long) (burstLimit * slot.rate / fillRate);
+    if (wanted <= slot.tokens) {
+      slot.tokens -= wanted;
       return new Grant(wanted, 0, burst);
     }
-    double coming = part.tokens + part.rate * periodSeconds;
-    double least = LEAST_PART * part.rate * sinceSeconds;
-    double granted = Math.min(wanted, Math.max(coming, least));
-    part.tokens -= granted;
+    double available = slot.tokens + slot.rate * periodSeconds;
+    double least = MIN_RATE_FRACTION * slot.rate * sinceSeconds;
+    double granted = Math.min(wanted, Math.max(available, least));
+    slot.tokens -= granted;
     return new Grant(granted, periodMillis, burst);
   }
 
   int clients() {
-    return parts.size();
+    return slots.size();
   }
 
-  boolean knows(long client) {
-    return parts.containsKey(client);
+  boolean hasClient(long client) {
+    return slots.containsKey(client);
   }
 
   private void leave(long client) {
-    Part part = parts.remove(client);
-    if (part != null) {
-      free += part.tokens;
+    Slot slot = slots.remove(client);
+    if (slot != null) {
+      free += slot.tokens;
       share();
     }
   }
@@ -118,30 +118,30 @@ final class TokenBucket {
   private void fill(long nowNanos) {
     double seconds = (nowNanos - filledNanos) / NANOS;
     filledNanos = nowNanos;
-    for (Part gone : parts.values()) {
-      free += nowNanos - gone.askedNanos > GONE_NANOS ? gone.tokens : 0;
+    for (Slot gone : slots.values()) {
+      free += nowNanos - gone.lastRequestNanos > IDLE_NANOS ? gone.tokens : 0;
     }
-    parts.values().removeIf(part -> nowNanos - part.askedNanos > GONE_NANOS);
-    if (parts.isEmpty()) {
+    slots.values().removeIf(slot -> nowNanos - slot.lastRequestNanos > IDLE_NANOS);
+    if (slots.isEmpty()) {
       free = Math.min(free + fillRate * seconds, capacity());
       return;
     }
-    for (Part part : parts.values()) {
-      double all = part.tokens + part.rate * seconds;
-      part.tokens = Math.min(all, room(part));
-      free += all - part.tokens;
+    for (Slot slot : slots.values()) {
+      double all = slot.tokens + slot.rate * seconds;
+      slot.tokens = Math.min(all, room(slot));
+      free += all - slot.tokens;
     }
-    for (Part part : parts.values()) {
-      double taken = Math.min(free, room(part) - part.tokens);
-      part.tokens += taken;
+    for (Slot slot : slots.values()) {
+      double taken = Math.min(free, room(slot) - slot.tokens);
+      slot.tokens += taken;
       free -= taken;
     }
     free = 0;
   }
 
   /** The client's share of the capacity. */
-  private double room(Part part) {
-    return capacity() * part.rate / fillRate;
+  private double room(Slot slot) {
+    return capacity() * slot.rate / fillRate;
   }
 
   private double capacity() {
@@ -150,29 +150,29 @@ final class TokenBucket {
 
   /** Divides the fill rate among the clients, and distributes the unassigned tokens. */
   private void share() {
-    double even = fillRate / Math.max(1, parts.size());
+    double even = fillRate / Math.max(1, slots.size());
     double left = fillRate;
     double more = 0;
-    for (Part part : parts.values()) {
-      part.rate = Math.min(even, part.wantedRate);
-      left -= part.rate;
-      more += Math.max(0, part.wantedRate - even);
+    for (Slot slot : slots.values()) {
+      slot.rate = Math.min(even, slot.wantedRate);
+      left -= slot.rate;
+      more += Math.max(0, slot.wantedRate - even);
     }
-    for (Part part : parts.values()) {
-      double extra = Math.max(0, part.wantedRate - even);
-      part.rate += more > 0 ? left * extra / more : left / parts.size();
+    for (Slot slot : slots.values()) {
+      double extra = Math.max(0, slot.wantedRate - even);
+      slot.rate += more > 0 ? left * extra / more : left / slots.size();
     }
-    for (Part part : parts.values()) {
-      part.tokens += free * part.rate / fillRate;
+    for (Slot slot : slots.values()) {
+      slot.tokens += free * slot.rate / fillRate;
     }
-    free = parts.isEmpty() ? free : 0;
+    free = slots.isEmpty() ? free : 0;
   }
 
   /** The total balance, which is negative if the clients are in debt. */
   double tokens() {
     double sum = free;
-    for (Part part : parts.values()) {
-      sum += part.tokens;
+    for (Slot slot : slots.values()) {
+      sum += slot.tokens;
     }
     return sum;
   }

@@ -72,31 +72,36 @@ public final class AdminOperators {
             coordinator.scatter(
                 image, scatter.regionId(), scatter.group(), scatter.skipStoreLimit());
         case Merge merge -> start(coordinator, image, merge(planning, merge));
-        case RemoveDamagedPeers wish -> start(coordinator, image, removals(planning, wish.store()));
+        case RemoveDamagedPeers request ->
+            start(coordinator, image, removals(planning, request.store()));
         case Split split -> start(coordinator, image, List.of(split(planning, split)));
-        case TransferLeader wish -> {
-          RegionInfo region = region(planning, wish.regionId());
-          peerOn(region, wish.toStore());
-          yield build(
-              coordinator, image, plan(planning, region, "transfer-leader").leader(wish.toStore()));
-        }
-        case TransferRegion wish -> build(coordinator, image, transfer(planning, wish));
-        case TransferPeer wish -> build(coordinator, image, transfer(planning, wish));
-        case AddPeer wish -> {
-          RegionInfo region = region(planning, wish.regionId());
-          checkFree(planning, region, wish.store());
-          OperatorBuilder builder =
-              plan(planning, region, wish.learner() ? "add-learner" : "add-peer");
+        case TransferLeader request -> {
+          RegionInfo region = region(planning, request.regionId());
+          peerOn(region, request.toStore());
           yield build(
               coordinator,
               image,
-              wish.learner() ? builder.addLearner(wish.store()) : builder.addVoter(wish.store()));
+              plan(planning, region, "transfer-leader").leader(request.toStore()));
         }
-        case RemovePeer wish -> {
-          RegionInfo region = region(planning, wish.regionId());
-          peerOn(region, wish.store());
+        case TransferRegion request -> build(coordinator, image, transfer(planning, request));
+        case TransferPeer request -> build(coordinator, image, transfer(planning, request));
+        case AddPeer request -> {
+          RegionInfo region = region(planning, request.regionId());
+          checkFree(planning, region, request.store());
+          OperatorBuilder builder =
+              plan(planning, region, request.learner() ? "add-learner" : "add-peer");
           yield build(
-              coordinator, image, plan(planning, region, "remove-peer").remove(wish.store()));
+              coordinator,
+              image,
+              request.learner()
+                  ? builder.addLearner(request.store())
+                  : builder.addVoter(request.store()));
+        }
+        case RemovePeer request -> {
+          RegionInfo region = region(planning, request.regionId());
+          peerOn(region, request.store());
+          yield build(
+              coordinator, image, plan(planning, region, "remove-peer").remove(request.store()));
         }
       };
     } catch (Refusal refusal) {
@@ -183,37 +188,37 @@ public final class AdminOperators {
     }
   }
 
-  private static OperatorBuilder transfer(Planning planning, TransferRegion wish) {
-    RegionInfo region = region(planning, wish.regionId());
-    if (wish.toStores().isEmpty()) {
+  private static OperatorBuilder transfer(Planning planning, TransferRegion request) {
+    RegionInfo region = region(planning, request.regionId());
+    if (request.toStores().isEmpty()) {
       throw new Refusal("to_store_ids is empty");
     }
     OperatorBuilder builder = plan(planning, region, "move-region");
-    for (long store : wish.toStores()) {
+    for (long store : request.toStores()) {
       checkStore(planning, store);
       builder.addVoter(store);
     }
     for (Peer peer : region.peers()) {
-      if (!wish.toStores().contains(peer.getStoreId())) {
+      if (!request.toStores().contains(peer.getStoreId())) {
         builder.remove(peer.getStoreId());
       }
     }
     return builder;
   }
 
-  private static OperatorBuilder transfer(Planning planning, TransferPeer wish) {
-    RegionInfo region = region(planning, wish.regionId());
-    Peer peer = peerOn(region, wish.fromStore());
-    checkFree(planning, region, wish.toStore());
-    OperatorBuilder builder = plan(planning, region, "move-peer").remove(wish.fromStore());
+  private static OperatorBuilder transfer(Planning planning, TransferPeer request) {
+    RegionInfo region = region(planning, request.regionId());
+    Peer peer = peerOn(region, request.fromStore());
+    checkFree(planning, region, request.toStore());
+    OperatorBuilder builder = plan(planning, region, "move-peer").remove(request.fromStore());
     return RegionInfo.isLearner(peer)
-        ? builder.addLearner(wish.toStore())
-        : builder.addVoter(wish.toStore());
+        ? builder.addLearner(request.toStore())
+        : builder.addVoter(request.toStore());
   }
 
-  private static List<Operator> merge(Planning planning, Merge wish) {
-    RegionInfo source = region(planning, wish.sourceRegionId());
-    RegionInfo target = region(planning, wish.targetRegionId());
+  private static List<Operator> merge(Planning planning, Merge request) {
+    RegionInfo source = region(planning, request.sourceRegionId());
+    RegionInfo target = region(planning, request.targetRegionId());
     boolean adjacent =
         target.equals(planning.image().regions().tree().after(source))
             || target.equals(planning.image().regions().tree().before(source));
@@ -232,25 +237,25 @@ public final class AdminOperators {
     return proposal.groups().getFirst();
   }
 
-  private static Operator split(Planning planning, Split wish) {
-    RegionInfo region = region(planning, wish.regionId());
+  private static Operator split(Planning planning, Split request) {
+    RegionInfo region = region(planning, request.regionId());
     CheckPolicy policy =
-        switch (wish.policy().toLowerCase(Locale.ROOT)) {
+        switch (request.policy().toLowerCase(Locale.ROOT)) {
           case "scan" -> CheckPolicy.SCAN;
           case "approximate" -> CheckPolicy.APPROXIMATE;
           case "usekey" -> CheckPolicy.USEKEY;
-          default -> throw new Refusal("check policy " + wish.policy() + " is not supported");
+          default -> throw new Refusal("check policy " + request.policy() + " is not supported");
         };
-    if (policy == CheckPolicy.USEKEY && wish.keys().isEmpty()) {
+    if (policy == CheckPolicy.USEKEY && request.keys().isEmpty()) {
       throw new Refusal("split keys are missing");
     }
-    for (byte[] key : wish.keys()) {
+    for (byte[] key : request.keys()) {
       if (!region.contains(key)) {
         throw new Refusal("a split key is not in region " + region.id());
       }
     }
     OperatorStep step =
-        new OperatorStep.SplitInto(region.startKey(), region.endKey(), policy, wish.keys());
+        new OperatorStep.SplitInto(region.startKey(), region.endKey(), policy, request.keys());
     return new Operator("admin-split-region", OperatorKind.ADMIN, region, List.of(step));
   }
 }

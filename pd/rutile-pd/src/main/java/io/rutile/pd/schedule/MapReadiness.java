@@ -66,7 +66,9 @@ final class MapReadiness {
   boolean update(ClusterImage image) {
     long now = image.nowNanos();
     prepared =
-        prepared || now - startNanos > PREPARE_NANOS || isHeard(image, PREPARED_SHARE, startNanos);
+        prepared
+            || now - startNanos > PREPARE_NANOS
+            || hasReportedShare(image, PREPARED_SHARE, startNanos);
     // The stores may start long after PD.
     if (prepared && reported && !sized) {
       // A region that has not reported lacks both a report and a size.
@@ -80,7 +82,7 @@ final class MapReadiness {
         progressNanos = now;
       }
       boolean stalled = now - progressNanos > REPORT_NANOS;
-      complete = complete || stalled || isHeard(image, 1, firstReportNanos);
+      complete = complete || stalled || hasReportedShare(image, 1, firstReportNanos);
       // Balancing tolerates one region, so a new cluster does not wait for its first.
       if (stalled || (complete && unmeasured.size() <= 1)) {
         sized = true;
@@ -114,7 +116,7 @@ final class MapReadiness {
    * Whether at least {@code share} of the map's regions have reported, and the map has that share
    * of each store's own region count. Disconnected stores are ignored after a grace period.
    */
-  private static boolean isHeard(ClusterImage image, double share, long sinceNanos) {
+  private static boolean hasReportedShare(ClusterImage image, double share, long sinceNanos) {
     boolean early = image.nowNanos() - sinceNanos <= StoreInfo.DISCONNECT_NANOS;
     long led = 0;
     for (StoreInfo store : image.liveStores()) {

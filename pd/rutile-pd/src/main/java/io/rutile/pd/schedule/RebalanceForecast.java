@@ -29,10 +29,10 @@ final class RebalanceForecast {
   private static final long RECENT_NANOS = TimeUnit.MINUTES.toNanos(2);
 
   /** Less than this is not worth showing. */
-  private static final long LEAST_MIB = 1024;
+  private static final long MIN_MIB = 1024;
 
   /** Balancing tolerates about this much. */
-  private static final double LEAST_SHARE = 0.01;
+  private static final double MIN_SHARE = 0.01;
 
   private long sampledNanos;
   private volatile Map<Long, Double> finalMib = Map.of();
@@ -89,7 +89,7 @@ final class RebalanceForecast {
     for (StoreInfo store : stores) {
       double size = score * mibPerScore(image, store);
       if (size - image.regions().onStore(store.id()).regionSizeMib()
-          >= Math.max(LEAST_MIB, size * LEAST_SHARE)) {
+          >= Math.max(MIN_MIB, size * MIN_SHARE)) {
         sizes.put(store.id(), size);
       }
     }

@@ -105,7 +105,7 @@ public final class SchedulerTable {
         }
         wanted = SchedulerFactory.ranged(ranges);
       }
-      checkOpponent(name);
+      checkConflict(name);
       if (known != null && !SchedulerFactory.hasStores(name)) {
         throw new SchedulerException("scheduler already exists: " + name);
       }
@@ -126,17 +126,17 @@ public final class SchedulerTable {
       if (settings.containsKey(name)) {
         throw new SchedulerException("scheduler already exists: " + name);
       }
-      checkOpponent(name);
+      checkConflict(name);
       save(name, SchedulerFactory.create(name, items).settings());
     } finally {
       lock.unlock();
     }
   }
 
-  private void checkOpponent(String name) {
-    String opponent = SchedulerFactory.opponent(name);
-    if (opponent != null && settings.containsKey(opponent)) {
-      throw new SchedulerException(opponent + " is running, please remove it first");
+  private void checkConflict(String name) {
+    String conflicting = SchedulerFactory.conflicting(name);
+    if (conflicting != null && settings.containsKey(conflicting)) {
+      throw new SchedulerException(conflicting + " is running, please remove it first");
     }
   }
 
@@ -190,19 +190,19 @@ public final class SchedulerTable {
    * Persists the schedulers' changed state, so that the next PD leader resumes from it. Called
    * periodically.
    */
-  public void remember(long wallMillis) {
+  public void persistState(long wallMillis) {
     lock.lock();
     try {
-      Map<String, Map<String, Object>> learnt = new TreeMap<>();
+      Map<String, Map<String, Object>> changedSettings = new TreeMap<>();
       onLoop.accept(coordinator -> {
         for (SchedulerRun run : coordinator.runs()) {
-          Map<String, Object> next = run.scheduler().learnt(wallMillis);
+          Map<String, Object> next = run.scheduler().changedSettings(wallMillis);
           if (next != null) {
-            learnt.put(run.name(), next);
+            changedSettings.put(run.name(), next);
           }
         }
       });
-      learnt.forEach((name, next) -> save(meta.exempt(), name, next));
+      changedSettings.forEach((name, next) -> save(meta.exempt(), name, next));
     } finally {
       lock.unlock();
     }

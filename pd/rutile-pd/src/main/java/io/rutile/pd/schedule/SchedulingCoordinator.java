@@ -62,7 +62,7 @@ public final class SchedulingCoordinator implements Coordinator {
   private final RegionScatterer scatterer = new RegionScatterer();
   private final MergeChecker mergeChecker;
   private final Map<String, SchedulerRun> runs = new LinkedHashMap<>();
-  private final Map<CheckerKind, Long> checkerRests = new EnumMap<>(CheckerKind.class);
+  private final Map<CheckerKind, Long> checkerPausedUntil = new EnumMap<>(CheckerKind.class);
   private final HotPeers hot = new HotPeers();
   private final HotBuckets hotBuckets = new HotBuckets();
   private final Supplier<RuleSet> rules;
@@ -195,15 +195,15 @@ public final class SchedulingCoordinator implements Coordinator {
   }
 
   public Planning planning(ClusterImage image) {
-    Set<Long> shunned = new HashSet<>();
-    Set<Long> keeping = new HashSet<>();
+    Set<Long> rejectingLeaders = new HashSet<>();
+    Set<Long> pinningLeaders = new HashSet<>();
     for (StoreInfo store : image.liveStores()) {
       for (SchedulerRun run : runs.values()) {
-        if (run.scheduler().shuns(store)) {
-          shunned.add(store.id());
+        if (run.scheduler().rejectsLeaders(store)) {
+          rejectingLeaders.add(store.id());
         }
-        if (run.scheduler().keeps(store)) {
-          keeping.add(store.id());
+        if (run.scheduler().pinsLeaders(store)) {
+          pinningLeaders.add(store.id());
         }
       }
     }
@@ -213,8 +213,8 @@ public final class SchedulingCoordinator implements Coordinator {
         operators,
         ids,
         random,
-        shunned,
-        keeping,
+        rejectingLeaders,
+        pinningLeaders,
         pinsHot,
         rules.get(),
         labels.get(),
@@ -424,10 +424,10 @@ public final class SchedulingCoordinator implements Coordinator {
 
   /** Pauses a checker; 0 seconds resumes it. */
   public void pause(CheckerKind checker, long seconds) {
-    checkerRests.put(checker, nowNanos + seconds * 1_000_000_000L);
+    checkerPausedUntil.put(checker, nowNanos + seconds * 1_000_000_000L);
   }
 
   public boolean isPaused(CheckerKind checker) {
-    return nowNanos < checkerRests.getOrDefault(checker, nowNanos);
+    return nowNanos < checkerPausedUntil.getOrDefault(checker, nowNanos);
   }
 }

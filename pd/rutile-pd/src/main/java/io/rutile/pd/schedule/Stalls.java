@@ -131,7 +131,8 @@ public final class Stalls {
 
     private List<RegionInfo> leadersToEvict(StoreInfo store, StoreRegions held) {
       List<RegionInfo> leaders = new ArrayList<>();
-      if (planning.shunned().contains(store.id()) && !store.isDisconnected(image.nowNanos())) {
+      if (planning.rejectingLeaders().contains(store.id())
+          && !store.isDisconnected(image.nowNanos())) {
         List<SchedulerRun> runs = coordinator.runs();
         held.leaders()
             .forEach((id, _) -> {

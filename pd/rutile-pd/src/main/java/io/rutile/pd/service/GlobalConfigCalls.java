@@ -33,15 +33,15 @@ final class GlobalConfigCalls {
 
   private GlobalConfigCalls() {}
 
-  private static String path(String asked) {
-    if (asked.isEmpty() || ROOT.equals(asked + "/")) {
+  private static String path(String requested) {
+    if (requested.isEmpty() || ROOT.equals(requested + "/")) {
       return ROOT;
     }
-    if (asked.startsWith(ROOT)) {
-      return asked;
+    if (requested.startsWith(ROOT)) {
+      return requested;
     }
     throw Status.INVALID_ARGUMENT
-        .withDescription("global config path \"" + asked + "\" is not allowed")
+        .withDescription("global config path \"" + requested + "\" is not allowed")
         .asRuntimeException();
   }
 
@@ -73,9 +73,9 @@ final class GlobalConfigCalls {
   static LoadGlobalConfigResponse load(LeaderSession session, LoadGlobalConfigRequest request) {
     LoadGlobalConfigResponse.Builder response =
         LoadGlobalConfigResponse.newBuilder().setRevision(session.meta().store().revision());
-    String asked = request.getConfigPath();
+    String requested = request.getConfigPath();
     if (request.getNamesCount() == 0) {
-      String prefix = asked.equals(ControllerSettings.KEY) ? asked : path(asked);
+      String prefix = requested.equals(ControllerSettings.KEY) ? requested : path(requested);
       for (KeyValue pair : session.meta().prefix(prefix)) {
         response.addItems(item(pair.getValue(), pair.getKey()));
       }
@@ -84,7 +84,7 @@ final class GlobalConfigCalls {
     RequestLimits.checkBatch("names", request.getNamesCount());
     long bytes = 0;
     for (String name : request.getNamesList()) {
-      KeyValue pair = session.meta().pair(key(path(asked), name));
+      KeyValue pair = session.meta().pair(key(path(requested), name));
       bytes += pair == null ? 0 : pair.getValue().size();
       RequestLimits.checkExpanded(bytes);
       response.addItems(pair == null ? missing(name) : item(pair.getValue(), MetaKv.key(name)));

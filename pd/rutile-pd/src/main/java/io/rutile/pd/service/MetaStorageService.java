@@ -196,7 +196,7 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
       WatchResponse.Builder response =
           WatchResponse.newBuilder().setHeader(header(session, revision));
       for (io.rutile.proto.mvccpb.Event event : events) {
-        Event.Builder told =
+        Event.Builder converted =
             Event.newBuilder()
                 .setType(
                     event.getType() == io.rutile.proto.mvccpb.Event.EventType.PUT
@@ -204,9 +204,9 @@ public final class MetaStorageService extends MetaStorageGrpc.MetaStorageImplBas
                         : Event.EventType.DELETE)
                 .setKv(pair(event.getKv()));
         if (event.hasPrevKv()) {
-          told.setPrevKv(pair(event.getPrevKv()));
+          converted.setPrevKv(pair(event.getPrevKv()));
         }
-        response.addEvents(told);
+        response.addEvents(converted);
       }
       return response.build();
     }

@@ -32,7 +32,7 @@ public final class SplitCalls {
     return ResponseHeader.newBuilder().setClusterId(session.clusterId()).build();
   }
 
-  private static void checkAllowed(LeaderSession session, Region asked) {
+  private static void checkAllowed(LeaderSession session, Region requested) {
     ScheduleConfig schedule = session.cluster().image().config().schedule();
     if (schedule.haltScheduling()) {
       throw ClusterException.unknown("scheduling is halted");
@@ -46,12 +46,12 @@ public final class SplitCalls {
     if (!schedule.enableTikvSplitRegion()) {
       throw ClusterException.unknown("TiKV split region is disabled");
     }
-    RegionInfo known = session.cluster().image().regions().region(asked.getId());
+    RegionInfo known = session.cluster().image().regions().region(requested.getId());
     if (known == null) {
       throw new ClusterException(
-          ErrorType.REGION_NOT_FOUND, "region " + asked.getId() + " not found");
+          ErrorType.REGION_NOT_FOUND, "region " + requested.getId() + " not found");
     }
-    RegionEpoch epoch = asked.getRegionEpoch();
+    RegionEpoch epoch = requested.getRegionEpoch();
     if (epoch.getVersion() < known.epoch().getVersion()
         || epoch.getConfVer() < known.epoch().getConfVer()) {
       throw ClusterException.unknown(

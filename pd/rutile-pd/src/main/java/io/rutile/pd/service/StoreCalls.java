@@ -66,7 +66,7 @@ public final class StoreCalls {
             ? cluster.reportingStore(request.getStats().getStoreId())
             : cluster.heartbeat(request.getStats());
     if (request.hasDrAutosyncStatus()) {
-      cluster.replicationMode().heard(store.id(), request.getDrAutosyncStatus());
+      cluster.replicationMode().onStoreStatus(store.id(), request.getDrAutosyncStatus());
     }
     StoreHeartbeatResponse.Builder response =
         StoreHeartbeatResponse.newBuilder()
@@ -76,7 +76,7 @@ public final class StoreCalls {
             .setState(store.meta().getNodeState())
             .setRepairing(cluster.isRepairing())
             .setReleased(cluster.recovery().release(request));
-    RecoveryPlan plan = cluster.recovery().heard(request);
+    RecoveryPlan plan = cluster.recovery().onHeartbeat(request);
     return plan == null ? response.build() : response.setRecoveryPlan(plan).build();
   }
 }

@@ -27,7 +27,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
   private static final long RETRY_NANOS = 50_000_000L;
 
   /** One in this many requests is timed. Must be a power of two. */
-  private static final int TIMED = 16;
+  private static final int SAMPLE_INTERVAL = 16;
 
   private final Gate gate;
   private final ServerCallStreamObserver<TsoResponse> out;
@@ -54,7 +54,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
 
   /** Returns false if the window is exhausted and {@code mayWait} is false. */
   private boolean answer(TsoRequest request, boolean mayWait) {
-    boolean timed = (requests++ & TIMED - 1) == 0;
+    boolean timed = (requests++ & SAMPLE_INTERVAL - 1) == 0;
     long began = timed ? gate.tsoMetrics().nanos() : 0;
     try {
       TimestampOracle oracle = gate.oracle(request.getHeader());
@@ -70,7 +70,7 @@ final class TsoCall implements StreamObserver<TsoRequest> {
               .setTimestamp(timestamp(last))
               .build());
       if (timed) {
-        gate.tsoMetrics().handled(began, TIMED);
+        gate.tsoMetrics().handled(began, SAMPLE_INTERVAL);
       }
       paced.next();
     } catch (RuntimeException e) {

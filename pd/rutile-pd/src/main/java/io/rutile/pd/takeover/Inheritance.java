@@ -19,8 +19,8 @@ import java.util.Map;
  * last, and marks the import as complete. Owned by: the thread that starts the leader session.
  */
 public final class Inheritance {
-  private static final int KEYS_A_WRITE = 100;
-  private static final int BYTES_A_WRITE = 1 << 20;
+  private static final int KEYS_PER_WRITE = 100;
+  private static final int BYTES_PER_WRITE = 1 << 20;
 
   private final MessageFile<RangeResponse> file;
 
@@ -69,8 +69,8 @@ public final class Inheritance {
           RequestOp.newBuilder()
               .setRequestPut(
                   PutRequest.newBuilder().setKey(pair.getKey()).setValue(pair.getValue())));
-      if (write.getSuccessCount() == KEYS_A_WRITE
-          || write.build().getSerializedSize() >= BYTES_A_WRITE) {
+      if (write.getSuccessCount() == KEYS_PER_WRITE
+          || write.build().getSerializedSize() >= BYTES_PER_WRITE) {
         meta.commit(write.build());
         write.clear();
       }

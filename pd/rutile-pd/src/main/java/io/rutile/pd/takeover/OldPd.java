@@ -143,7 +143,7 @@ public final class OldPd implements AutoCloseable {
    * @return the seconds after which the old leader is guaranteed to have stopped
    */
   public long depose(String successor) {
-    requireWhole();
+    requireNoMicroservices();
     RangeResponse found = range(leaderKey(), ByteString.EMPTY, 0);
     if (found.getKvsCount() == 0) {
       throw refused("the old PD has no leader");
@@ -202,7 +202,7 @@ public final class OldPd implements AutoCloseable {
   }
 
   /** In microservice mode, the TSO window is stored elsewhere. */
-  private void requireWhole() {
+  private void requireNoMicroservices() {
     ByteString services = MetaKv.key("/ms/" + Long.toUnsignedString(clusterId) + "/");
     if (range(services, KeyRanges.prefixEnd(services), 1).getKvsCount() > 0) {
       throw refused("the old PD runs as microservices, which cannot be taken over");

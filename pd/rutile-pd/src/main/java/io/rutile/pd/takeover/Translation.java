@@ -39,7 +39,7 @@ public final class Translation {
   private final List<String> remarks = new ArrayList<>();
 
   /** Scheduler settings from the old PD's main config, which override the schedulers' own keys. */
-  private final Map<String, Map<String, Object>> decided = new TreeMap<>();
+  private final Map<String, Map<String, Object>> schedulerOverrides = new TreeMap<>();
 
   public Translation(OldState old) {
     this.paths = new MetaPaths(old.clusterId());
@@ -54,7 +54,7 @@ public final class Translation {
         binaryPairs.add(pair);
       }
     }
-    decided.forEach(
+    schedulerOverrides.forEach(
         (name, settings) -> put(paths.schedulerPrefix() + name, JSON.writeValueAsString(settings)));
     weights.forEach((store, pair) -> put(paths.storeWeight(store), pair[0] + " " + pair[1]));
     for (Region region : old.regions()) {
@@ -137,30 +137,30 @@ public final class Translation {
       return;
     }
     try {
-      put(paths.schedulerPrefix() + name, JSON.writeValueAsString(fitting(name, settings)));
+      put(paths.schedulerPrefix() + name, JSON.writeValueAsString(supported(name, settings)));
     } catch (RutileException | IllegalArgumentException | ClassCastException e) {
       remarks.add("scheduler " + name + " is not taken over: " + e.getMessage());
     }
   }
 
   /** Keeps the valid items. A newer PD may have values that are not supported here. */
-  private Map<String, Object> fitting(String name, Map<String, Object> settings) {
+  private Map<String, Object> supported(String name, Map<String, Object> settings) {
     try {
       return SchedulerFactory.create(name, settings).settings();
     } catch (RutileException | IllegalArgumentException | ClassCastException e) {
-      Map<String, Object> fitting =
+      Map<String, Object> supported =
           new LinkedHashMap<>(SchedulerFactory.create(name, Map.of()).settings());
       settings.forEach((item, value) -> {
-        Object before = fitting.replace(item, value);
+        Object before = supported.replace(item, value);
         try {
-          SchedulerFactory.create(name, fitting);
+          SchedulerFactory.create(name, supported);
         } catch (RutileException | IllegalArgumentException | ClassCastException left) {
-          fitting.replace(item, before);
+          supported.replace(item, before);
           remarks.add(
               "scheduler " + name + " continues with " + item + " = " + before + " for " + value);
         }
       });
-      return fitting;
+      return supported;
     }
   }
 
@@ -196,14 +196,15 @@ public final class Translation {
         && schedule.get("schedulers-v2") instanceof List<?> schedulers) {
       for (Object one : schedulers) {
         if (one instanceof Map<?, ?> scheduler && Boolean.TRUE.equals(scheduler.get("disable"))) {
-          decided.put(schedulerName(String.valueOf(scheduler.get("type"))), SchedulerTable.REMOVED);
+          schedulerOverrides.put(
+              schedulerName(String.valueOf(scheduler.get("type"))), SchedulerTable.REMOVED);
         }
       }
     }
     if (stored.get("label-property") instanceof Map<?, ?> properties
         && properties.get(LabelScheduler.REJECT_LEADER) instanceof List<?> labels
         && !labels.isEmpty()) {
-      decided.put(LabelScheduler.NAME, Map.of(LabelScheduler.REJECT_LEADER, labels));
+      schedulerOverrides.put(LabelScheduler.NAME, Map.of(LabelScheduler.REJECT_LEADER, labels));
     }
   }
 

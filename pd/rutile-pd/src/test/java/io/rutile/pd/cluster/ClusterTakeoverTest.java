@@ -68,7 +68,7 @@ class ClusterTakeoverTest {
     for (long id = 2; id <= 4; id++) {
       cluster.putStore(store(id));
     }
-    cluster.loop().turn();
+    cluster.loop().runOnce();
   }
 
   private static Store store(long id) {
@@ -81,7 +81,7 @@ class ClusterTakeoverTest {
     ids.rebase(0);
     cluster =
         Cluster.load(
-            new Surroundings(
+            new LeaderEnvironment(
                 clock,
                 new LocalRecords(
                     NoRegionStorage::new,
@@ -106,7 +106,7 @@ class ClusterTakeoverTest {
             .setAvailable(1L << 40)
             .setRegionCount(regions)
             .build());
-    cluster.loop().turn();
+    cluster.loop().runOnce();
   }
 
   private void reportRegion(Region region) {
@@ -114,24 +114,24 @@ class ClusterTakeoverTest {
     cluster
         .loop()
         .offer(new ClusterCommand.RegionReport(PdHarness.healthy(region).build(), sink, () -> {}));
-    cluster.loop().turn();
+    cluster.loop().runOnce();
   }
 
   private StoreState stateAfterHousekeeping(long store) {
-    cluster.loop().turn();
+    cluster.loop().runOnce();
     cluster.housekeep();
-    cluster.loop().turn();
+    cluster.loop().runOnce();
     return Objects.requireNonNull(cluster.image().store(store)).meta().getState();
   }
 
   private int operators() {
     clock.advanceMillis(100);
-    cluster.loop().turn();
+    cluster.loop().runOnce();
     return cluster.schedule(scheduling -> scheduling.operators().all().size());
   }
 
   @Test
-  void aLeavingStoreIsRemovedOnlyWhenItSaysThatItIsEmpty() {
+  void anOfflineStoreBecomesATombstoneOnlyWhenItReportsNoRegions() {
     cluster.stores().remove(3, false);
     takeOver();
 
@@ -152,9 +152,9 @@ class ClusterTakeoverTest {
     assertThat(stateAfterHousekeeping(3)).isEqualTo(StoreState.Tombstone);
 
     clock.advanceMillis(Duration.ofDays(1).toMillis());
-    cluster.loop().turn();
+    cluster.loop().runOnce();
     cluster.housekeep();
-    cluster.loop().turn();
+    cluster.loop().runOnce();
 
     assertThat(cluster.image().store(3)).isNull();
     assertThat(cluster.image().store(4)).as("silent for as long").isNotNull();
@@ -163,7 +163,7 @@ class ClusterTakeoverTest {
   }
 
   @Test
-  void aLeavingStoreThatIsSilentIsRemovedOnlyWhenNoRegionIsUnknown() {
+  void aSilentOfflineStoreBecomesATombstoneOnlyWhenTheMapIsComplete() {
     cluster.stores().remove(3, true);
     takeOver();
     clock.advanceMillis(60_000);
@@ -216,7 +216,7 @@ class ClusterTakeoverTest {
   }
 
   @Test
-  void nothingIsDecidedUntilMostRegionsOfEachStoreAreKnown() {
+  void nothingIsScheduledUntilMostRegionsOfEachStoreAreKnown() {
     takeOver();
     reportRegion(PdHarness.region(2, "", "m", 2, 1));
     assertThat(operators()).as("stores have not reported").isZero();
@@ -231,12 +231,12 @@ class ClusterTakeoverTest {
   }
 
   @Test
-  void aDestroyedStoreLeavesHoweverFewRemainAndStaysDestroyed() {
+  void aForcedRemovalIgnoresTheStoreCountAndCannotBeUndone() {
     cluster.stores().remove(4, true);
     reportStore(3, 1); // also runs the loop, which applies the removal
     assertThatThrownBy(() -> cluster.stores().remove(3, false)).hasMessageContaining("can not");
     cluster.stores().remove(3, true);
-    cluster.loop().turn();
+    cluster.loop().runOnce();
 
     assertThatThrownBy(() -> cluster.stores().remove(3, false))
         .hasMessageContaining("physically destroyed");
@@ -244,7 +244,7 @@ class ClusterTakeoverTest {
         .hasMessageContaining("physically destroyed");
     Store replacement = store(9).toBuilder().setAddress("store-3").build();
     cluster.putStore(replacement);
-    cluster.loop().turn();
+    cluster.loop().runOnce();
     assertThat(cluster.image().store(9)).isNotNull();
   }
 }

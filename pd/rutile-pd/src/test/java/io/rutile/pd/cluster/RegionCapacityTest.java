@@ -9,7 +9,7 @@ class RegionCapacityTest {
   private final RegionCapacity capacity = new RegionCapacity(new ManualClock(0), 512 << 20);
 
   @Test
-  void regionsHaveWhatMetadataLeaves() {
+  void regionsGetTheUnusedMetadataQuota() {
     assertThat(capacity.regionsMax(0)).isEqualTo(163_840);
     assertThat(capacity.regionsMax(136 << 20)).isEqualTo(32_768);
   }

@@ -3,7 +3,7 @@ package io.rutile.pd.cluster;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.pd.cluster.StoreProgress.Action;
-import io.rutile.pd.cluster.StoreProgress.Journey;
+import io.rutile.pd.cluster.StoreProgress.Observation;
 import io.rutile.pd.cluster.StoreProgress.Progress;
 import java.util.List;
 import org.junit.jupiter.api.Test;
@@ -12,21 +12,21 @@ class StoreProgressTest {
   private final StoreProgress progress = new StoreProgress();
   private long nanos;
 
-  private void after10Seconds(Journey... journeys) {
+  private void after10Seconds(Observation... observations) {
     nanos += StoreProgress.SAMPLE_NANOS;
-    progress.update(List.of(journeys), nanos);
+    progress.update(List.of(observations), nanos);
   }
 
-  private static Journey removing(long id, double sizeMib) {
-    return new Journey(id, Action.REMOVING, sizeMib, 0);
+  private static Observation removing(long id, double sizeMib) {
+    return new Observation(id, Action.REMOVING, sizeMib, 0);
   }
 
-  private static Journey preparing(long id, double sizeMib, double shareMib) {
-    return new Journey(id, Action.PREPARING, sizeMib, shareMib);
+  private static Observation preparing(long id, double sizeMib, double shareMib) {
+    return new Observation(id, Action.PREPARING, sizeMib, shareMib);
   }
 
   @Test
-  void aLeavingStoreIsMeasuredByWhatItHeldAtFirst() {
+  void removalIsMeasuredAgainstTheInitialSize() {
     after10Seconds(removing(1, 1000));
     assertThat(progress.ofStore(1))
         .isEqualTo(new Progress(Action.REMOVING, 0, 0, Double.MAX_VALUE));
@@ -57,7 +57,7 @@ class StoreProgressTest {
   }
 
   @Test
-  void storesThatDoTheSameAreAveraged() {
+  void storesWithTheSameActionAreAveraged() {
     after10Seconds(removing(1, 100), removing(2, 100), preparing(3, 1, 2));
     after10Seconds(removing(1, 80), removing(2, 50), preparing(3, 1, 2));
     assertThat(progress.ofAction("removing"))

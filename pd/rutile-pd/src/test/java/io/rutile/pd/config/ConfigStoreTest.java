@@ -20,45 +20,45 @@ class ConfigStoreTest {
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
   private final MetaKv meta = new MetaKv(new MemoryMetaStore(clock));
   private final ConfigStore config = open();
-  private PdConfig heard = PdConfig.DEFAULT;
+  private PdConfig effective = PdConfig.DEFAULT;
 
   private ConfigStore open() {
     return new ConfigStore(clock, meta, new MetaPaths(7), PdConfig.DEFAULT);
   }
 
   @Test
-  void whatHoldsForAWhileGivesWayToWhatIsStored() {
-    config.onChange(inForce -> heard = inForce);
+  void aTtlOverrideRevertsToThePersistedValue() {
+    config.onChange(inForce -> effective = inForce);
     config.change(Map.of(LIMIT, 5));
     config.changeFor(Map.of(LIMIT, 0, "schedule.enable-location-replacement", "false"), 60);
 
-    assertThat(heard.schedule().regionScheduleLimit()).isZero();
-    assertThat(heard.schedule().enableLocationReplacement()).isFalse();
+    assertThat(effective.schedule().regionScheduleLimit()).isZero();
+    assertThat(effective.schedule().enableLocationReplacement()).isFalse();
     assertThat(config.current().schedule().regionScheduleLimit()).isEqualTo(5);
-    assertThat(open().inForce()).as("the next leader's").isEqualTo(heard);
+    assertThat(open().inForce()).as("the next leader's").isEqualTo(effective);
     assertThatThrownBy(() -> config.change(Map.of("region-schedule-limit", 9)))
         .hasMessage("need to clean up TTL first for " + LIMIT);
 
     clock.advanceMillis(59_000);
     config.expire();
-    assertThat(heard.schedule().regionScheduleLimit()).isZero();
+    assertThat(effective.schedule().regionScheduleLimit()).isZero();
     clock.advanceMillis(1_000);
     config.expire();
-    assertThat(heard.schedule().regionScheduleLimit()).isEqualTo(5);
-    assertThat(heard.schedule().enableLocationReplacement()).isTrue();
+    assertThat(effective.schedule().regionScheduleLimit()).isEqualTo(5);
+    assertThat(effective.schedule().enableLocationReplacement()).isTrue();
     config.change(Map.of(LIMIT, 9));
     assertThat(open().inForce().schedule().regionScheduleLimit()).isEqualTo(9);
   }
 
   @Test
-  void zeroSecondsEndIt() {
+  void aZeroTtlRemovesTheOverride() {
     config.changeFor(Map.of(LIMIT, 1), 600);
     config.changeFor(Map.of(LIMIT, 1), 0);
     assertThat(config.inForce()).isEqualTo(PdConfig.DEFAULT);
   }
 
   @Test
-  void onlyLimitsCanHoldForAWhileAndOnlyPossibleOnes() {
+  void ttlOverridesRejectUnsupportedItemsAndInvalidValues() {
     assertThatThrownBy(() -> config.changeFor(Map.of("replication.max-replicas", 5), 9))
         .hasMessage("unsupported ttl config replication.max-replicas");
     assertThatThrownBy(() -> config.changeFor(Map.of(LIMIT, "many"), 9))
@@ -87,7 +87,7 @@ class ConfigStoreTest {
         "tso-save-interval=0s",
         "tso-save-interval=50ms"
       })
-  void refusesIntervalsInWhichNoTimestampCouldBeGiven(String item) {
+  void rejectsInvalidTsoIntervals(String item) {
     String[] pair = item.split("=");
     assertThatThrownBy(() -> config.change(Map.of(pair[0], pair[1])))
         .isInstanceOf(ConfigException.class)
@@ -95,7 +95,7 @@ class ConfigStoreTest {
   }
 
   @Test
-  void twoDataCentresNeedNamesAndVoters() {
+  void drAutoSyncNeedsLabelsAndReplicaCounts() {
     Map<String, Object> dr = Map.of("label-key", "dc", "primary", "east", "dr", "west");
     Map<String, Object> on = Map.of("replication-mode", "dr-auto-sync");
     assertThatThrownBy(() -> config.change(Map.of("replication-mode", on)))

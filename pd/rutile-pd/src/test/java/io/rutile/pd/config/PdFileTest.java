@@ -22,7 +22,7 @@ class PdFileTest {
   @TempDir Path directory;
 
   @Test
-  void withoutAFileDefaultsHoldAndTheHostGivesTheName() {
+  void withoutAFileDefaultsApplyAndTheNameComesFromTheHost() {
     PdFile file = PdFile.load(null, Map.of(), "host7");
     assertThat(file.name()).isEqualTo("pd-host7");
     assertThat(file.dataDir()).isEqualTo("default.pd-host7");
@@ -34,7 +34,7 @@ class PdFileTest {
   }
 
   @Test
-  void theFileAndThenTheCommandLineDecide() throws Exception {
+  void flagsOverrideTheFile() throws Exception {
     Path path =
         Files.writeString(
             directory.resolve("pd.toml"),
@@ -90,7 +90,7 @@ class PdFileTest {
   }
 
   @Test
-  void nobodyIsToldToConnectToEveryAddress() {
+  void aWildcardAddressCannotBeAdvertised() {
     Map<String, String> items = Map.of("client-urls", "http://0.0.0.0:2379");
     assertThatThrownBy(() -> PdFile.load(null, items, "host7"))
         .isInstanceOf(io.rutile.base.config.ConfigException.class)
@@ -118,7 +118,7 @@ class PdFileTest {
         "security.cert-path = '/cert' | :1: [security]: cacert-path, cert-path and key-path must be set"
             + " together or not at all"
       })
-  void refusesWhatCannotBe(String toml, String message) throws Exception {
+  void rejectsInvalidSettings(String toml, String message) throws Exception {
     Path path = Files.writeString(directory.resolve("pd.toml"), toml);
     assertThatThrownBy(() -> PdFile.load(path, Map.of(), "host7"))
         .isInstanceOf(io.rutile.base.config.ConfigException.class)
@@ -127,14 +127,14 @@ class PdFileTest {
 
   @ParameterizedTest
   @CsvSource({"127.0.0.1:2379", "https://127.0.0.1:2379", "http://a:1;http://b:2", "http://a"})
-  void anAddressThatIsNoUrlIsRefused(String url) {
+  void rejectsAnInvalidUrl(String url) {
     assertThatThrownBy(() -> PdFile.load(null, Map.of("client-urls", url), "host7"))
         .hasMessage(
             "client-urls = \"" + url + "\": expected one URL such as \"http://127.0.0.1:2379\"");
   }
 
   @Test
-  void joiningAndFoundingExcludeEachOther() {
+  void joinAndInitialClusterAreMutuallyExclusive() {
     Map<String, String> both = Map.of("join", "http://a:1", "initial-cluster", "a=http://a:1");
     assertThatThrownBy(() -> PdFile.load(null, both, "host7"))
         .hasMessage("initial-cluster and join are mutually exclusive");

@@ -20,7 +20,7 @@ class FreeSpaceTest {
   }
 
   @Test
-  void whatWasLongAgoIsForgotten() {
+  void oldReportsAreDropped() {
     FreeSpace space = FreeSpace.UNKNOWN.with(5 * GIB);
     assertThat(space.meanBytes()).isEqualTo(5.0 * GIB);
     for (int i = 0; i < 60; i++) {

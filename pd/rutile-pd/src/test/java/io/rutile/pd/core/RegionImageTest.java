@@ -171,7 +171,7 @@ class RegionImageTest {
   }
 
   @Test
-  void anInheritedRegionGivesWayToAnyHeartbeatAndIsNotKept() {
+  void anyHeartbeatReplacesAnInheritedRegionEntirely() {
     RegionInfo inherited = RegionInfo.inherited(region(1, 0, KEYS, 9, 1).meta(), null);
     RegionImage image = RegionImage.EMPTY.put(inherited);
     RegionInfo recreated = region(2, 10, 20, 1, 1);
@@ -223,7 +223,7 @@ class RegionImageTest {
   }
 
   @Test
-  void neighboursTouch() {
+  void neighborsMustBeAdjacent() {
     RegionImage image =
         RegionImage.EMPTY
             .put(region(1, 0, 10, 1, 1))

@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 /** Neither the legacy nor the current GC API advances a safe point past a barrier. */
 class GcStatesTest {
   private static final long ALL = GcScope.UNIFIED;
-  private static final long FOR_EVER = Long.MAX_VALUE;
+  private static final long FOREVER = Long.MAX_VALUE;
   private static final Map<String, String> OWN_GC = Map.of("gc_management_type", "keyspace_level");
 
   private final ManualClock clock = new ManualClock(1_700_000_000_000L);
@@ -30,7 +30,7 @@ class GcStatesTest {
   }
 
   @Test
-  void theOldCallStopsAtBarriersAndServiceSafePoints() {
+  void theLegacyUpdateStopsAtBarriersAndServiceSafePoints() {
     gc.setBarrier(ALL, "cdc-1", 1000, 3600);
 
     assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
@@ -45,7 +45,7 @@ class GcStatesTest {
   }
 
   @Test
-  void aKeyspaceWithoutPointsOfItsOwnMovesNobodyElses() {
+  void aKeyspaceWithUnifiedGcCannotAdvanceTheSafePoint() {
     assertThatThrownBy(() -> gc.updateGcSafePoint(0, 5000))
         .isInstanceOf(GcException.class)
         .hasMessageContaining("keyspace level GC is not enabled");
@@ -57,7 +57,7 @@ class GcStatesTest {
   }
 
   @Test
-  void aKeyspaceTakesThePointsAndBarriersIntoItsOwnGc() {
+  void switchingToKeyspaceLevelGcCopiesSafePointsAndBarriers() {
     GcScope shop = GcScope.of(keyspaces.create("shop", Map.of()).getId());
     gc.setBarrier(shop.keyspaceId(), "cdc-1", 1500, 3600);
     gc.updateGcSafePoint(ALL, 1000);
@@ -116,15 +116,15 @@ class GcStatesTest {
   }
 
   @Test
-  void theOldServiceCallNamesWhoHolds() {
+  void theLegacyServiceUpdateReturnsTheBlocker() {
     gc.updateService(ALL, "br-1", 3600, 1000);
-    GcStates.ServiceSafePoint held = gc.updateService(ALL, GcStates.GC_WORKER, FOR_EVER, 2000);
+    GcStates.ServiceSafePoint held = gc.updateService(ALL, GcStates.GC_WORKER, FOREVER, 2000);
     assertThat(held.serviceId()).isEqualTo("br-1");
     assertThat(held.minSafePoint()).isEqualTo(1000);
   }
 
   @Test
-  void backupOfAllHearsOfTheKeyspaceThatIsFarthest() {
+  void aClusterBackupGetsTheHighestSafePointOfAnyKeyspace() {
     long own = keyspaces.create("own", Map.of("gc_management_type", "keyspace_level")).getId();
     gc.advanceTxnSafePoint(own, 3000);
 

@@ -23,7 +23,7 @@ class HeartbeatStreamsTest {
   }
 
   @Test
-  void endsStreamsWithTheLeadershipAndLaterOnesAtOnce() {
+  void closingEndsBoundStreamsAndAnyBoundLater() {
     HeartbeatStreams streams = new HeartbeatStreams(7);
     Sink bound = new Sink();
     Sink gone = new Sink();

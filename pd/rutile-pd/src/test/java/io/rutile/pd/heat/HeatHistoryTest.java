@@ -56,7 +56,7 @@ class HeatHistoryTest {
   }
 
   @Test
-  void aBusyRegionStaysAloneAndNoTrafficIsLost() {
+  void aBusyRegionKeepsItsOwnRowAndNoTrafficIsLost() {
     HeatHistory history = new HeatHistory(clock, () -> image);
     HeatMap map = history.map(Traffic.WRITTEN_BYTES, 0);
     assertThat(map.startKeys().size()).isBetween(50, 192);
@@ -70,7 +70,7 @@ class HeatHistoryTest {
   }
 
   @Test
-  void aColumnIsTakenEachMinuteAndWhatIsOlderGetsCoarser() {
+  void samplesEachMinuteAndDownsamplesOlderColumns() {
     HeatHistory history = new HeatHistory(clock, () -> image);
     image = regions(5, i -> i == 3 ? 6_000_000 : 0);
     int minutes = 3 * 24 * 60;
@@ -88,7 +88,7 @@ class HeatHistoryTest {
   }
 
   @Test
-  void rangesThatWereSplitSinceAreSharedOut() {
+  void theValueOfASplitRangeIsDividedEvenly() {
     KeyAxis before = new KeyAxis(keys("", "m"));
     KeyAxis after = new KeyAxis(keys("", "c", "m", "t", "x"));
     assertThat(before.spread(new double[] {10, 9}, after)).containsExactly(5, 5, 3, 3, 3);

@@ -34,29 +34,29 @@ class ClientCallsTest {
     pd.close();
   }
 
-  private static void assertAnswer(
-      String method, String path, String body, int status, String words) {
+  private static void assertResponse(
+      String method, String path, String body, int status, String expectedText) {
     HttpResponse<String> answer = pd.send(method, path, body);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(words);
+    assertThat(answer.body()).contains(expectedText);
   }
 
   @Test
-  void aKeyspaceIsChangedOnlyWhenItIsAsExpected() {
-    assertAnswer("PATCH", KEYSPACE, "{\"config\":{\"a\":\"1\"}}", 200, "\"a\": \"1\"");
+  void aKeyspacePatchChecksItsPreconditions() {
+    assertResponse("PATCH", KEYSPACE, "{\"config\":{\"a\":\"1\"}}", 200, "\"a\": \"1\"");
     String ifOne = "{\"config\":{\"a\":\"2\"},\"preconditions\":{\"a\":\"1\"}}";
-    assertAnswer("PATCH", KEYSPACE, ifOne, 200, "\"a\": \"2\"");
-    assertAnswer("PATCH", KEYSPACE, ifOne, 409, "key=a expected=1 actual=2");
+    assertResponse("PATCH", KEYSPACE, ifOne, 200, "\"a\": \"2\"");
+    assertResponse("PATCH", KEYSPACE, ifOne, 409, "key=a expected=1 actual=2");
     String ifNone = "{\"config\":{\"a\":null},\"preconditions\":{\"a\":null}}";
-    assertAnswer("PATCH", KEYSPACE, ifNone, 409, "a must be absent");
-    assertAnswer("PATCH", KEYSPACE, "{\"config\":{\"a\":null}}", 200, "DEFAULT");
-    assertAnswer("PATCH", KEYSPACE, ifNone, 200, "DEFAULT");
-    assertAnswer("PATCH", KEYSPACE, ifOne, 409, "a does not exist");
+    assertResponse("PATCH", KEYSPACE, ifNone, 409, "a must be absent");
+    assertResponse("PATCH", KEYSPACE, "{\"config\":{\"a\":null}}", 200, "DEFAULT");
+    assertResponse("PATCH", KEYSPACE, ifNone, 200, "DEFAULT");
+    assertResponse("PATCH", KEYSPACE, ifOne, 409, "a does not exist");
   }
 
   /** TiDB's SHOW TABLE DISTRIBUTION expects stores without a peer to be listed too. */
   @Test
-  void howARangeLiesOnTheStores() {
+  void regionStatsShowTheDistributionOverStores() {
     String page = V1 + "/stats/region?start_key=&end_key=";
     JsonNode all = pd.get(page + "&use_hot&engine=tikv");
     assertThat(all.get("store_peer_count").toString()).isEqualTo("{\"1\":1,\"2\":1,\"3\":0}");
@@ -69,35 +69,35 @@ class ClientCallsTest {
   }
 
   @Test
-  void onlyALabelThatIsThereCanBeRemoved() {
+  void deletingAMissingLabelFails() {
     pd.post(V1 + "/store/2/label", "{\"zone\":\"a\"}");
-    assertAnswer("DELETE", V1 + "/store/2/label", "\"host\"", 500, "host does not exist");
-    assertAnswer("DELETE", V1 + "/store/2/label", "\"zone\"", 200, "zone");
-    assertAnswer("DELETE", V1 + "/store/2/label", "\"zone\"", 500, "zone does not exist");
+    assertResponse("DELETE", V1 + "/store/2/label", "\"host\"", 500, "host does not exist");
+    assertResponse("DELETE", V1 + "/store/2/label", "\"zone\"", 200, "zone");
+    assertResponse("DELETE", V1 + "/store/2/label", "\"zone\"", 500, "zone does not exist");
   }
 
   /** BR sets its backup's timestamp, which is usually in the past, and accepts a 403. */
   @Test
-  void timeGoesForwardOnly() {
+  void resetTsOnlyMovesForward() {
     String page = V1 + "/admin/reset-ts";
-    assertAnswer("POST", page, "{\"tso\": \"1\"}", 403, "smaller than now");
-    assertAnswer("POST", page, "{\"tso\": \"" + Long.MAX_VALUE + "\"}", 403, "larger than now");
-    assertAnswer("POST", page, "{\"tso\": \"1\", \"force-use-larger\": true}", 200, "success");
+    assertResponse("POST", page, "{\"tso\": \"1\"}", 403, "smaller than now");
+    assertResponse("POST", page, "{\"tso\": \"" + Long.MAX_VALUE + "\"}", 403, "larger than now");
+    assertResponse("POST", page, "{\"tso\": \"1\", \"force-use-larger\": true}", 200, "success");
   }
 
   @Test
-  void theFlowOfRegionsIsAlwaysTraced() {
+  void traceRegionFlowIsAcceptedWithoutEffect() {
     pd.post(V1 + "/config", "{\"trace-region-flow\": false}");
     pd.post(V1 + "/config", "{\"pd-server.trace-region-flow\": \"true\"}");
-    assertAnswer("POST", V1 + "/config", "{\"pd-server.trace-flow\": true}", 400, "not found");
+    assertResponse("POST", V1 + "/config", "{\"pd-server.trace-flow\": true}", 400, "not found");
   }
 
   /** Stores do not report network slowness, so the setting is rejected by name. */
   @Test
-  void slowNetworksAreNotLookedAt() {
+  void networkSlowStoreDetectionIsRejected() {
     String page = V1 + "/scheduler-config/evict-slow-store-scheduler";
-    assertAnswer("POST", page + "/config", "{\"recovery-duration\": 60}", 200, "updated");
-    assertAnswer(
+    assertResponse("POST", page + "/config", "{\"recovery-duration\": 60}", 200, "updated");
+    assertResponse(
         "POST",
         page + "/config",
         "{\"enable-network-slow-store\": true}",
@@ -108,7 +108,7 @@ class ClientCallsTest {
 
   @Test
   void anEmptyGcScopeIsKeyspaceZero() {
-    assertAnswer(
+    assertResponse(
         "PATCH",
         KEYSPACE,
         "{\"config\":{\"gc_management_type\":\"keyspace_level\"}}",
@@ -129,14 +129,14 @@ class ClientCallsTest {
   @Test
   void affinityGroupsCannotBeCreated() {
     String groups = "/pd/api/v2/affinity-groups";
-    assertAnswer("POST", groups + "?skip_exist_check=true", "{}", 400, "not supported");
+    assertResponse("POST", groups + "?skip_exist_check=true", "{}", 400, "not supported");
     assertThat(pd.get(groups).get("affinity_groups")).isEmpty();
     pd.post(groups + "?delete", "{}");
   }
 
   /** TiKV's PD responds the same way without this feature, and clients handle that. */
   @Test
-  void whatIsNotThereIsNotFound() {
-    assertAnswer("GET", "/pd/api/v2/ms/members/tso", "", 404, "404 page not found");
+  void microserviceRoutesAreNotFound() {
+    assertResponse("GET", "/pd/api/v2/ms/members/tso", "", 404, "404 page not found");
   }
 }

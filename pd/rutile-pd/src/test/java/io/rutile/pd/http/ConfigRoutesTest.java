@@ -39,7 +39,7 @@ class ConfigRoutesTest {
   }
 
   @Test
-  void limitsForAWhileDoNotShowAsStored() {
+  void ttlOverridesAreNotShownInTheConfig() {
     long before = storedLimit();
     pd.post(CONFIG + "?ttlSecond=300", "{\"schedule.leader-schedule-limit\": 40}");
     assertThat(storedLimit()).isEqualTo(before);
@@ -72,7 +72,7 @@ class ConfigRoutesTest {
   }
 
   @Test
-  void eachMemberKeepsTheStateOfTwoDataCentresInAFile() throws Exception {
+  void eachMemberWritesTheDrStateFile() throws Exception {
     pd.post(
         CONFIG + "/replication-mode",
         """
@@ -88,7 +88,7 @@ class ConfigRoutesTest {
 
   /** A cluster backup's global barrier is listed with the service safe points. */
   @Test
-  void showsAndReleasesWhatHoldsGarbageBack() {
+  void listsAndDeletesServiceSafePoints() {
     for (String service : List.of("native_br", "ticdc")) {
       pd.stub()
           .updateServiceGCSafePoint(
@@ -109,7 +109,7 @@ class ConfigRoutesTest {
   }
 
   @Test
-  void checkersRestAndGoOn() {
+  void checkersPauseAndResume() {
     String merge = "/pd/api/v1/checker/merge";
     pd.post(merge, "{\"delay\": 300}");
     assertThat(pd.get(merge).get("paused").asBoolean()).isTrue();

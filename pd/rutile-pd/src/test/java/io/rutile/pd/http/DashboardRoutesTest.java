@@ -46,7 +46,7 @@ class DashboardRoutesTest {
   }
 
   @Test
-  void itSaysWhoAnswersAndWhatIsMissing() {
+  void reportsTheMemberAndRegionHealth() {
     assertThat(pd.get("/dashboard/api/about").get("kind").stringValue()).isEqualTo("pd");
     assertThat(pd.get("/dashboard/api/about").get("cluster_id").stringValue())
         .isEqualTo(Long.toUnsignedString(pd.pd().clusterId()));
@@ -104,7 +104,7 @@ class DashboardRoutesTest {
 
   /** PD contacts only registered stores, at their registered addresses. */
   @Test
-  void aStoreIsAskedWhereItRegistered() throws Exception {
+  void storePagesAreProxiedToTheRegisteredAddress() throws Exception {
     HttpServer store = HttpServer.create(new InetSocketAddress("127.0.0.1", 0), 0);
     store.createContext(
         "/dashboard/api/load",
@@ -145,7 +145,7 @@ class DashboardRoutesTest {
   }
 
   @Test
-  void settingsComeWithWhatIsAllowed() {
+  void settingsAreListedWithTheirDefaults() {
     JsonNode settings = pd.get("/dashboard/api/settings");
     assertThat(settings)
         .anySatisfy(item -> {
@@ -158,7 +158,7 @@ class DashboardRoutesTest {
   }
 
   @Test
-  void theHeatMapTellsTrafficByKeyRange() {
+  void theHeatMapShowsTrafficByKeyRange() {
     JsonNode map = pd.get("/dashboard/api/heat?kind=written_bytes&minutes=60");
     assertThat(map.at("/start_keys/1").stringValue()).isEqualTo("3C7363726970743E");
     assertThat(map.at("/values/0/0").longValue()).isZero();

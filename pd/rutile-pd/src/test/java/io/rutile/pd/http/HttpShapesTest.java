@@ -81,7 +81,7 @@ class HttpShapesTest {
   }
 
   @Test
-  void everyPageHasPdsFields() throws IOException {
+  void everyResponseHasPdsFields() throws IOException {
     StringBuilder answered = new StringBuilder();
     List<String> recorded = Files.readAllLines(GOLDEN, StandardCharsets.UTF_8);
     for (String line : recorded) {

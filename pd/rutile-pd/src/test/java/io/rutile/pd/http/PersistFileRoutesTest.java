@@ -15,7 +15,7 @@ class PersistFileRoutesTest {
   @TempDir Path directory;
 
   @Test
-  void replacesTheOneFileByJsonOnly() {
+  void acceptsOnlyJsonForTheDrStateFile() {
     try (PdHarness pd = new PdHarness(directory)) {
       for (String text : List.of("", "#!/bin/sh", "{} rm")) {
         HttpResponse<String> refused = pd.send("POST", PAGE + "DR_STATE", text);

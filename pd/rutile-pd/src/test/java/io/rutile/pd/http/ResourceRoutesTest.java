@@ -31,15 +31,15 @@ class ResourceRoutesTest {
     pd.close();
   }
 
-  private static void assertAnswer(
-      String method, String path, String body, int status, String words) {
+  private static void assertResponse(
+      String method, String path, String body, int status, String expectedText) {
     HttpResponse<String> answer = pd.send(method, CONFIG + path, body);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(words);
+    assertThat(answer.body()).contains(expectedText);
   }
 
   @Test
-  void aGroupIsMadeChangedAndRemoved() {
+  void aGroupIsCreatedModifiedAndDeleted() {
     String group =
         """
         {"name":"batch","mode":1,"priority":1,
@@ -48,8 +48,8 @@ class ResourceRoutesTest {
          "runaway_settings":{"rule":{"exec_elapsed_time_ms":5000},"action":2,
            "watch":{"lasting_duration_ms":60000,"type":2}}}\
         """;
-    assertAnswer("PUT", "/group", group, 404, "does not exist");
-    assertAnswer("POST", "/group", group, 200, "Success!");
+    assertResponse("PUT", "/group", group, 404, "does not exist");
+    assertResponse("POST", "/group", group, 200, "Success!");
     JsonNode made = pd.get(CONFIG + "/group/batch");
     assertThat(made).isEqualTo(pd.get(CONFIG + "/groups").get(0));
     assertThat(made.toString().replace(" ", ""))
@@ -64,11 +64,11 @@ class ResourceRoutesTest {
             """
                 .replace("\n", ""));
 
-    assertAnswer("PUT", "/group", "{\"name\":\"batch\",\"mode\":1,\"priority\":16}", 200, "Succ");
+    assertResponse("PUT", "/group", "{\"name\":\"batch\",\"mode\":1,\"priority\":16}", 200, "Succ");
     assertThat(pd.get(CONFIG + "/group/batch").get("priority").asInt()).isEqualTo(16);
-    assertAnswer("DELETE", "/group/batch", "", 200, "Success!");
-    assertAnswer("GET", "/group/batch", "", 404, "the batch resource group does not exist");
-    assertAnswer("DELETE", "/group/default", "", 400, "cannot delete reserved group");
+    assertResponse("DELETE", "/group/batch", "", 200, "Success!");
+    assertResponse("GET", "/group/batch", "", 404, "the batch resource group does not exist");
+    assertResponse("DELETE", "/group/default", "", 400, "cannot delete reserved group");
   }
 
   @ParameterizedTest
@@ -81,20 +81,20 @@ class ResourceRoutesTest {
         "{\"name\":\"a\",\"r_u_settings\":1}   | r_u_settings is not an object",
         "[]                                    | the body is not a JSON object"
       })
-  void aGroupThatMakesNoSenseIsRefused(String body, String words) {
-    assertAnswer("POST", "/group", body, 400, words);
+  void anInvalidGroupIsRejected(String body, String expectedText) {
+    assertResponse("POST", "/group", body, 400, expectedText);
   }
 
   @Test
-  void clientsHearOfChangedPrices() {
+  void controllerSettingsCanBeChanged() {
     JsonNode before = pd.get(CONFIG + "/controller");
     assertThat(before.get("request-unit").get("read-base-cost").asDouble()).isEqualTo(0.125);
     assertThat(before.get("ltb-max-wait-duration").asString()).isEqualTo("30s");
 
-    assertAnswer("POST", "/controller", "{\"read-base-cost\": 2}", 200, "Success!");
-    assertAnswer("POST", "/controller", "{\"request-unit.write-base-cost\": 3}", 200, "Success!");
-    assertAnswer("POST", "/controller", "{\"ltb-max-wait-duration\": \"90s\"}", 200, "Success!");
-    assertAnswer(
+    assertResponse("POST", "/controller", "{\"read-base-cost\": 2}", 200, "Success!");
+    assertResponse("POST", "/controller", "{\"request-unit.write-base-cost\": 3}", 200, "Success!");
+    assertResponse("POST", "/controller", "{\"ltb-max-wait-duration\": \"90s\"}", 200, "Success!");
+    assertResponse(
         "POST", "/controller", "{\"enable-controller-trace-log\": \"true\"}", 200, "Success!");
 
     JsonNode after = pd.get(CONFIG + "/controller");
@@ -117,9 +117,9 @@ class ResourceRoutesTest {
         "{\"degraded-mode-wait-duration\": \"x\"}   | degraded-mode-wait-duration",
         "{\"enable-controller-trace-log\": \"no\"}  | must be true or false"
       })
-  void aWrongSettingChangesNothing(String body, String words) {
+  void aWrongSettingChangesNothing(String body, String expectedText) {
     JsonNode before = pd.get(CONFIG + "/controller");
-    assertAnswer("POST", "/controller", body, 400, words);
+    assertResponse("POST", "/controller", body, 400, expectedText);
     assertThat(pd.get(CONFIG + "/controller")).isEqualTo(before);
   }
 }

@@ -38,14 +38,14 @@ class RuleRoutesTest {
         .toList();
   }
 
-  private void assertRefused(String path, String body, String words) {
+  private void assertRefused(String path, String body, String expectedText) {
     HttpResponse<String> answer = pd.send("POST", CONFIG + path, body);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(400);
-    assertThat(answer.body()).contains(words);
+    assertThat(answer.body()).contains(expectedText);
   }
 
   @Test
-  void keepsRulesOverARestart() {
+  void rulesSurviveARestart() {
     JsonNode first = pd.get(CONFIG + "/rules").get(0);
     assertThat(first.get("group_id").asString()).isEqualTo("pd");
     assertThat(first.get("count").asInt()).isEqualTo(3);

@@ -43,14 +43,15 @@ class SchedulingRoutesTest {
     return StreamSupport.stream(pd.get(path).spliterator(), false).map(JsonNode::asString).toList();
   }
 
-  private void assertAnswer(String method, String path, String body, int status, String words) {
+  private void assertResponse(
+      String method, String path, String body, int status, String expectedText) {
     HttpResponse<String> answer = pd.send(method, V1 + path, body);
     assertThat(answer.statusCode()).as(answer.body()).isEqualTo(status);
-    assertThat(answer.body()).contains(words);
+    assertThat(answer.body()).contains(expectedText);
   }
 
   @Test
-  void schedulersStayAsTheyWereSetOverARestart() {
+  void schedulersSurviveARestart() {
     assertThat(texts(V1 + "/schedulers"))
         .containsExactly(
             "balance-hot-region-scheduler",
@@ -60,8 +61,8 @@ class SchedulingRoutesTest {
             "evict-stopping-store-scheduler");
     pd.post(V1 + "/schedulers", "{\"name\":\"evict-leader-scheduler\",\"store_id\":1}");
     pd.post(V1 + "/schedulers", "{\"name\":\"evict-leader-scheduler\",\"store_id\":2}");
-    assertAnswer("DELETE", "/schedulers/balance-region-scheduler", "", 200, "removed");
-    assertAnswer("DELETE", "/schedulers/evict-leader-scheduler-1", "", 200, "removed");
+    assertResponse("DELETE", "/schedulers/balance-region-scheduler", "", 200, "removed");
+    assertResponse("DELETE", "/schedulers/evict-leader-scheduler-1", "", 200, "removed");
 
     pd.restart();
 
@@ -77,30 +78,30 @@ class SchedulingRoutesTest {
 
   /** Scripts add a store without checking whether it is already there. */
   @Test
-  void aStoreCanBeNamedToASchedulerTwice() {
+  void addingAStoreToASchedulerIsIdempotent() {
     String evict = "{\"name\":\"evict-leader-scheduler\",\"store_id\":1}";
-    assertAnswer("POST", "/schedulers", evict, 200, "created");
-    assertAnswer("POST", "/schedulers", evict, 200, "created");
+    assertResponse("POST", "/schedulers", evict, 200, "created");
+    assertResponse("POST", "/schedulers", evict, 200, "created");
   }
 
   @Test
-  void refusesSchedulersThatMakeNoSense() {
-    assertAnswer("POST", "/schedulers", "{\"name\":\"boss\"}", 400, "unknown scheduler boss");
-    assertAnswer(
+  void rejectsInvalidSchedulerRequests() {
+    assertResponse("POST", "/schedulers", "{\"name\":\"boss\"}", 400, "unknown scheduler boss");
+    assertResponse(
         "POST", "/schedulers", "{\"name\":\"balance-leader-scheduler\"}", 400, "already exists");
-    assertAnswer("POST", "/schedulers", "{\"name\":\"evict-leader-scheduler\"}", 400, "store_id");
-    assertAnswer(
+    assertResponse("POST", "/schedulers", "{\"name\":\"evict-leader-scheduler\"}", 400, "store_id");
+    assertResponse(
         "POST",
         "/schedulers",
         "{\"name\":\"evict-leader-scheduler\",\"store_id\":99}",
         404,
         "not found");
-    assertAnswer("DELETE", "/schedulers/evict-leader-scheduler-1", "", 404, "not found");
-    assertAnswer("POST", "/schedulers/boss", "{\"delay\":1}", 404, "not found");
+    assertResponse("DELETE", "/schedulers/evict-leader-scheduler-1", "", 404, "not found");
+    assertResponse("POST", "/schedulers/boss", "{\"delay\":1}", 404, "not found");
   }
 
   @Test
-  void theBalanceOfHotRegionsCanBeSet() {
+  void theHotRegionSchedulerCanBeConfigured() {
     String hot = "/scheduler-config/balance-hot-region-scheduler";
     assertThat(pd.get(V1 + hot + "/list").get("great-dec-ratio").asDouble()).isEqualTo(0.95);
     pd.post(V1 + hot + "/config", "{\"src-tolerance-ratio\": \"1.2\", \"max-peer-number\": 500}");
@@ -114,14 +115,14 @@ class SchedulingRoutesTest {
     pd.post(V1 + hot + "/config", "{\"min-hot-byte-rate\":200,\"rank-formula-version\":\"v1\"}");
     assertThat(pd.get(V1 + hot + "/list").get("min-hot-byte-rate").asInt()).isEqualTo(200);
     assertThat(pd.get(V1 + hot + "/list").get("rank-formula-version").asString()).isEqualTo("v1");
-    assertAnswer("POST", hot + "/config", "{\"read-priorities\":\"byte\"}", 400, "two of byte");
-    assertAnswer("POST", hot + "/config", "{\"forbid-rw-type\":\"all\"}", 400, "one of");
-    assertAnswer("POST", hot + "/config", "{\"great-dec-ratio\":7}", 400, "from 0.0 to 1.0");
+    assertResponse("POST", hot + "/config", "{\"read-priorities\":\"byte\"}", 400, "two of byte");
+    assertResponse("POST", hot + "/config", "{\"forbid-rw-type\":\"all\"}", 400, "one of");
+    assertResponse("POST", hot + "/config", "{\"great-dec-ratio\":7}", 400, "from 0.0 to 1.0");
   }
 
   /** The requests that TiDB's {@code DISTRIBUTE TABLE} makes. */
   @Test
-  void keyRangesAreEvenedOutByJobs() {
+  void balanceRangeJobsRunToCompletion() {
     String name = "balance-range-scheduler";
     String jobs = V1 + "/scheduler-config/" + name + "/list";
     String job =
@@ -131,14 +132,14 @@ class SchedulingRoutesTest {
         """;
     pd.report(PdHarness.healthy(PdHarness.region(2, "", "", 1, 1)).build());
     pd.post(V1 + "/schedulers", job.formatted("30m"));
-    assertAnswer("POST", "/schedulers", job.formatted("x"), 400, "timeout:x is invalid");
+    assertResponse("POST", "/schedulers", job.formatted("x"), 400, "timeout:x is invalid");
     JsonNode first = pd.get(jobs).get(0);
     assertThat(first.get("alias").asString()).isEqualTo("t.a");
     assertThat(first.get("timeout").asLong()).isEqualTo(1_800_000_000_000L);
     assertThat(first.get("ranges").toString())
         .contains("{\"start-key\":\"6100\",\"end-key\":\"62\"}");
     Awaitility.await().until(() -> pd.get(jobs).get(0).get("status").asString().equals("finished"));
-    assertAnswer(
+    assertResponse(
         "DELETE", "/scheduler-config/" + name + "/job?job-id=1", "", 400, "cannot be cancelled");
     pd.restart();
     assertThat(pd.get(jobs).get(0).has("finish")).isTrue();
@@ -149,12 +150,12 @@ class SchedulingRoutesTest {
     for (String name : List.of("evict-slow-trend-scheduler", "balance-witness-scheduler")) {
       pd.post(V1 + "/schedulers", "{\"name\":\"" + name + "\"}");
       assertThat(texts(V1 + "/schedulers")).contains(name);
-      assertAnswer("DELETE", "/schedulers/" + name, "", 200, "removed");
+      assertResponse("DELETE", "/schedulers/" + name, "", 200, "removed");
     }
   }
 
   @Test
-  void schedulersForSomeKeysOnly() {
+  void schedulersCanBeLimitedToKeyRanges() {
     pd.post(
         V1 + "/schedulers",
         "{\"name\":\"scatter-range\",\"range_name\":\"t\",\"start_key\":\"a%00\",\"end_key\":\"b\"}");
@@ -168,14 +169,14 @@ class SchedulingRoutesTest {
     pd.post(V1 + "/schedulers", "{\"name\":\"shuffle-hot-region-scheduler\",\"limit\":3}");
     String grantHot =
         "{\"name\":\"grant-hot-region-scheduler\",\"store-leader-id\":\"2\",\"store-id\":\"1,2\"}";
-    assertAnswer(
+    assertResponse(
         "POST",
         "/schedulers",
         grantHot,
         400,
         "balance-hot-region-scheduler is running, please remove it first");
-    assertAnswer("DELETE", "/schedulers/balance-hot-region-scheduler", "", 200, "removed");
-    assertAnswer("POST", "/schedulers", grantHot, 200, "created");
+    assertResponse("DELETE", "/schedulers/balance-hot-region-scheduler", "", 200, "removed");
+    assertResponse("POST", "/schedulers", grantHot, 200, "created");
 
     pd.restart();
 
@@ -194,18 +195,18 @@ class SchedulingRoutesTest {
         .isEqualTo(3);
     assertThat(pd.get(V1 + "/scheduler-config/grant-hot-region-scheduler/list").toString())
         .isEqualTo("{\"store-id\":[1,2],\"store-leader-id\":2}");
-    assertAnswer("DELETE", "/schedulers/scatter-range-t", "", 200, "removed");
+    assertResponse("DELETE", "/schedulers/scatter-range-t", "", 200, "removed");
 
     String config = "/scheduler-config/balance-leader-scheduler/config";
-    assertAnswer("POST", config, "{\"batch\":99}", 400, "batch must be from 1 to 10");
-    assertAnswer("POST", config, "{\"speed\":1}", 404, "config item speed");
-    assertAnswer(
+    assertResponse("POST", config, "{\"batch\":99}", 400, "batch must be from 1 to 10");
+    assertResponse("POST", config, "{\"speed\":1}", 404, "config item speed");
+    assertResponse(
         "POST",
         config,
         "{\"ranges\":[{\"start-key\":\"62\",\"end-key\":\"61\"}]}",
         400,
         "must be less than its end key");
-    assertAnswer(
+    assertResponse(
         "POST",
         "/schedulers",
         "{\"name\":\"label-scheduler\",\"start_key\":\"a\"}",
@@ -214,7 +215,7 @@ class SchedulingRoutesTest {
   }
 
   @Test
-  void pausesAndExplains() {
+  void schedulersCanBePausedAndDiagnosed() {
     pd.post(V1 + "/schedulers/balance-leader-scheduler", "{\"delay\":60}");
     assertThat(texts(V1 + "/schedulers?status=paused")).containsExactly("balance-leader-scheduler");
     pd.post(V1 + "/schedulers/all", "{\"delay\":0}");
@@ -240,7 +241,7 @@ class SchedulingRoutesTest {
   }
 
   @Test
-  void operatorsByHand() {
+  void operatorsCanBeAddedAndCanceledManually() {
     threeRegions();
     pd.post(V1 + "/operators", "{\"name\":\"transfer-leader\",\"region_id\":3,\"to_store_id\":2}");
     JsonNode operator = pd.get(V1 + "/operators/3?object=true");
@@ -251,35 +252,35 @@ class SchedulingRoutesTest {
     Awaitility.await()
         .until(() ->
             pd.orders.stream().anyMatch(o -> o.getTransferLeader().getPeer().getStoreId() == 2));
-    assertAnswer("DELETE", "/operators/3", "", 200, "canceled");
+    assertResponse("DELETE", "/operators/3", "", 200, "canceled");
     assertThat(pd.get(V1 + "/operators/records").get(0).get("status").asString())
         .isEqualTo("CANCEL");
 
-    assertAnswer(
+    assertResponse(
         "POST",
         "/operators",
         "{\"name\":\"transfer-leader\",\"region_id\":99,\"to_store_id\":2}",
         404,
         "region 99 not found");
-    assertAnswer(
+    assertResponse(
         "POST",
         "/operators",
         "{\"name\":\"transfer-leader\",\"region_id\":3,\"to_store_id\":4}",
         400,
         "region 3 has no peer in store 4");
-    assertAnswer(
+    assertResponse(
         "POST",
         "/operators",
         "{\"name\":\"merge-region\",\"source_region_id\":2,\"target_region_id\":4}",
         400,
         "not adjacent");
-    assertAnswer("POST", "/operators", "{\"name\":\"fly\"}", 400, "unknown operator fly");
-    assertAnswer("DELETE", "/operators/3", "", 404, "not found");
+    assertResponse("POST", "/operators", "{\"name\":\"fly\"}", 400, "unknown operator fly");
+    assertResponse("DELETE", "/operators/3", "", 404, "not found");
   }
 
   @Test
   void showsGapsAndReplication() {
-    assertAnswer("DELETE", "/admin/cache/regions", "", 200, "");
+    assertResponse("DELETE", "/admin/cache/regions", "", 200, "");
     threeRegions();
     assertThat(pd.get(V1 + "/regions/range-holes").get(0).get(0).asString()).isEqualTo("63");
     assertThat(pd.get(V1 + "/regions/replicated?startKey=&endKey=63").asString())
@@ -288,19 +289,19 @@ class SchedulingRoutesTest {
   }
 
   @Test
-  void tellsHowFarALeavingStoreIs() {
+  void reportsTheProgressOfAStoreRemoval() {
     threeRegions();
-    assertAnswer("GET", "/stores/progress", "", 400, "need query parameters");
-    assertAnswer("GET", "/stores/progress?id=one", "", 400, "one");
-    assertAnswer(
+    assertResponse("GET", "/stores/progress", "", 400, "need query parameters");
+    assertResponse("GET", "/stores/progress?id=one", "", 400, "one");
+    assertResponse(
         "GET", "/stores/progress?id=99", "", 404, "no progress found for the given store ID: 99");
-    assertAnswer(
+    assertResponse(
         "GET",
         "/stores/progress?action=removing",
         "",
         404,
         "[PD:progress:ErrProgressNotFound]no progress found for the action: removing");
-    assertAnswer("DELETE", "/store/3", "", 200, "Offline");
+    assertResponse("DELETE", "/store/3", "", 200, "Offline");
     String removing = V1 + "/stores/progress?action=removing";
     Awaitility.await().until(() -> pd.send("GET", removing, "").statusCode() == 200);
     assertThat(pd.get(V1 + "/stores/progress?id=3").toString())
@@ -313,7 +314,7 @@ class SchedulingRoutesTest {
   }
 
   @Test
-  void remembersWhatWasHot() {
+  void hotRegionHistorySurvivesARestart() {
     pd.post(
         V1 + "/config",
         "{\"schedule.hot-regions-write-interval\":\"1ms\",\"schedule.hot-region-cache-hits-threshold\":0}");
@@ -419,7 +420,7 @@ class SchedulingRoutesTest {
   }
 
   @Test
-  void storesHaveLimitsAndLeadersAreKeptOffLabels() {
+  void storeLimitsAndRejectLeaderLabelsArePersisted() {
     pd.post(V1 + "/store/1/limit", "{\"type\":\"add-peer\",\"rate\":3}");
     pd.post(V1 + "/store/2/label", "{\"disk\":\"slow\"}");
     pd.post(
@@ -440,7 +441,7 @@ class SchedulingRoutesTest {
                 .asString())
         .isEqualTo("slow");
     assertThat(pd.get(V1 + "/labels/stores?name=disk").get("count").asInt()).isEqualTo(1);
-    assertAnswer("POST", "/store/1/limit", "{\"rate\":0}", 400, "must be positive");
+    assertResponse("POST", "/store/1/limit", "{\"rate\":0}", 400, "must be positive");
     pd.post(V1 + "/store/1/limit", "{\"rate\":\"auto\"}");
     assertThat(pd.get(V1 + "/stores/limit").at("/1/add-peer").asInt()).isEqualTo(15);
     pd.post(V1 + "/stores/limit", "{\"rate\":7}");

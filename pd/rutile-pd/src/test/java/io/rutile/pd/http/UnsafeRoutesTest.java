@@ -57,7 +57,7 @@ class UnsafeRoutesTest {
   }
 
   @Test
-  void goesFromTheRequestOverHeartbeatsToTheEnd() {
+  void aRecoveryRunsToCompletion() {
     Region lost = PdHarness.region(2, "", "", 4, 1, 8, 9);
     pd.report(PdHarness.healthy(lost).build());
     assertThat(lastInfo()).isEqualTo("No on-going recovery.");
@@ -93,7 +93,7 @@ class UnsafeRoutesTest {
   }
 
   @Test
-  void refuses() {
+  void rejectsInvalidRequests() {
     assertThat(pd.send("POST", PATH, "{}").body()).contains("Store ids are invalid");
     assertThat(pd.send("POST", PATH, "{\"stores\":[1]}").body())
         .contains("store 1 is up and connected");

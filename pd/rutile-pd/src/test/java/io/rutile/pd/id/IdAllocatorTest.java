@@ -27,7 +27,7 @@ class IdAllocatorTest {
   }
 
   @Test
-  void aRestoredCopySkipsWhatCanHaveBeenGivenSince() {
+  void aRestoredCopySkipsIdsThatMayHaveBeenAllocatedSince() {
     leader(0).allocate();
     byte[] copy = meta.get(PATH);
     leader(5_000).allocate(20_000);
@@ -60,7 +60,7 @@ class IdAllocatorTest {
   }
 
   @Test
-  void ownAndAbsurdIdsMoveNothing() {
+  void ownAndImplausibleIdsDoNotMoveTheCounter() {
     long earlier = leader(0).allocate();
     IdAllocator ids = leader(3_000);
     long own = ids.allocate();

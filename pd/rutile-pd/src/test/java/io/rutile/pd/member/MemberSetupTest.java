@@ -20,7 +20,7 @@ class MemberSetupTest {
   @TempDir Path directory;
 
   @Test
-  void aMemberThatMayNotFoundEndsWithoutAnIdentity() {
+  void withStateExistingANewMemberFailsWithoutAnIdentity() {
     assertThatThrownBy(() -> establish(false, false))
         .isInstanceOf(MetaStoreException.class)
         .hasMessageContaining("initial-cluster-state is \"existing\"");
@@ -28,12 +28,12 @@ class MemberSetupTest {
   }
 
   @Test
-  void aMemberThatMayNotFoundJoins() {
+  void withStateExistingANewMemberCanJoin() {
     assertThat(establish(true, false).memberId()).isEqualTo(9);
   }
 
   @Test
-  void aMemberThatMayNotFoundIsWhoItWas() {
+  void withStateExistingARestartKeepsTheIdentity() {
     MemberSetup founder = establish(false, true);
     MemberSetup again = establish(false, false);
     assertThat(again.memberId()).isEqualTo(founder.memberId()).isNotEqualTo(9);

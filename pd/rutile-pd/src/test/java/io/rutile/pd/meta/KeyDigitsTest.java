@@ -21,7 +21,7 @@ class KeyDigitsTest {
   }
 
   @Test
-  void keysGetTheirRightNames() {
+  void keysAreRenamedToAsciiDigits() {
     for (int i = 0; i < LANGUAGES.size(); i++) {
       String digits = in(LANGUAGES.get(i), "%020d", i + 1);
       assertThat(digits).doesNotContain("0");
@@ -32,7 +32,7 @@ class KeyDigitsTest {
     meta.put(paths.keyspaceMetaPrefix() + keyspace, "keyspace");
     meta.put(paths.keyspaceBarrierPrefix() + keyspace + "/br-" + keyspace, "barrier");
 
-    KeyDigits.putRight(meta, paths);
+    KeyDigits.migrate(meta, paths);
 
     for (int i = 0; i < LANGUAGES.size(); i++) {
       assertThat(meta.text(paths.store(i + 1))).isEqualTo("store " + (i + 1));
@@ -45,7 +45,7 @@ class KeyDigitsTest {
   }
 
   @Test
-  void ofTwoNamesTheOneChangedLastStays() {
+  void theMoreRecentlyModifiedOfTwoKeysWins() {
     String first = paths.storePrefix() + in("fa-IR", "%020d", 1);
     String second = paths.storePrefix() + in("fa-IR", "%020d", 2);
     meta.put(first, "older");
@@ -53,7 +53,7 @@ class KeyDigitsTest {
     meta.put(paths.store(2), "older");
     meta.put(second, "newer");
 
-    KeyDigits.putRight(meta, paths);
+    KeyDigits.migrate(meta, paths);
 
     assertThat(meta.text(paths.store(1))).isEqualTo("newer");
     assertThat(meta.text(paths.store(2))).isEqualTo("newer");

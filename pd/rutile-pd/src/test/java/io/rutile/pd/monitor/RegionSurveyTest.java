@@ -98,7 +98,7 @@ class RegionSurveyTest {
   }
 
   @Test
-  void regionsThatHaveNotReportedToANewPdLeaderAreNoAlarm() {
+  void regionsThatHaveNotReportedToANewPdLeaderRaiseNoFinding() {
     regions = regions.put(RegionInfo.inherited(region(1, "", "", 1, 1, 2, 3), null));
     assertThat(findings()).isEmpty();
   }

@@ -36,7 +36,7 @@ class SchedulingFindingsTest {
   }
 
   @Test
-  void aStalledOneShowsItsObstacleInstead() {
+  void aStalledRemovalShowsItsObstacleInstead() {
     assertThat(SchedulingFindings.of(List.of(new Stall(Work.REMOVAL, 4, "no room")), REMOVING))
         .singleElement()
         .satisfies(finding -> {

@@ -68,7 +68,7 @@ class StoredStateTest {
   }
 
   @Test
-  void aLogLagsEvenIfNoStoreIsLeftToSaySo() {
+  void logBackupLagIsDetectedWithoutAStoreReport() {
     LogBackupTask task = new LogBackupTask("daily", false, NOW - HOUR, NOW - 400_000, List.of());
     assertThat(task.finding(400_000, NOW)).isEmpty();
     assertThat(task.finding(385_000, NOW).orElseThrow().summary())
@@ -76,7 +76,7 @@ class StoredStateTest {
   }
 
   @Test
-  void aFailingLogIsCriticalAtOnce() {
+  void aFailingLogBackupIsCriticalAtOnce() {
     var error = new LogBackupTask.StoreError(4, "KV:BackupStream:Flush", "flush failed");
     Finding finding =
         new LogBackupTask("daily", false, NOW, NOW, List.of(error))

@@ -37,7 +37,7 @@ class RangeRecoveryTest {
 
   @BeforeEach
   void twoOfFourStoresAreLost() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
   }
 
@@ -119,22 +119,22 @@ class RangeRecoveryTest {
 
     RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
 
-    assertThat(survey.hopeful()).containsExactly(10L);
+    assertThat(survey.recoverable()).containsExactly(10L);
     assertThat(survey.stranded().get(10L)).containsExactlyInAnyOrder(1L, 2L);
     assertThat(survey.vacantGaps()).isEmpty();
   }
 
   @Test
-  void aRemnantIsReleasedOnlyIfAMajorityWasHeardAfterItWasLeft() {
+  void aRemnantIsReleasedOnlyAfterHeartbeatsFromAMajority() {
     Region region = voters(10, "", "m", 4, 2, 3, 4);
     ClusterImage image = imageWith(RegionInfo.ofMeta(region, region.getPeers(0)));
-    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
-    asked.addRemnantsBuilder().setRegion(voters(9, "", "g", 4));
-    asked.addRemnantsBuilder().setRegion(voters(9, "g", "k", 5));
-    asked.addRemnantsBuilder().setRegion(voters(9, "k", "z", 3));
+    StoreHeartbeatRequest.Builder request = SimRecoveryCluster.heartbeat(1);
+    request.addRemnantsBuilder().setRegion(voters(9, "", "g", 4));
+    request.addRemnantsBuilder().setRegion(voters(9, "g", "k", 5));
+    request.addRemnantsBuilder().setRegion(voters(9, "k", "z", 3));
 
-    assertThat(released(image, asked.setRemnantsAgeMs(2_500))).isEmpty();
-    assertThat(released(image, asked.setRemnantsAgeMs(3_500))).containsExactly(0);
+    assertThat(released(image, request.setRemnantsAgeMs(2_500))).isEmpty();
+    assertThat(released(image, request.setRemnantsAgeMs(3_500))).containsExactly(0);
   }
 
   /** A recovery that ends after it has stopped a stuck region leaves that region in the map. */
@@ -144,9 +144,9 @@ class RangeRecoveryTest {
     ClusterImage image = imageWith(RegionInfo.ofMeta(region, region.getPeers(0)));
 
     for (long store = 2; store <= 4; store++) {
-      StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(store);
-      asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(region);
-      assertThat(released(image, asked)).as("on store %d", store).isEmpty();
+      StoreHeartbeatRequest.Builder request = SimRecoveryCluster.heartbeat(store);
+      request.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(region);
+      assertThat(released(image, request)).as("on store %d", store).isEmpty();
     }
   }
 
@@ -163,10 +163,10 @@ class RangeRecoveryTest {
             List.of(region.getPeers(2)),
             RegionFlow.NONE,
             RegionReplicationStatus.getDefaultInstance());
-    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(4);
-    asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "g", 3));
+    StoreHeartbeatRequest.Builder request = SimRecoveryCluster.heartbeat(4);
+    request.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "g", 3));
 
-    assertThat(released(imageWith(reported), asked)).containsExactly(0);
+    assertThat(released(imageWith(reported), request)).containsExactly(0);
   }
 
   /** A recovered region may have been created on corrupt data, detected or not. */
@@ -175,14 +175,14 @@ class RangeRecoveryTest {
     Region alone = voters(10, "", "", 1004, 2);
     Region region = voters(10, "", "", 1004, 2, 3);
     RegionInfo replicated = RegionInfo.ofMeta(region, region.getPeers(0));
-    StoreHeartbeatRequest.Builder asked = SimRecoveryCluster.heartbeat(1);
-    asked.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "", 4));
+    StoreHeartbeatRequest.Builder request = SimRecoveryCluster.heartbeat(1);
+    request.setRemnantsAgeMs(60_000).addRemnantsBuilder().setRegion(voters(9, "", "", 4));
 
-    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked)).isEmpty();
-    assertThat(released(imageWith(replicated, 10L), asked)).isEmpty();
-    assertThat(released(imageWith(replicated), asked)).containsExactly(0);
-    asked.addQuarantinedRemnants(0);
-    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), asked))
+    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), request)).isEmpty();
+    assertThat(released(imageWith(replicated, 10L), request)).isEmpty();
+    assertThat(released(imageWith(replicated), request)).containsExactly(0);
+    request.addQuarantinedRemnants(0);
+    assertThat(released(imageWith(RegionInfo.ofMeta(alone, alone.getPeers(0))), request))
         .containsExactly(0);
   }
 
@@ -286,7 +286,7 @@ class RangeRecoveryTest {
     RangeSurvey survey = new RangeSurvey(Map.of(1L, one.build(), 2L, two.build()));
 
     assertThat(survey.gaps()).hasSize(1);
-    assertThat(survey.hopeful()).containsExactly(10L);
+    assertThat(survey.recoverable()).containsExactly(10L);
   }
 
   @Test
@@ -299,7 +299,7 @@ class RangeRecoveryTest {
     Supplier<RangeSurvey> survey =
         () -> new RangeSurvey(Map.of(1L, one.build(), 2L, two.build(), 5L, five.build()));
     assertThat(survey.get().stranded()).isEqualTo(Map.of(10L, List.of(1L)));
-    assertThat(survey.get().hopeful()).containsExactly(10L);
+    assertThat(survey.get().recoverable()).containsExactly(10L);
 
     one.clearPeerReports().getRangesBuilder().addStoppedPeers(region.getPeers(0).getId());
 
@@ -323,8 +323,8 @@ class RangeRecoveryTest {
     return new ClusterImage(PdConfig.DEFAULT, stores, RegionImage.EMPTY.put(region), 10 * SECOND);
   }
 
-  private static List<Integer> released(ClusterImage image, StoreHeartbeatRequest.Builder asked) {
-    return RemnantRelease.of(image, asked.build(), image.nowNanos()).getIndexesList();
+  private static List<Integer> released(ClusterImage image, StoreHeartbeatRequest.Builder request) {
+    return RemnantRelease.of(image, request.build(), image.nowNanos()).getIndexesList();
   }
 
   private static PeerReport.Builder peer(StoreReport.Builder report, Region region) {
@@ -341,9 +341,9 @@ class RangeRecoveryTest {
   private Map<Long, RecoveryPlan> round() {
     step++;
     Map<Long, RecoveryPlan> plans = new HashMap<>();
-    cluster.recovery.heard(reporting(1, one));
-    plans.put(2L, cluster.recovery.heard(reporting(2, two)));
-    plans.put(1L, cluster.beat(1));
+    cluster.recovery.onHeartbeat(reporting(1, one));
+    plans.put(2L, cluster.recovery.onHeartbeat(reporting(2, two)));
+    plans.put(1L, cluster.sendHeartbeat(1));
     plans
         .values()
         .removeIf(plan ->

@@ -69,8 +69,8 @@ final class SimRecoveryCluster implements RecoveryCluster {
       store.addLabels(StoreLabel.newBuilder().setKey("engine").setValue("tiflash"));
     }
     long now = clock.monotonicNanos();
-    long heard = lost ? now - 2 * StoreInfo.DISCONNECT_NANOS : now;
-    infos = infos.put(id, StoreInfo.of(store.build(), heard, now));
+    long onHeartbeat = lost ? now - 2 * StoreInfo.DISCONNECT_NANOS : now;
+    infos = infos.put(id, StoreInfo.of(store.build(), onHeartbeat, now));
     if (!lost) {
       stores.put(id, new TreeMap<>());
     }
@@ -85,7 +85,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     infos = infos.put(id, infos.get(id).withHeartbeat(stats, 0, clock.monotonicNanos()));
   }
 
-  void addLiving(long... ids) {
+  void addLive(long... ids) {
     for (long id : ids) {
       addStore(id, false, false);
     }
@@ -140,8 +140,8 @@ final class SimRecoveryCluster implements RecoveryCluster {
   }
 
   /** Sends a heartbeat without a report, and returns the plan in the response. */
-  @Nullable RecoveryPlan beat(long store) {
-    return recovery.heard(heartbeat(store).build());
+  @Nullable RecoveryPlan sendHeartbeat(long store) {
+    return recovery.onHeartbeat(heartbeat(store).build());
   }
 
   static StoreHeartbeatRequest.Builder heartbeat(long store) {
@@ -164,17 +164,17 @@ final class SimRecoveryCluster implements RecoveryCluster {
           .setCommit(peer.lastIndex);
       report.addPeerReports(one);
     }
-    return recovery.heard(heartbeat(store).setStoreReport(report).build());
+    return recovery.onHeartbeat(heartbeat(store).setStoreReport(report).build());
   }
 
   /** Has every store send heartbeats, execute its plans and report, until the recovery ends. */
   RecoveryStage run() {
     for (int round = 0; round < 50 && recovery.isRunning(); round++) {
       for (long store : List.copyOf(stores.keySet())) {
-        RecoveryPlan plan = beat(store);
+        RecoveryPlan plan = sendHeartbeat(store);
         while (plan != null) {
           sent.add(store + ": " + PlanDigest.of(Map.of(store, plan)).values());
-          carryOut(store, plan);
+          execute(store, plan);
           plan = report(store, plan.getStep());
         }
       }
@@ -182,7 +182,7 @@ final class SimRecoveryCluster implements RecoveryCluster {
     return recovery.stage();
   }
 
-  void carryOut(long store, RecoveryPlan plan) {
+  void execute(long store, RecoveryPlan plan) {
     Map<Long, SimPeer> peers = stores.get(store);
     if (plan.hasForceLeader()) {
       for (long region : plan.getForceLeader().getEnterForceLeadersList()) {

@@ -24,7 +24,7 @@ class UnsafeRecoverySeedsTest {
   private static final int STORES = 7;
 
   @Test
-  void everyClusterComesBack() {
+  void everyClusterRecovers() {
     for (int seed = 0; seed < SEEDS; seed++) {
       recover(seed);
     }

@@ -29,7 +29,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void survivorsWithTheBestLogLeadAndDemoteTheLost() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3, 4, 5));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
@@ -60,7 +60,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void noLeaderIsForcedUntilItsRangeIsRecordedAsAGap() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 3, 4));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
@@ -76,8 +76,8 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aTermCountsBeforeALongerLog() {
-    cluster.addLiving(1, 2);
+  void aHigherTermBeatsALongerLog() {
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3, 4, 5));
     cluster.at(1, 10).term = 9;
@@ -88,8 +88,8 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aColumnarLearnerWithTheBestLogIsGivenUpFirst() {
-    cluster.addLiving(1);
+  void aTiFlashLearnerWithTheBestLogIsTombstonedFirst() {
+    cluster.addLive(1);
     cluster.addLost(2, 3);
     cluster.addStore(9, false, true);
     Region region =
@@ -122,7 +122,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void regionsWithACommittedMergeComeFirst() {
-    cluster.addLiving(1);
+    cluster.addLive(1);
     cluster.addLost(2, 3);
     cluster.place(SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3));
@@ -143,7 +143,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void rangesWithoutSurvivorsGetEmptyRegions() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "c", "m", 3, 1, 2));
     cluster.place(SimRecoveryCluster.voters(11, "p", "t", 3, 2, 1));
@@ -170,7 +170,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void peersOfReplacedRegionsAreRemovedUnlessTheyCanLeaveByThemselves() {
-    cluster.addLiving(1, 2, 4);
+    cluster.addLive(1, 2, 4);
     cluster.addLost(3, 5);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 9, 1, 2, 4));
     cluster.place(4, SimRecoveryCluster.voters(11, "m", "", 3, 3, 4, 5));
@@ -183,7 +183,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void aStalePeerWithTheLastCopyOfARangeIsLeftToTheOperator() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
     cluster.place(SimRecoveryCluster.voters(11, "", "m", 4, 2, 3, 4));
@@ -201,7 +201,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void aVoterThatHasMovedAwayIsGivenUpForItsRegionOnly() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(1, SimRecoveryCluster.voters(10, "", "m", 3, 1, 2, 3));
     cluster.place(SimRecoveryCluster.voters(11, "m", "", 3, 1, 2, 3, 4));
@@ -211,12 +211,12 @@ class UnsafeRecoveryTest {
     RecoveryPlan first = cluster.report(1, 1);
     assertThat(first.getForceLeader().getEnterForceLeadersList()).containsExactly(10L);
     assertThat(first.getForceLeader().getFailedStoresList()).containsExactly(2L, 3L, 4L);
-    cluster.carryOut(1, first);
+    cluster.execute(1, first);
     cluster.report(2, 2);
     RecoveryPlan second = cluster.report(1, 2);
     assertThat(second.getForceLeader().getEnterForceLeadersList()).containsExactly(11L);
     assertThat(second.getForceLeader().getFailedStoresList()).containsExactly(3L, 4L);
-    cluster.carryOut(1, second);
+    cluster.execute(1, second);
     cluster.report(1, 3);
 
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
@@ -227,7 +227,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void aVoterThatASplitMayStillCreateIsNotGivenUp() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3);
     cluster.place(2, SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3));
     cluster.place(1, SimRecoveryCluster.voters(10, "m", "", 4, 1, 2, 3));
@@ -240,7 +240,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void aJointStateNeedsBothConfigurations() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     Region region =
         SimRecoveryCluster.region(
@@ -262,10 +262,10 @@ class UnsafeRecoveryTest {
 
   @Test
   void detectsTheLostStoresByItself() {
-    cluster.addLiving(1);
+    cluster.addLive(1);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 7, 8));
     cluster.recovery.begin(Set.of(), 600, true);
-    RecoveryPlan first = cluster.beat(1);
+    RecoveryPlan first = cluster.sendHeartbeat(1);
     assertThat(first).isNotNull();
     RecoveryPlan force = cluster.report(1, first.getStep());
     assertThat(force).isNotNull();
@@ -274,30 +274,30 @@ class UnsafeRecoveryTest {
 
   @Test
   void nothingIsDoneWhileAStoreIsSilentAndAPlanIsRepeated() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
-    RecoveryPlan first = cluster.beat(1);
+    RecoveryPlan first = cluster.sendHeartbeat(1);
     assertThat(first).isNotNull();
-    assertThat(cluster.beat(1)).as("it is busy with it").isNull();
+    assertThat(cluster.sendHeartbeat(1)).as("it is busy with it").isNull();
     assertThat(cluster.report(1, 99)).as("a report of another step").isNull();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.COLLECT_REPORT);
     cluster.clock.advanceNanos(61 * SECONDS);
-    assertThat(cluster.beat(1)).as("it did not answer in time").isEqualTo(first);
+    assertThat(cluster.sendHeartbeat(1)).as("it did not answer in time").isEqualTo(first);
     assertThat(cluster.report(1, 1)).isNull();
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.COLLECT_REPORT);
     assertThat(cluster.recovery.show().getLast().details())
         .contains("Stores that have reported to PD: 1")
         .contains("Stores that have not dispatched plan: 2");
-    cluster.beat(2);
+    cluster.sendHeartbeat(2);
     cluster.report(2, 1);
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.FORCE_LEADER);
   }
 
   @Test
-  void theEndOfTheTimeLeadsThroughTheExitToFailure() {
-    cluster.addLiving(1, 2);
+  void aTimeoutExitsForceLeaderAndThenFails() {
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 3, 4));
     cluster.recovery.begin(Set.of(3L, 4L), 100, false);
@@ -313,8 +313,8 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void evenTheExitEnds() {
-    cluster.addLiving(1);
+  void theExitStageAlsoTimesOut() {
+    cluster.addLive(1);
     cluster.addLost(3);
     cluster.recovery.begin(Set.of(3L), 100, false);
     cluster.clock.advanceNanos(101 * SECONDS);
@@ -326,11 +326,11 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void aHeartbeatFromTheDeadEndsIt() {
-    cluster.addLiving(1);
+  void aHeartbeatFromAFailedStoreAbortsTheRecovery() {
+    cluster.addLive(1);
     cluster.addLost(3);
     cluster.recovery.begin(Set.of(3L), 100, false);
-    cluster.beat(3);
+    cluster.sendHeartbeat(3);
     assertThat(cluster.recovery.stage()).isEqualTo(RecoveryStage.EXIT_FORCE_LEADER);
     assertThat(cluster.recovery.show().get(1).details())
         .containsExactly("triggered by error: Receive heartbeat from failed store 3");
@@ -338,7 +338,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void anEmptyRegionNeverCoversAPeer() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.addLost(3, 4);
     cluster.place(1, SimRecoveryCluster.voters(10, "", "c", 9, 1, 2));
     cluster.place(2, SimRecoveryCluster.voters(10, "", "m", 3, 1, 2));
@@ -351,7 +351,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void aRebuildingStoreHasToBeStoppedFirst() {
-    cluster.addLiving(1);
+    cluster.addLive(1);
     cluster.addLost(2, 3);
     cluster.reportRebuilding(2);
     for (Set<Long> failed : List.of(Set.of(2L, 3L), Set.of(3L))) {
@@ -364,8 +364,8 @@ class UnsafeRecoveryTest {
   }
 
   @Test
-  void refusesWhatMustNotBegin() {
-    cluster.addLiving(1);
+  void rejectsInvalidAndConcurrentRequests() {
+    cluster.addLive(1);
     cluster.addLost(3);
     assertThat(cluster.recovery.show().getFirst().info()).isEqualTo("No on-going recovery.");
     assertThatThrownBy(() -> cluster.recovery.begin(Set.of(), 600, false))
@@ -402,7 +402,7 @@ class UnsafeRecoveryTest {
     assertThat(cluster.image().store(2).isRemoved()).isFalse();
 
     cluster.clock.advanceNanos(1800 * SECONDS);
-    cluster.addLiving(1);
+    cluster.addLive(1);
     cluster.place(SimRecoveryCluster.voters(10, "", "", 3, 1, 2, 3));
     cluster.recovery.begin(Set.of(), 600, true);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
@@ -412,10 +412,10 @@ class UnsafeRecoveryTest {
   /** After a long PD outage, every store appears down until it has reconnected. */
   @Test
   void autoDetectGivesStoresTimeToReachANewLeaderAndNeedsASurvivor() {
-    cluster.addLiving(1, 2, 3);
+    cluster.addLive(1, 2, 3);
     cluster.clock.advanceNanos(3600 * SECONDS);
     UnsafeRecovery restarted = new UnsafeRecovery(cluster.clock, cluster);
-    cluster.addLiving(1);
+    cluster.addLive(1);
     assertThatThrownBy(() -> restarted.begin(Set.of(), 600, true))
         .hasMessageContaining("store 2 may still be reconnecting");
 
@@ -427,10 +427,10 @@ class UnsafeRecoveryTest {
 
   @Test
   void autoDetectDoesNotWaitForAStoreThatWentDownUnderThisLeader() {
-    cluster.addLiving(1, 2);
+    cluster.addLive(1, 2);
     cluster.report(2, false);
     cluster.clock.advanceNanos(30 * SECONDS);
-    cluster.addLiving(1);
+    cluster.addLive(1);
     PdConfig config =
         PdConfig.DEFAULT.with(Map.of("schedule", Map.of("max-store-down-time", "21s")));
     ClusterImage now = cluster.image();
@@ -442,7 +442,7 @@ class UnsafeRecoveryTest {
 
   @Test
   void schedulingStaysHaltedWhileAStalePeerHoldsALastCopy() {
-    cluster.addLiving(1, 4);
+    cluster.addLive(1, 4);
     cluster.addLost(2, 3);
     cluster.place(SimRecoveryCluster.voters(9, "", "", 3, 1, 2, 3));
     cluster.place(SimRecoveryCluster.voters(10, "m", "", 4, 2, 3, 4));

@@ -102,16 +102,16 @@ class ReplicationModeTest {
     return mode.status().getDrAutoSync().getStateId();
   }
 
-  private void storesKnowTheState(long... stores) {
+  private void storesAcknowledge(long... stores) {
     for (long id : stores) {
-      mode.heard(
+      mode.onStoreStatus(
           id, StoreDRAutoSyncStatus.newBuilder().setState(state()).setStateId(stateId()).build());
     }
   }
 
   private void toSync() {
     report(7, "", "", stateId());
-    storesKnowTheState(1, 2, 3);
+    storesAcknowledge(1, 2, 3);
     pass(61, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC);
   }
@@ -119,7 +119,7 @@ class ReplicationModeTest {
   private void toAsync() {
     toSync();
     pass(61, 1, 2);
-    storesKnowTheState(1, 2);
+    storesAcknowledge(1, 2);
     pass(1, 1, 2);
   }
 
@@ -150,26 +150,26 @@ class ReplicationModeTest {
   }
 
   @Test
-  void goesAsyncOnlyWhenTheSurvivorsKnow() {
+  void goesAsyncOnlyWhenTheSurvivorsAcknowledge() {
     toSync();
     pass(61, 1, 2);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC_WAIT);
     assertThat(mode.status().getDrAutoSync().getAvailableStoresList()).containsExactly(1L, 2L);
     assertThat(mode.isSplitPaused()).isTrue();
-    storesKnowTheState(1);
+    storesAcknowledge(1);
     pass(1, 1, 2);
     assertThat(state())
         .as("store 2 may still wait for the west")
         .isEqualTo(DRAutoSyncState.ASYNC_WAIT);
     long waitId = stateId();
-    storesKnowTheState(2);
+    storesAcknowledge(2);
     pass(1, 1, 2);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
     assertThat(stateId()).isGreaterThan(waitId);
   }
 
   @Test
-  void aReturnBeforeItWasAsyncIsSyncAtOnce() {
+  void asyncWaitReturnsDirectlyToSync() {
     toSync();
     pass(61, 1, 2);
     pass(1, 1, 2, 3);
@@ -194,7 +194,7 @@ class ReplicationModeTest {
     assertThat(mode.show().toString())
         .as("a leader on a store that does not know the state would commit without the west")
         .contains("synced_regions=0");
-    storesKnowTheState(1, 2, 3);
+    storesAcknowledge(1, 2, 3);
     pass(1, 1, 2, 3);
     assertThat(state()).as("region 8 has not caught up").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     assertThat(mode.show().get("dr-auto-sync"))
@@ -215,7 +215,7 @@ class ReplicationModeTest {
     stats[3].setIsBusy(true).addDamagedRegionsId(7);
     pass(1, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC_WAIT);
-    storesKnowTheState(1, 2);
+    storesAcknowledge(1, 2);
     pass(1, 1, 2, 3);
     pass(400, 1, 2, 3);
     assertThat(state()).isEqualTo(DRAutoSyncState.ASYNC);
@@ -232,7 +232,7 @@ class ReplicationModeTest {
     stats[3].addDamagedRegionsId(7);
     pass(1, 1, 2, 3);
     assertThat(state()).as("even on a new leader").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
-    storesKnowTheState(1, 2, 3);
+    storesAcknowledge(1, 2, 3);
     report(7, "", "", stateId());
     pass(61, 1, 2, 3);
     assertThat(state()).as("still corrupt").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
@@ -260,7 +260,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void aLossWhileRecoveringGoesBack() {
+  void aFailureDuringRecoveryReturnsToAsync() {
     toAsync();
     pass(310, 1, 2, 3);
     pass(61, 1, 2);
@@ -290,7 +290,7 @@ class ReplicationModeTest {
   }
 
   @Test
-  void isConsistentOnlyWhenEveryRegionHasSaidSo() {
+  void isConsistentOnlyOnceEveryRegionHasCaughtUp() {
     pass(61, 1, 2, 3);
     assertThat(state()).as("no region is known").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     assertThat(mode.show().toString()).contains("acid_consistent=false");

@@ -13,7 +13,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void grantsAtOnceWhatThereIsAndTheRestOverThePeriod() {
+  void grantsAvailableTokensAtOnceAndTricklesTheRest() {
     TokenBucket bucket = new TokenBucket(100, 200, 50, 0);
     assertThat(bucket.take(1, 30, 5_000, 0)).isEqualTo(grant(30, 0, 200));
     assertThat(bucket.take(1, 1_000, 5_000, 0)).isEqualTo(grant(520, 5_000, 200));
@@ -22,7 +22,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void gathersNoMoreThanTheBurst() {
+  void accumulatesAtMostTheBurstLimit() {
     TokenBucket bucket = new TokenBucket(100, 200, 0, 0);
     bucket.take(1, 0, 1_000, 1_000 * SECOND);
     assertThat(bucket.tokens()).isEqualTo(200);
@@ -32,14 +32,14 @@ class TokenBucketTest {
   }
 
   @Test
-  void aGroupWithoutLimitGetsWhatItWantsAndAModeratedOneSomethingMore() {
+  void unlimitedAndModeratedGroupsExceedTheirRate() {
     assertThat(new TokenBucket(1, -1, 0, 0).take(1, 1e9, 1_000, 0)).isEqualTo(grant(1e9, 0, -1));
     assertThat(new TokenBucket(1_000, -2, 0, 0).take(1, 1e9, 1_000, 0))
         .isEqualTo(grant(11_000, 1_000, 11_000));
   }
 
   @Test
-  void clientsThatWantMoreThanThereIsGetTheSame() {
+  void competingClientsGetEqualShares() {
     TokenBucket bucket = new TokenBucket(1_000, 1_000, 0, 0);
     double[] sums = new double[2];
     for (int round = 0; round < 20; round++) {
@@ -54,7 +54,7 @@ class TokenBucketTest {
   }
 
   @Test
-  void whatAClientDoesNotNeedGoesToTheOther() {
+  void anUnusedShareGoesToTheOtherClient() {
     TokenBucket bucket = new TokenBucket(1_000, 1_000, 0, 0);
     double least = Double.MAX_VALUE;
     for (int round = 0; round < 20; round++) {
@@ -67,7 +67,7 @@ class TokenBucketTest {
 
   /** Whatever the pattern of requests, the tokens granted over time do not exceed the fill rate. */
   @Test
-  void neverGrantsMoreThanComesIn() {
+  void neverGrantsMoreThanTheFillRate() {
     for (long seed = 1; seed <= 50; seed++) {
       SplittableRandom random = new SplittableRandom(seed);
       double rate = random.nextDouble(1, 1_000);

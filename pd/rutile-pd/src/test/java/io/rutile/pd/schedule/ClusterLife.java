@@ -144,7 +144,7 @@ final class ClusterLife {
       goals.record(Goal.SETTLED_ORDERS, ordersInTenMinutes());
       goals.begin(event.name().toLowerCase(Locale.ROOT).replace('_', ' '));
       busySecond = sim.second();
-      happen(event);
+      apply(event);
       settle();
       goals.checkSettled();
     }
@@ -159,7 +159,7 @@ final class ClusterLife {
     return sim.orders - before;
   }
 
-  private void happen(Event event) {
+  private void apply(Event event) {
     switch (event) {
       case GROWTH -> {
         resizeTable(bytes -> bytes * 3 / 2);

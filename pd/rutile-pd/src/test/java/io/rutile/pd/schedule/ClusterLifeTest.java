@@ -22,7 +22,7 @@ class ClusterLifeTest {
   private static final int CI_EVENTS = 3;
 
   @Test
-  void aClusterLooksAfterItself() {
+  void aClusterMeetsItsGoalsWithoutAnOperator() {
     int stores = Integer.getInteger("rutile.stores", STORES);
     int regions = Integer.getInteger("rutile.regions", REGIONS);
     SeedRange.nightly(Integer.getInteger("rutile.seeds", 1), Duration.ZERO)

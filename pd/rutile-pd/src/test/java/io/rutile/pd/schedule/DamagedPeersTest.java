@@ -106,7 +106,7 @@ class DamagedPeersTest {
     sim.scheduling.pause(CheckerKind.RULE, 3600);
     damage(1, 1);
     sim.reportStore(1);
-    sim.loop.turn();
+    sim.loop.runOnce();
     assertThat(force(1)).as("begins with a leader transfer").isNull();
 
     sim.damaged.clear();
@@ -321,7 +321,7 @@ class DamagedPeersTest {
     List<Peer> before = sim.regions.get(1L).getPeersList();
     damage(2, 1);
     sim.reportStore(2);
-    sim.loop.turn();
+    sim.loop.runOnce();
     assertThat(sim.regions.get(1L).getPeers(1).getRole()).isEqualTo(PeerRole.Learner);
     return before;
   }
@@ -370,7 +370,7 @@ class DamagedPeersTest {
     sim.rebuilding.add(2L);
     damage(2, 1);
     sim.reportStore(2);
-    sim.loop.turn();
+    sim.loop.runOnce();
     assertThat(sim.regions.get(1L).getPeersList()).hasSize(3);
     assertThat(voters(sim.regions.get(1L))).isEqualTo(2);
   }

@@ -45,7 +45,7 @@ class JointStateTest {
             .addAllPendingPeers(pending)
             .setTerm(region().term())
             .build());
-    sim.loop.turn();
+    sim.loop.runOnce();
     sim.regions.put(
         1L, joint.build()); // Updated only now, so that the store ignores the first command.
     assertThat(region().inJointState()).isTrue();

@@ -38,7 +38,7 @@ class LeaderOrdersTest {
   }
 
   @Test
-  void balancingIsGivenUp() {
+  void aBalancingTransferIsCanceled() {
     for (OperatorKind kind : List.of(OperatorKind.HOT_REGION, OperatorKind.LEADER)) {
       orders.clear();
       leadElsewhere(kind, new OperatorStep.MoveLeader(1, 2));
@@ -48,14 +48,14 @@ class LeaderOrdersTest {
   }
 
   @Test
-  void anAdministratorsWishStands() {
+  void anAdminTransferContinues() {
     leadElsewhere(OperatorKind.ADMIN, new OperatorStep.MoveLeader(1, 2));
     assertThat(operators.operator(1)).isNotNull();
     assertThat(orders).hasSize(2);
   }
 
   @Test
-  void aPlanThatGoesOnNeedsItsLeader() {
+  void aTransferWithLaterStepsContinues() {
     Peer leaving = Objects.requireNonNull(region().peerOnStore(1));
     leadElsewhere(
         OperatorKind.LEADER,
@@ -66,7 +66,7 @@ class LeaderOrdersTest {
   }
 
   @Test
-  void aDemotionIsGivenUpWhenItsPeerBecomesTheLeader() {
+  void aDemotionIsCanceledWhenItsPeerBecomesTheLeader() {
     Peer leaving = Objects.requireNonNull(region().peerOnStore(3));
     leadElsewhere(
         OperatorKind.ADMIN,

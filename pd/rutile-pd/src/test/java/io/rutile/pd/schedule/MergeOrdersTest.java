@@ -67,7 +67,7 @@ class MergeOrdersTest {
   }
 
   @Test
-  void anotherPlanForOneRegionFreesTheOther() {
+  void replacingOneOperatorCancelsTheOther() {
     Operator other =
         new Operator(
             "other", OperatorKind.ADMIN, region(1), List.of(new OperatorStep.MoveLeader(1, 2)));

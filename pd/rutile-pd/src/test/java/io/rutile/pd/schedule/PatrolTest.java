@@ -15,21 +15,21 @@ class PatrolTest {
   private static final long INTERVAL_NANOS = 10_000_000;
 
   @Test
-  void aSmallClusterInOrderIsCheckedEveryTenthInterval() {
+  void aSmallHealthyClusterIsCheckedEveryTenthInterval() {
     assertThat(checks(60, 100, false))
         .hasSize(60)
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(10));
   }
 
   @Test
-  void whileThereIsSomethingToDoThePatrolDoesNotRest() {
+  void thePatrolDoesNotPauseWhileItFindsWork() {
     assertThat(checks(60, 100, true))
         .hasSize(60)
         .allSatisfy((id, n) -> assertThat(n).isEqualTo(100));
   }
 
   @Test
-  void aLargeClusterIsCheckedWithoutRest() {
+  void aLargeClusterIsCheckedContinuously() {
     int slices = 20;
 
     assertThat(checks(slices * 128, 5 * slices, false))

@@ -98,7 +98,7 @@ final class PdSim {
   LongUnaryOperator freeBytes = id -> 900 * GIB;
 
   /** Whether leaders report the peers of dead stores as down, as they do after a while. */
-  boolean missesPeers = true;
+  boolean reportsDownPeers = true;
 
   /** Maps each corrupt peer to its region. */
   final Map<Long, Long> damaged = new TreeMap<>();
@@ -152,7 +152,7 @@ final class PdSim {
   private final AtomicLong ids = new AtomicLong(1_000_000);
   private final Map<Long, SimStore> stores = new TreeMap<>();
   private final Set<Long> offline = new HashSet<>();
-  final SimOrders obeying = new SimOrders(this);
+  final SimOrders executor = new SimOrders(this);
   private final RegionReplica storage = new RegionReplica(new NoRegionStorage());
   private final SplittableRandom random;
 
@@ -176,7 +176,7 @@ final class PdSim {
     loop = new ClusterLoop(clock, config, streams, storage);
     OrderSink sink =
         order -> {
-          obeying.obey(order);
+          executor.execute(order);
           return true;
         };
     scheduling =
@@ -236,7 +236,9 @@ final class PdSim {
     startPd(last.config());
     long now = clock.monotonicNanos();
     for (StoreInfo store : last.storeList()) {
-      loop.load(StoreInfo.of(store.meta(), store.heardNanos(), now).withSettings(store.settings()));
+      loop.load(
+          StoreInfo.of(store.meta(), store.lastHeartbeatNanos(), now)
+              .withSettings(store.settings()));
       store(store.id()).connectsAtSecond = second() + 1 + random.nextInt(30);
     }
     runs.forEach(
@@ -337,7 +339,7 @@ final class PdSim {
   void runSeconds(int seconds) {
     for (int second = 0; second < seconds; second++) {
       noticeDeaths();
-      obeying.finishMerges();
+      executor.finishMerges();
       replicas.copy();
       if (second() % REPORT_SECONDS == 0) {
         replicas.serve();
@@ -358,7 +360,7 @@ final class PdSim {
         if (tick == 0 || reportsEveryTick) {
           replicas.reportChanged();
         }
-        while (loop.turn()) {
+        while (loop.runOnce()) {
           // One iteration handles only a batch of the heartbeats.
         }
         clock.advanceMillis(1000 / ticksPerSecond);
@@ -371,7 +373,7 @@ final class PdSim {
     clock.advanceMillis(seconds * 1000);
     replicas.serve();
     stores.keySet().forEach(this::reportStore);
-    loop.turn();
+    loop.runOnce();
   }
 
   private void noticeDeaths() {
@@ -414,7 +416,8 @@ final class PdSim {
     scheduling.mergeChecker().noteSplit(region.getId(), clock.monotonicNanos());
     scheduling.mergeChecker().noteSplit(ids.get() + 1, clock.monotonicNanos());
     splits++;
-    obeying.split(region, List.of(ByteString.copyFrom(start.add(end).shiftRight(1).toByteArray())));
+    executor.split(
+        region, List.of(ByteString.copyFrom(start.add(end).shiftRight(1).toByteArray())));
   }
 
   private static boolean hasPeer(Region region, long store) {

@@ -71,7 +71,7 @@ class PdSimCasesTest {
         SEED);
   }
 
-  private static void assertRests(PdSim sim) {
+  private static void assertStable(PdSim sim) {
     assertSettles(sim);
     assertThat(sim.pingPongs).as("peers brought and taken away again, seed %d", SEED).isZero();
   }
@@ -102,7 +102,7 @@ class PdSimCasesTest {
 
     runUntil(sim, 900, () -> sim.leaderSpread().width() <= 10);
 
-    assertRests(sim);
+    assertStable(sim);
     result(sim, "balance-leader", sim.leaderSpread());
   }
 
@@ -113,7 +113,7 @@ class PdSimCasesTest {
 
     runUntil(sim, 1500, () -> sim.regionSpread().width() <= 6);
 
-    assertRests(sim);
+    assertStable(sim);
     assertThat(isReplicated(sim, 3)).isTrue();
     result(sim, "balance-region", sim.regionSpread());
   }
@@ -127,7 +127,7 @@ class PdSimCasesTest {
 
     runUntil(sim, 1800, () -> sim.regionSpread().width() <= 9 && sim.leaderSpread().width() <= 10);
 
-    assertRests(sim);
+    assertStable(sim);
     assertThat(isReplicated(sim, 3)).isTrue();
     result(sim, "scale-out", sim.regionSpread());
   }
@@ -178,7 +178,7 @@ class PdSimCasesTest {
 
     runUntil(sim, 1800, () -> sim.regionSpread().width() <= 9);
 
-    assertRests(sim);
+    assertStable(sim);
   }
 
   @Test
@@ -423,7 +423,7 @@ class PdSimCasesTest {
 
     runUntil(sim, 1800, () -> sim.readSpread().width() <= 10 << 20);
 
-    assertRests(sim);
+    assertStable(sim);
     result(sim, "hot-read", sim.readSpread());
   }
 
@@ -459,7 +459,7 @@ class PdSimCasesTest {
     runUntil(sim, 2400, () -> sim.writeSpread().width() <= 8 << 20);
 
     assertThat(before).isGreaterThan(24 << 20);
-    assertRests(sim);
+    assertStable(sim);
     result(sim, "hot-write", sim.writeSpread());
   }
 }

@@ -144,7 +144,7 @@ class PdSimTest {
   }
 
   @Test
-  void emptiesAStoreThatLeaves() {
+  void drainsAnOfflineStore() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 4; id++) {
       sim.addStore(id);
@@ -179,7 +179,7 @@ class PdSimTest {
   }
 
   @Test
-  void aHandfulOfLeadersRests() {
+  void leaderBalancingSettles() {
     PdSim sim = new PdSim(PdConfig.DEFAULT, SEED);
     for (long id = 1; id <= 3; id++) {
       sim.addStore(id);
@@ -216,7 +216,7 @@ class PdSimTest {
   }
 
   @Test
-  void mergesSmallRegionsOnceTheyHaveRested() {
+  void mergesSmallRegionsAfterTheSplitMergeInterval() {
     PdSim sim =
         new PdSim(
             config(
@@ -306,7 +306,7 @@ class PdSimTest {
   }
 
   @Test
-  void makesALearnerOfAVoterWhereARuleWantsOne() {
+  void demotesAVoterWhereARuleRequiresALearner() {
     PdSim sim = simInThreeZones(SimRules.votersAndOneInZone(2, RuleRole.LEARNER, "c"), 3, 1, 2);
 
     assertThat(sim.regions.get(1L).getPeersList())

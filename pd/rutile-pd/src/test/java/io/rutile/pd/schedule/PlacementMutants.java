@@ -26,7 +26,7 @@ final class PlacementMutants {
   /**
    * A bug, and the test that must catch it.
    *
-   * @param test a method of {@link CopiesTest} or {@link StoreStatesTest}
+   * @param test a method of {@link ReplicaIsolationTest} or {@link StoreStatesTest}
    */
   record Planted(Class<?> tests, String test, Mutant mutant) {}
 
@@ -35,45 +35,46 @@ final class PlacementMutants {
   }
 
   private static Stream<Planted> copies() {
-    String labels = "aStoreWithoutLabelsOrInOtherLettersAttractsNobody";
+    String labels = "missingOrDifferentlyCasedLabelsAttractNoReplicas";
     return Stream.of(
         copy(
-            "ofOnePeerTooManyTheSilentOneGoes",
+            "anExtraPeerIsRemovedFromTheDisconnectedStore",
             new Mutant(
                 "only a leader's report tells whether a peer works",
                 CORE + "ClusterImage",
                 "isLost",
-                insteadOfCall("StoreInfo", "isDisconnected", PlacementMutants::heard))),
+                insteadOfCall("StoreInfo", "isDisconnected", PlacementMutants::alwaysConnected))),
         copy(
-            "racksOfOneNameInSeveralZonesAreSeveralPlaces",
+            "racksWithTheSameNameInDifferentZonesAreIsolated",
             new Mutant(
                 "a place is named by its last label alone",
                 LOCATIONS,
                 "isIsolated",
-                beforeCall("List", "subList", PlacementMutants::lastAlone))),
+                beforeCall("List", "subList", PlacementMutants::lastLabelOnly))),
         copy(
-            "aCopyWaitsForItsZoneWhileTheStoreThereIsAtItsLimit",
+            "aReplicaWaitsForItsZoneWhileTheStoreThereIsAtItsLimit",
             new Mutant(
                 "a store of the best place at its limit is passed over",
-                CHECKER + "PeerPlaces",
+                CHECKER + "StoreSelector",
                 "farther",
-                insteadOfCall("StoreFilters", "lastingPeerTarget", PlacementMutants::alsoPassing))),
+                insteadOfCall(
+                    "StoreFilters", "lastingPeerTarget", PlacementMutants::withTransientFilters))),
         copy(
-            "aSmallClusterOnFullDisksHasItsCopies",
+            "aSmallClusterOnFullDisksIsFullyReplicated",
             new Mutant(
                 "a store with room to begin is low on space",
                 CORE + "StoreInfo",
                 "isLowSpace",
                 insteadOfCall("StoreRegions", "regionCount", code -> code.pop().sipush(1000)))),
         copy(
-            "aDeadStoreIsReplacedAfterItsOwnSilence",
+            "replacementUsesTheStoresDownTime",
             new Mutant(
                 "a dead store is as silent as a new leader has counted",
                 CHECKER + "RuleChecker",
                 "isDead",
                 insteadOfCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
         copy(
-            "aDeadStoreIsReplacedAfterItsOwnSilence",
+            "replacementUsesTheStoresDownTime",
             new Mutant(
                 "the same without placement rules",
                 CHECKER + "ReplicaChecker",
@@ -92,13 +93,14 @@ final class PlacementMutants {
                 "a label in other letters names another place",
                 LOCATIONS,
                 "distance",
-                insteadOfCall("String", "equalsIgnoreCase", PlacementMutants::sameLetters))));
+                insteadOfCall(
+                    "String", "equalsIgnoreCase", PlacementMutants::caseSensitiveEquals))));
   }
 
   private static Stream<Planted> emptied() {
     return Stream.of(
         emptied(
-            "noOperatorBringsAPeerToAStoreThatLeaves",
+            "noOperatorAddsAPeerToAnOfflineStore",
             new Mutant(
                 "operators bring peers to a store that leaves",
                 PLAN + "Planning$Bounds",
@@ -106,34 +108,34 @@ final class PlacementMutants {
                 returnBoolean(true))),
         leader(
             "a store that leaves",
-            "noLeaderComesToAStoreThatLeaves",
+            "noLeaderMovesToAnOfflineStore",
             "StoreInfo",
             "isUp",
             code -> code.pop().iconst_1()),
         leader(
             "a silent store",
-            "noLeaderComesToASilentStore",
+            "noLeaderMovesToASilentStore",
             "StoreInfo",
             "isDisconnected",
-            PlacementMutants::heard),
-        leader("a busy store", "noLeaderComesToABusyStore", "StoreStats", "getIsBusy", no(1)),
-        leader("a slow store", "noLeaderComesToASlowStore", "StoreInfo", "isSlow", no(1)),
+            PlacementMutants::alwaysConnected),
+        leader("a busy store", "noLeaderMovesToABusyStore", "StoreStats", "getIsBusy", no(1)),
+        leader("a slow store", "noLeaderMovesToASlowStore", "StoreInfo", "isSlow", no(1)),
         leader(
             "a stopping store",
-            "noLeaderComesToAStoppingStore",
+            "noLeaderMovesToAStoppingStore",
             "StoreStats",
             "getIsStopping",
             no(1)),
         leader(
             "a store that is emptied of leaders",
-            "noLeaderComesToAStoreThatIsEmptiedOfLeaders",
+            "noLeaderMovesToAnEvictedStore",
             "Set",
             "contains",
             no(2)));
   }
 
   private static Planted copy(String test, Mutant mutant) {
-    return new Planted(CopiesTest.class, test, mutant);
+    return new Planted(ReplicaIsolationTest.class, test, mutant);
   }
 
   private static Planted emptied(String test, Mutant mutant) {
@@ -156,22 +158,22 @@ final class PlacementMutants {
     return code -> (references == 2 ? code.pop2() : code.pop()).iconst_0();
   }
 
-  private static void heard(CodeBuilder code) {
+  private static void alwaysConnected(CodeBuilder code) {
     code.pop2().pop().iconst_0();
   }
 
-  private static void lastAlone(CodeBuilder code) {
+  private static void lastLabelOnly(CodeBuilder code) {
     code.swap().pop().dup().iconst_1().isub().swap();
   }
 
-  private static void sameLetters(CodeBuilder code) {
+  private static void caseSensitiveEquals(CodeBuilder code) {
     code.invokevirtual(
         ClassDesc.of("java.lang.String"),
         "equals",
         MethodTypeDesc.ofDescriptor("(Ljava/lang/Object;)Z"));
   }
 
-  private static void alsoPassing(CodeBuilder code) {
+  private static void withTransientFilters(CodeBuilder code) {
     code.invokestatic(
         ClassDesc.of(PLAN + "StoreFilters"),
         "peerTarget",

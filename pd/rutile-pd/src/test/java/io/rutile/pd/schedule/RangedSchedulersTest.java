@@ -139,7 +139,7 @@ class RangedSchedulersTest {
   }
 
   @Test
-  void hotRegionsAreBroughtToNamedStores() {
+  void hotRegionsMoveToTheGrantedStores() {
     start(5);
     for (long id = 1; id <= 4; id++) {
       sim.traffic.put(id, new PdSim.Traffic(0, 0, 0, 4 << 20, 4000));
@@ -180,7 +180,7 @@ class RangedSchedulersTest {
   }
 
   @Test
-  void hotRegionsHaveALeaderAmongTheNamedStores() {
+  void grantHotRegionRejectsInvalidStores() {
     assertThatThrownBy(() ->
             SchedulerFactory.create(
                 "grant-hot-region-scheduler", Map.of("store-id", "3,4", "store-leader-id", "5")))

@@ -34,7 +34,7 @@ final class SimOrders {
     this.sim = sim;
   }
 
-  void obey(RegionHeartbeatResponse order) {
+  void execute(RegionHeartbeatResponse order) {
     Region region = sim.regions.get(order.getRegionId());
     if (region == null
         || !region.getRegionEpoch().equals(order.getRegionEpoch())
@@ -134,14 +134,14 @@ final class SimOrders {
       peers.remove(peer.getStoreId());
       return;
     }
-    boolean fresh = !peers.containsKey(peer.getStoreId());
-    if (fresh) {
+    boolean isNew = !peers.containsKey(peer.getStoreId());
+    if (isNew) {
       added.add(peer.getId());
       sim.replicas.beginCopy(regionId, peer);
     }
     boolean voter = one.getChangeType() == ConfChangeType.AddNode;
     PeerRole role =
-        joint && !fresh
+        joint && !isNew
             ? (voter ? PeerRole.IncomingVoter : PeerRole.DemotingVoter)
             : (voter ? PeerRole.Voter : PeerRole.Learner);
     peers.put(peer.getStoreId(), peer.toBuilder().setRole(role).build());

@@ -88,7 +88,7 @@ final class SimReplicas {
   private final Set<Long> refusing = new TreeSet<>();
 
   /** Regions whose next periodic report would differ from the last one. */
-  private final Set<Long> news = new TreeSet<>();
+  private final Set<Long> dirty = new TreeSet<>();
 
   /** The stores whose peers counted as down at the last periodic reports. */
   private Set<Long> down = Set.of();
@@ -107,7 +107,7 @@ final class SimReplicas {
   /** Gives the region its own size, which splits and merges then account for. */
   void resize(long regionId, long bytes) {
     sizes.put(regionId, bytes);
-    news.add(regionId);
+    dirty.add(regionId);
   }
 
   void onChanged(long regionId) {
@@ -177,11 +177,11 @@ final class SimReplicas {
     sim.traffic.keySet().forEach(this::serve);
     servedSecond = sim.second();
     noise.clear();
-    refusing.stream().filter(sim.regions::containsKey).forEach(this::handOver);
+    refusing.stream().filter(sim.regions::containsKey).forEach(this::transferAway);
     refusing.clear();
   }
 
-  private void handOver(long id) {
+  private void transferAway(long id) {
     List<Peer> fit =
         sim.regions.get(id).getPeersList().stream()
             .filter(peer ->
@@ -248,8 +248,8 @@ final class SimReplicas {
       changed.addAll(sim.regions.keySet());
       return;
     }
-    changed.addAll(news);
-    news.clear();
+    changed.addAll(dirty);
+    dirty.clear();
     changed.addAll(sim.traffic.keySet());
     Set<Long> before = down;
     down =
@@ -299,9 +299,9 @@ final class SimReplicas {
     serve(id);
     Leader leader = leader(region, store);
     if (leader.unmeasured || sim.scheduling.hot().peer(HotKind.WRITE, store.id, id) != null) {
-      news.add(id);
+      dirty.add(id);
     } else {
-      news.remove(id);
+      dirty.remove(id);
     }
     if (!leader.unmeasured) {
       leader.reporter.onMeasured(now.bytes, now.bytes / BYTES_PER_KEY);
@@ -350,7 +350,7 @@ final class SimReplicas {
 
   private Duration downFor(long storeId) {
     long since = sim.store(storeId).deadSinceSecond;
-    return since < 0 || !sim.missesPeers
+    return since < 0 || !sim.reportsDownPeers
         ? Duration.ZERO
         : Duration.ofSeconds(1 + sim.second() - since);
   }

@@ -150,7 +150,7 @@ class SimReportsTest {
   private void order(RegionHeartbeatResponse.Builder order) {
     // This also fills in the region, its epoch and its leader.
     real.pd().order(regionId, order);
-    sim.obeying.obey(order.build());
+    sim.executor.execute(order.build());
   }
 
   private RegionContext context() {

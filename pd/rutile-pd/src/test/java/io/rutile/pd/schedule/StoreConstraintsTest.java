@@ -182,7 +182,7 @@ class StoreConstraintsTest {
             .setInterval(
                 TimeInterval.newBuilder().setStartTimestamp(now - seconds).setEndTimestamp(now))
             .build());
-    sim.loop.turn();
+    sim.loop.runOnce();
     assertThat(sim.scheduling.hot().carried(HotKind.WRITE, 2, true).bytes()).isEqualTo(MIB);
     assertThat(sim.scheduling.hot().carried(HotKind.WRITE, 1, true).bytes()).isZero();
   }

@@ -42,7 +42,7 @@ class StoreStatesTest {
   }
 
   @Test
-  void noPeerComesToAStoreThatLeaves() {
+  void noPeerMovesToAnOfflineStore() {
     sim.runSeconds(10);
     sim.setOffline(4);
     int before = 12;
@@ -58,7 +58,7 @@ class StoreStatesTest {
 
   /** Not even when an administrator merges regions. */
   @Test
-  void noOperatorBringsAPeerToAStoreThatLeaves() {
+  void noOperatorAddsAPeerToAnOfflineStore() {
     sim.scheduling.pause(CheckerKind.RULE, 3600);
     sim.setOffline(4);
     sim.runSeconds(10);
@@ -96,7 +96,7 @@ class StoreStatesTest {
   }
 
   @Test
-  void noLeaderComesToAStoreThatIsEmptiedOfLeaders() {
+  void noLeaderMovesToAnEvictedStore() {
     Map<String, Object> settings = SchedulerFactory.withStore(Map.of(), 2, KeyRanges.ALL);
     sim.scheduling.install(SchedulerFactory.create(EVICT, settings));
     sim.runSeconds(15);
@@ -110,40 +110,40 @@ class StoreStatesTest {
   }
 
   @Test
-  void noLeaderComesToAStoreThatLeaves() {
-    assertNoLeaderComesIn(trouble -> trouble.setOffline(3));
+  void noLeaderMovesToAnOfflineStore() {
+    assertNoLeaderMovesToStore3(fault -> fault.setOffline(3));
   }
 
   @Test
-  void noLeaderComesToASilentStore() {
-    assertNoLeaderComesIn(trouble -> {
-      trouble.missesPeers = false;
-      trouble.dead.add(3L);
-      trouble.runSeconds((int) (StoreInfo.DISCONNECT_NANOS / 1_000_000_000L));
+  void noLeaderMovesToASilentStore() {
+    assertNoLeaderMovesToStore3(fault -> {
+      fault.reportsDownPeers = false;
+      fault.dead.add(3L);
+      fault.runSeconds((int) (StoreInfo.DISCONNECT_NANOS / 1_000_000_000L));
     });
   }
 
   @Test
-  void noLeaderComesToABusyStore() {
-    assertNoLeaderComesIn(trouble -> trouble.busy.add(3L));
+  void noLeaderMovesToABusyStore() {
+    assertNoLeaderMovesToStore3(fault -> fault.busy.add(3L));
   }
 
   @Test
-  void noLeaderComesToASlowStore() {
-    assertNoLeaderComesIn(trouble -> trouble.slowScores.put(3L, 100L));
+  void noLeaderMovesToASlowStore() {
+    assertNoLeaderMovesToStore3(fault -> fault.slowScores.put(3L, 100L));
   }
 
   @Test
-  void noLeaderComesToAStoppingStore() {
-    assertNoLeaderComesIn(trouble -> trouble.stopping.add(3L));
+  void noLeaderMovesToAStoppingStore() {
+    assertNoLeaderMovesToStore3(fault -> fault.stopping.add(3L));
   }
 
   /** Store 2 is removed, and store 3, which has no leaders, would be the first to get them. */
-  private static void assertNoLeaderComesIn(Consumer<PdSim> trouble) {
+  private static void assertNoLeaderMovesToStore3(Consumer<PdSim> fault) {
     PdSim sim = mergingSim(200);
     sim.store(3).reportsConstraints = false; // like TiKV
     sim.runSeconds(1);
-    trouble.accept(sim);
+    fault.accept(sim);
     sim.runSeconds(10);
     sim.setOffline(2);
     sim.runSeconds(30);
@@ -158,20 +158,20 @@ class StoreStatesTest {
     sim.scheduling.install(SchedulerFactory.create(name, Map.of()));
     sim.slowScores.put(3L, 100L);
     sim.runSeconds(30);
-    Map<String, Object> learnt =
+    Map<String, Object> changedSettings =
         Objects.requireNonNull(
-            Objects.requireNonNull(sim.scheduling.run(name)).scheduler().learnt(0));
+            Objects.requireNonNull(sim.scheduling.run(name)).scheduler().changedSettings(0));
 
-    Scheduler next = SchedulerFactory.create(name, learnt);
+    Scheduler next = SchedulerFactory.create(name, changedSettings);
 
-    assertThat(next.learnt(0)).isNull();
-    assertThat(next.shuns(Objects.requireNonNull(sim.image().store(3)))).isTrue();
-    assertThat(next.shuns(Objects.requireNonNull(sim.image().store(2)))).isFalse();
+    assertThat(next.changedSettings(0)).isNull();
+    assertThat(next.rejectsLeaders(Objects.requireNonNull(sim.image().store(3)))).isTrue();
+    assertThat(next.rejectsLeaders(Objects.requireNonNull(sim.image().store(2)))).isFalse();
   }
 
   /** When PD finishes an interrupted joint state, it picks a leader on an eligible store. */
   @Test
-  void anOpenChangeOfMembersGivesTheLeaderToAFitStore() {
+  void leavingAJointStatePicksAnEligibleLeader() {
     Map<String, Object> settings = SchedulerFactory.withStore(Map.of(), 2, KeyRanges.ALL);
     sim.scheduling.install(SchedulerFactory.create(EVICT, settings));
     sim.regions.computeIfPresent(
@@ -189,7 +189,7 @@ class StoreStatesTest {
   }
 
   @Test
-  void aHotNeighbourIsLeftAlone() {
+  void aHotNeighborIsNotMerged() {
     sim.heartbeatSeconds = 5; // hot before the first merge is due
     sim.regions.keySet().removeIf(id -> id > 2);
     sim.leaders.keySet().removeIf(id -> id > 2);
@@ -201,7 +201,7 @@ class StoreStatesTest {
   }
 
   @Test
-  void whatWouldBeSplitAgainIsNotMerged() {
+  void regionsThatWouldSplitAgainAreNotMerged() {
     PdSim tooLarge = mergingSim(200);
     tooLarge.runSeconds(60);
     assertThat(tooLarge.regions).hasSize(24);

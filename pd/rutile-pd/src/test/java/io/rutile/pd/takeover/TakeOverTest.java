@@ -137,7 +137,7 @@ class TakeOverTest {
   }
 
   @Test
-  void theClusterGoesOnUnderTheNewPd() throws Exception {
+  void theClusterContinuesUnderTheNewPd() throws Exception {
     long clusterId = old.pd().clusterId();
     Region region = PdHarness.region(2, "", "m", 7, 1);
     old.report(
@@ -217,7 +217,7 @@ class TakeOverTest {
   }
 
   @Test
-  void whatFailsLeavesTheOldPdInPlace() throws Exception {
+  void aFailedTakeoverLeavesTheOldPdInPlace() throws Exception {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
     List<String> urls = List.of(old.pd().clientUrl());
     assertThatThrownBy(() -> PdImport.takeOver(config, urls))
@@ -229,15 +229,15 @@ class TakeOverTest {
     assertThat(leader()).isEqualTo("pd-0");
     try (Socket silent = new Socket()) { // reserves a port without listening on it
       silent.bind(new InetSocketAddress(InetAddress.getLoopbackAddress(), 0));
-      List<String> nobody = List.of("http://127.0.0.1:" + silent.getLocalPort());
-      assertThatThrownBy(() -> PdImport.takeOver(config, nobody))
+      List<String> unreachable = List.of("http://127.0.0.1:" + silent.getLocalPort());
+      assertThatThrownBy(() -> PdImport.takeOver(config, unreachable))
           .hasMessageContaining("is unreachable")
           .hasMessageNotContaining("\tat ");
     }
   }
 
   @Test
-  void whatTheOldPdDidSinceItWasReinstatedIsTakenOverToo() throws Exception {
+  void changesAfterAReinstatementAreTakenOverToo() throws Exception {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
     List<String> urls = List.of(old.pd().clientUrl());
     put(root + "gc/safe_point", Long.toHexString(1));

@@ -45,7 +45,7 @@ class TranslationTest {
   }
 
   @Test
-  void settingsThatAreRightOnlyTogetherAreTakenOver() {
+  void settingsThatAreValidOnlyTogetherAreTakenOver() {
     PdConfig config =
         settings(
             """
@@ -62,7 +62,7 @@ class TranslationTest {
   }
 
   @Test
-  void whatCannotBeIsNamed() {
+  void unsupportedSettingsAreReported() {
     PdConfig config =
         settings("{\"schedule\": {\"low-space-ratio\": 7, \"max-snapshot-count\": 3, \"x\": 1}}");
     assertThat(config.schedule().maxSnapshotCount()).isEqualTo(3);
@@ -73,7 +73,7 @@ class TranslationTest {
   }
 
   @Test
-  void schedulersThatWereRemovedStayAway() {
+  void removedSchedulersStayRemoved() {
     MetaKv meta =
         translated(
             Map.of(

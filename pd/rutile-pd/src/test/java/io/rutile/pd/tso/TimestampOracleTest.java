@@ -108,7 +108,7 @@ class TimestampOracleTest {
   }
 
   @Test
-  void givesNothingOnceAnotherLeads() {
+  void allocatesNothingAfterLosingTheLease() {
     TimestampOracle old = oracle();
     old.start(1);
     assertThat(old.allocate(1)).isNotEqualTo(TimestampOracle.RETRY);
@@ -138,7 +138,7 @@ class TimestampOracleTest {
   }
 
   @Test
-  void refusesCountsThatMakeNoSense() {
+  void rejectsInvalidCounts() {
     TimestampOracle oracle = oracle();
     oracle.start(1);
     assertThatThrownBy(() -> oracle.allocate(0)).hasMessage("tso count should be positive");
@@ -147,7 +147,7 @@ class TimestampOracleTest {
   }
 
   @Test
-  void movesForwardOnAnAdministratorsWordOnly() {
+  void resetMovesOnlyForwardAndWithinTheGap() {
     TimestampOracle oracle = oracle();
     oracle.start(1);
     long ahead = TimestampOracle.compose(START + 3_600_000, 0);

@@ -113,7 +113,7 @@ public final class RegionScale {
                   .build(),
               now));
     }
-    loop.turn();
+    loop.runOnce();
   }
 
   private static ByteString key(long region) {
@@ -152,7 +152,7 @@ public final class RegionScale {
         loop.offer(new ClusterCommand.RegionReport(report(i, round), order -> true, () -> {}));
       }
       long start = System.nanoTime();
-      loop.turn();
+      loop.runOnce();
       nanos += System.nanoTime() - start;
     }
     return regions / (nanos / 1e9);
@@ -202,7 +202,7 @@ public final class RegionScale {
     for (int i = 0; i < rounds; i++) {
       clock.millis += 10;
       long start = System.nanoTime();
-      loop.turn();
+      loop.runOnce();
       nanos[i] = System.nanoTime() - start;
     }
     Arrays.sort(nanos);

@@ -6,10 +6,10 @@ import io.rutile.meta.MemoryMetaStore;
 import io.rutile.meta.MetaKv;
 import io.rutile.pd.cluster.ClusterCommand;
 import io.rutile.pd.cluster.ClusterLoop;
+import io.rutile.pd.cluster.LeaderEnvironment;
 import io.rutile.pd.cluster.LeaderSession;
 import io.rutile.pd.cluster.LeaderThreads;
 import io.rutile.pd.cluster.LocalRecords;
-import io.rutile.pd.cluster.Surroundings;
 import io.rutile.pd.config.PdConfig;
 import io.rutile.pd.core.ClusterException;
 import io.rutile.pd.core.ClusterImage;
@@ -76,7 +76,7 @@ final class SimPlacement implements SimDriver {
   private final MemoryMetaStore store;
   private final SimPdMembers members;
   private final EpochRangeChecker ranges = new EpochRangeChecker();
-  private final Surroundings surroundings;
+  private final LeaderEnvironment environment;
   private final List<SimGateway> gateways = new ArrayList<>();
   private final SortedSet<Long> everReported = new TreeSet<>();
   private TimestampOracle oracle;
@@ -106,8 +106,8 @@ final class SimPlacement implements SimDriver {
     this.probes = probes;
     this.store = new MemoryMetaStore(clock);
     this.members = new SimPdMembers(random.split(), probes);
-    this.surroundings =
-        new Surroundings(
+    this.environment =
+        new LeaderEnvironment(
             clock,
             new LocalRecords(
                 members::leaderRegions,
@@ -137,7 +137,7 @@ final class SimPlacement implements SimDriver {
 
   private LeaderSession newSession() {
     return new LeaderSession(
-        surroundings, term, CLUSTER_ID, new MetaKv(store).inTerm(term), oracle, config);
+        environment, term, CLUSTER_ID, new MetaKv(store).inTerm(term), oracle, config);
   }
 
   // What the simulation does to it.
@@ -326,7 +326,7 @@ final class SimPlacement implements SimDriver {
   void settle(LeaderSession leading) {
     if (leading.isBootstrapped()) {
       RegionImage before = leading.cluster().image().regions();
-      leading.cluster().loop().turn();
+      leading.cluster().loop().runOnce();
       RegionImage after = leading.cluster().image().regions();
       if (after != before) {
         ranges.check(after);

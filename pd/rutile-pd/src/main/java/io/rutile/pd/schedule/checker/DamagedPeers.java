@@ -5,7 +5,7 @@ import io.rutile.pd.config.ReplicationModeConfig;
 import io.rutile.pd.core.ClusterImage;
 import io.rutile.pd.core.RegionInfo;
 import io.rutile.pd.core.StoreInfo;
-import io.rutile.pd.schedule.checker.PeerPlaces.Choice;
+import io.rutile.pd.schedule.checker.StoreSelector.Choice;
 import io.rutile.pd.schedule.operator.Operator;
 import io.rutile.pd.schedule.operator.OperatorBuilder;
 import io.rutile.pd.schedule.operator.OperatorKind;
@@ -304,8 +304,8 @@ public final class DamagedPeers {
   }
 
   /** Prefers an extra peer, such as an interrupted operator leaves behind, to a new one. */
-  private Choice spare(PeerPlaces anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
-    PeerPlaces places = anywhere;
+  private Choice spare(StoreSelector anywhere, Peer old, List<Peer> placed, List<Peer> extra) {
+    StoreSelector places = anywhere;
     String site = soleSite(places.region(), old);
     if (site != null) {
       if (Objects.requireNonNull(image.store(old.getStoreId())).isRebuilding()) {
@@ -330,8 +330,8 @@ public final class DamagedPeers {
     return places.toAdd(others(placed, old));
   }
 
-  private PeerPlaces places(RegionInfo region, PlacementRule rule) {
-    return new PeerPlaces(
+  private StoreSelector places(RegionInfo region, PlacementRule rule) {
+    return new StoreSelector(
         planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
   }
 

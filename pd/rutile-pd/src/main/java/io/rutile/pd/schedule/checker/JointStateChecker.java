@@ -27,27 +27,28 @@ public final class JointStateChecker {
     List<Peer> promoted = new ArrayList<>();
     List<Peer> demoted = new ArrayList<>();
     List<Peer> staying = new ArrayList<>();
-    boolean leaderGoes = false;
+    boolean demotesLeader = false;
     for (Peer peer : region.peers()) {
       if (peer.getRole() == PeerRole.IncomingVoter) {
         promoted.add(peer);
       } else if (peer.getRole() == PeerRole.DemotingVoter) {
         demoted.add(peer);
-        leaderGoes |= peer.getStoreId() == region.leaderStoreId();
+        demotesLeader |= peer.getStoreId() == region.leaderStoreId();
       }
       if (peer.getRole() == PeerRole.Voter || peer.getRole() == PeerRole.IncomingVoter) {
         staying.add(peer);
       }
     }
     List<OperatorStep> steps = new ArrayList<>();
-    if (leaderGoes && !staying.isEmpty()) {
-      steps.add(handOver(planning, region, staying));
+    if (demotesLeader && !staying.isEmpty()) {
+      steps.add(transferLeader(planning, region, staying));
     }
     steps.add(new OperatorStep.LeaveJoint(promoted, demoted));
     return Proposal.of(new Operator("leave-joint-state", OperatorKind.LEAVE_JOINT, region, steps));
   }
 
-  private static OperatorStep handOver(Planning planning, RegionInfo region, List<Peer> staying) {
+  private static OperatorStep transferLeader(
+      Planning planning, RegionInfo region, List<Peer> staying) {
     Comparator<Peer> bestFirst =
         Comparator.comparing(
                 (Peer peer) -> region.isPending(peer.getId()) || region.isDown(peer.getId()))

@@ -70,13 +70,13 @@ public final class MergeChecker {
     if (hasStaleSize(planning.image(), region)) {
       return Proposal.nothing("region's leader has not measured it yet");
     }
-    if (!RegionMerge.isSound(planning, region)) {
+    if (!RegionMerge.isMergeable(planning, region)) {
       return Proposal.nothing("region is unhealthy or not fully replicated");
     }
     if (planning.isHot(region)) {
       return Proposal.nothing("region is hot");
     }
-    RegionInfo target = neighbour(planning, region);
+    RegionInfo target = neighbor(planning, region);
     if (target == null) {
       return Proposal.nothing("no adjacent region is a valid merge target");
     }
@@ -111,7 +111,7 @@ public final class MergeChecker {
     return image.regionSizes(into).isOversized(bytes, from.flow().keys() + into.flow().keys());
   }
 
-  private @Nullable RegionInfo neighbour(Planning planning, RegionInfo region) {
+  private @Nullable RegionInfo neighbor(Planning planning, RegionInfo region) {
     RegionImage regions = planning.image().regions();
     RegionInfo next = usable(planning, region, regions.tree().after(region));
     RegionInfo previous =
@@ -133,7 +133,7 @@ public final class MergeChecker {
             && !splitNanos.containsKey(target.id())
             && !planning.isHot(target)
             && !RegionMerge.burdensLeavingStore(planning, region, target)
-            && RegionMerge.isSound(planning, target)
+            && RegionMerge.isMergeable(planning, target)
         ? target
         : null;
   }

@@ -27,7 +27,7 @@ public final class RegionMerge {
   /**
    * Whether the region is healthy, fully replicated, has no operator, and no label denies merging.
    */
-  public static boolean isSound(Planning planning, RegionInfo region) {
+  public static boolean isMergeable(Planning planning, RegionInfo region) {
     return region.leader() != null
         && region.isHealthy()
         && !region.inJointState()

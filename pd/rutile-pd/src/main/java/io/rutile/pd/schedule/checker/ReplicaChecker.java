@@ -90,13 +90,13 @@ public final class ReplicaChecker {
         mover(planning, "replace-" + status + "-replica", region, old);
     Peer spare = spareLearner(planning, region);
     StoreInfo spareStore = spare == null ? null : planning.image().store(spare.getStoreId());
-    PeerPlaces.Choice place =
+    StoreSelector.Choice place =
         spareStore == null
             ? places(planning, region)
                 .toAdd(
                     Locations.storesOf(planning.image(), region, old.getStoreId()),
                     store -> move.apply(store).isFeasible())
-            : PeerPlaces.Choice.of(spareStore);
+            : StoreSelector.Choice.of(spareStore);
     StoreInfo target = place.store();
     return target == null
         ? Proposal.blocked(place.obstacle())
@@ -116,9 +116,9 @@ public final class ReplicaChecker {
     return operator == null ? Proposal.blocked(otherwise) : Proposal.of(operator);
   }
 
-  static PeerPlaces places(Planning planning, RegionInfo region) {
+  static StoreSelector places(Planning planning, RegionInfo region) {
     ReplicationConfig replication = planning.image().config().replication();
-    return new PeerPlaces(
+    return new StoreSelector(
         planning,
         region,
         replication.locationLabels(),
@@ -154,7 +154,7 @@ public final class ReplicaChecker {
               .build(),
           "learner cannot be promoted");
     }
-    PeerPlaces.Choice place =
+    StoreSelector.Choice place =
         places(planning, region).toAdd(Locations.storesOf(planning.image(), region, 0));
     StoreInfo target = place.store();
     if (target == null) {

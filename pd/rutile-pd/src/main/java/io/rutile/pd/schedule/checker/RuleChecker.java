@@ -142,7 +142,7 @@ public final class RuleChecker {
   }
 
   private Proposal addPeer(RuleFit ruleFit) {
-    PeerPlaces.Choice place = places(ruleFit.rule()).toAdd(storesOf(ruleFit, 0));
+    StoreSelector.Choice place = places(ruleFit.rule()).toAdd(storesOf(ruleFit, 0));
     StoreInfo target = place.store();
     if (target == null) {
       Proposal blocked = Proposal.blocked(place.obstacle());
@@ -175,8 +175,8 @@ public final class RuleChecker {
     return Proposal.nothing("no store can accept a peer of " + rule);
   }
 
-  private PeerPlaces places(PlacementRule rule) {
-    return new PeerPlaces(
+  private StoreSelector places(PlacementRule rule) {
+    return new StoreSelector(
         planning, region, rule.locationLabels(), rule.isolationLevel(), rule::admits);
   }
 
@@ -203,7 +203,7 @@ public final class RuleChecker {
     }
     Function<StoreInfo, OperatorBuilder> move =
         store -> move("replace-rule-" + status + "-peer", rule, old.getStoreId(), store);
-    PeerPlaces.Choice place =
+    StoreSelector.Choice place =
         places(rule)
             .toAdd(storesOf(ruleFit, old.getStoreId()), store -> move.apply(store).isFeasible());
     StoreInfo target = place.store();
@@ -289,7 +289,7 @@ public final class RuleChecker {
     StoreInfo fullest = null;
     for (StoreInfo store : stores) {
       if (Locations.distinctScore(labels, stores, store) == least
-          && StoreFilters.passingPeerSource(planning, store) == null
+          && StoreFilters.transientPeerSource(planning, store) == null
           && (fullest == null
               || places(ruleFit.rule()).load(store) > places(ruleFit.rule()).load(fullest))) {
         fullest = store;

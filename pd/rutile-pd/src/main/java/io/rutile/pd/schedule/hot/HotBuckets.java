@@ -37,16 +37,16 @@ public final class HotBuckets {
     if (!isOrdered(buckets.getKeysList())) {
       return;
     }
-    List<HotBucket> fresh = new ArrayList<>();
+    List<HotBucket> reported = new ArrayList<>();
     for (int i = 0; i + 1 < buckets.getKeysCount(); i++) {
       HotBucket bucket = bucket(buckets, i);
       int degree = inherited(bucket);
       int changed = bucket.isBusy() ? degree + 1 : degree - 1;
-      fresh.add(bucket.withDegree(Math.clamp(changed, -DEGREE_MAX, DEGREE_MAX)));
+      reported.add(bucket.withDegree(Math.clamp(changed, -DEGREE_MAX, DEGREE_MAX)));
     }
-    clear(fresh.getFirst().startKey(), fresh.getLast().endKey());
-    fresh.forEach(bucket -> byKey.put(bucket.startKey(), bucket));
-    byRegion.put(buckets.getRegionId(), fresh);
+    clear(reported.getFirst().startKey(), reported.getLast().endKey());
+    reported.forEach(bucket -> byKey.put(bucket.startKey(), bucket));
+    byRegion.put(buckets.getRegionId(), reported);
   }
 
   private static boolean isOrdered(List<ByteString> keys) {
@@ -112,8 +112,8 @@ public final class HotBuckets {
       if (Bytes.compare(old.startKey(), start) < 0) {
         byKey.put(old.startKey(), old.withRange(old.startKey(), start));
       }
-      boolean goesOn = old.endKey().length == 0 || Bytes.compare(old.endKey(), end) > 0;
-      if (end.length > 0 && goesOn) {
+      boolean extendsPastEnd = old.endKey().length == 0 || Bytes.compare(old.endKey(), end) > 0;
+      if (end.length > 0 && extendsPastEnd) {
         byKey.put(end, old.withRange(end, old.endKey()));
       }
     }

@@ -87,23 +87,23 @@ public final class HotPeers {
     }
     Load written =
         new Load(flow.bytesWritten(), flow.keysWritten(), Load.writeQueries(flow.queries()));
-    forgetLeft(HotKind.WRITE, region);
+    followMovedPeers(HotKind.WRITE, region);
     for (Peer peer : region.peers()) {
       update(HotKind.WRITE, region, peer, written, flow.intervalSeconds(), nowNanos);
     }
     Peer leader = region.leader();
     if (leader != null && !reportsPeers.containsKey(leader.getStoreId())) {
       Load read = new Load(flow.bytesRead(), flow.keysRead(), Load.readQueries(flow.queries()));
-      forgetFollowers(region);
+      followLeader(region);
       update(HotKind.READ, region, leader, read, flow.intervalSeconds(), nowNanos);
     }
   }
 
   /** A heartbeat without a rate still updates the locations of the peers and the leader. */
   private void followRoles(RegionInfo region) {
-    forgetLeft(HotKind.WRITE, region);
+    followMovedPeers(HotKind.WRITE, region);
     if (!reportsPeers.containsKey(region.leaderStoreId())) {
-      forgetFollowers(region);
+      followLeader(region);
     }
     for (Table table : tables.values()) {
       for (long store : table.storesOf.getOrDefault(region.id(), List.of())) {
@@ -152,7 +152,7 @@ public final class HotPeers {
       if (region != null && peer != null) {
         Load read =
             new Load(one.getReadBytes(), one.getReadKeys(), Load.readQueries(one.getQueryStats()));
-        forgetLeft(HotKind.READ, region);
+        followMovedPeers(HotKind.READ, region);
         update(HotKind.READ, region, peer, read, seconds, nowNanos);
       }
     }
@@ -228,7 +228,7 @@ public final class HotPeers {
   }
 
   /** Moves the entries of stores that the region has left to stores that it has joined. */
-  private void forgetLeft(HotKind kind, RegionInfo region) {
+  private void followMovedPeers(HotKind kind, RegionInfo region) {
     Table table = table(kind);
     List<Long> stores = table.storesOf.get(region.id());
     if (stores == null) {
@@ -236,17 +236,17 @@ public final class HotPeers {
     }
     for (long store : List.copyOf(stores)) {
       if (region.peerOnStore(store) == null) {
-        Peer fresh = null;
+        Peer successor = null;
         for (Peer peer : region.peers()) {
-          fresh = stores.contains(peer.getStoreId()) ? fresh : peer;
+          successor = stores.contains(peer.getStoreId()) ? successor : peer;
         }
-        move(table, region.id(), store, fresh);
+        move(table, region.id(), store, successor);
       }
     }
   }
 
   /** Where only the leader's reads are known, the entry follows the leader. */
-  private void forgetFollowers(RegionInfo region) {
+  private void followLeader(RegionInfo region) {
     Table table = table(HotKind.READ);
     List<Long> stores = table.storesOf.get(region.id());
     if (stores == null) {

@@ -56,14 +56,14 @@ public record HotRecord(
    */
   static HotRecord fromJson(Map<String, ?> json) {
     return new HotRecord(
-        whole(json, "update_time"),
-        whole(json, "region_id"),
-        whole(json, "peer_id"),
-        whole(json, "store_id"),
+        longField(json, "update_time"),
+        longField(json, "region_id"),
+        longField(json, "peer_id"),
+        longField(json, "store_id"),
         Boolean.TRUE.equals(json.get("is_leader")),
         Boolean.TRUE.equals(json.get("is_learner")),
         text(json, "hot_region_type"),
-        (int) whole(json, "hot_degree"),
+        (int) longField(json, "hot_degree"),
         Double.parseDouble(text(json, "flow_bytes")),
         Double.parseDouble(text(json, "key_rate")),
         Double.parseDouble(text(json, "query_rate")),
@@ -71,7 +71,7 @@ public record HotRecord(
         text(json, "end_key"));
   }
 
-  private static long whole(Map<String, ?> json, String key) {
+  private static long longField(Map<String, ?> json, String key) {
     return Long.parseLong(text(json, key));
   }
 

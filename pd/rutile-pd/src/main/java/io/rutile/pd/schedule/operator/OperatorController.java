@@ -128,7 +128,7 @@ public final class OperatorController {
     for (OperatorStep step : operator.steps()) {
       boolean allowed =
           step.receivingStores().stream().allMatch(store -> allows(image, store, true, operator))
-              && step.givingStores().stream()
+              && step.losingStores().stream()
                   .allMatch(store -> allows(image, store, false, operator));
       if (!allowed) {
         return false;
@@ -192,7 +192,7 @@ public final class OperatorController {
     if (splitKeys.isUsedUp() && operator.splitKeyBytes() > 0) {
       return "too many split keys are pending";
     }
-    return hazard(image, region, operator);
+    return unsafeRemovalReason(image, region, operator);
   }
 
   /**
@@ -200,7 +200,8 @@ public final class OperatorController {
    * corrupt. The leader cannot detect that, since they still acknowledge entries. Admin operators
    * are exempt.
    */
-  private static @Nullable String hazard(ClusterImage image, RegionInfo region, Operator operator) {
+  private static @Nullable String unsafeRemovalReason(
+      ClusterImage image, RegionInfo region, Operator operator) {
     List<Long> leaving = operator.currentStep().retiredPeers();
     if (operator.kind() == OperatorKind.ADMIN || leaving.isEmpty()) {
       return null;
@@ -220,7 +221,7 @@ public final class OperatorController {
     splitKeys.charge(operator.splitKeyBytes());
     for (OperatorStep step : operator.steps()) {
       step.receivingStores().forEach(store -> take(image, store, true, operator));
-      step.givingStores().forEach(store -> take(image, store, false, operator));
+      step.losingStores().forEach(store -> take(image, store, false, operator));
     }
     RegionInfo region = image.regions().region(operator.regionId());
     if (region != null) {
@@ -245,7 +246,7 @@ public final class OperatorController {
     OperatorStep step = operator.advance(region, now);
     if (step != null) {
       String stale = staleness(image, operator, step, region);
-      String reason = stale == null ? hazard(image, region, operator) : stale;
+      String reason = stale == null ? unsafeRemovalReason(image, region, operator) : stale;
       if (reason != null) {
         operator.end(OperatorStatus.CANCEL, reason, now);
       }
@@ -272,7 +273,7 @@ public final class OperatorController {
     if (obstacle != null) {
       return obstacle;
     }
-    if (isPointless(operator, step, region)) {
+    if (isRedundantTransfer(operator, step, region)) {
       return "stale operator: store " + region.leaderStoreId() + " is already the leader";
     }
     Peer damaged = operator.damagedPeer();
@@ -299,7 +300,8 @@ public final class OperatorController {
    * Whether a balancing transfer's source store has already lost the leader, for example by
    * failing. Transferring it again would interrupt the region a second time.
    */
-  private static boolean isPointless(Operator operator, OperatorStep step, RegionInfo region) {
+  private static boolean isRedundantTransfer(
+      Operator operator, OperatorStep step, RegionInfo region) {
     boolean balances =
         operator.kind() == OperatorKind.LEADER || operator.kind() == OperatorKind.HOT_REGION;
     return balances

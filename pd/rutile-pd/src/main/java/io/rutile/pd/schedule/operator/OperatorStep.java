@@ -51,7 +51,7 @@ public sealed interface OperatorStep {
   }
 
   /** The stores that lose a peer in this step. */
-  default List<Long> givingStores() {
+  default List<Long> losingStores() {
     return List.of();
   }
 
@@ -227,7 +227,7 @@ public sealed interface OperatorStep {
     }
 
     @Override
-    public List<Long> givingStores() {
+    public List<Long> losingStores() {
       return List.of(store);
     }
 
@@ -257,8 +257,8 @@ public sealed interface OperatorStep {
     /** A single demotion has no joint state in which leadership could be transferred. */
     @Override
     public @Nullable String obstacle(RegionInfo region) {
-      boolean isLone = promoted.isEmpty() && demoted.size() == 1;
-      return isLone && demoted.getFirst().getStoreId() == region.leaderStoreId()
+      boolean isSingle = promoted.isEmpty() && demoted.size() == 1;
+      return isSingle && demoted.getFirst().getStoreId() == region.leaderStoreId()
           ? "cannot demote leader peer"
           : null;
     }

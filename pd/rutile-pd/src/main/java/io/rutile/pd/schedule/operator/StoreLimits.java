@@ -29,7 +29,7 @@ public final class StoreLimits {
   private static final long EMPTY_REGION_MIB = 1;
 
   /** A move takes about as much work as copying this, however small the region. */
-  private static final double LEAST_MIB = 8;
+  private static final double MIN_COST_MIB = 8;
 
   private static final double MIB = 1 << 20;
   private static final double SECONDS_PER_MINUTE = 60;
@@ -70,7 +70,7 @@ public final class StoreLimits {
   }
 
   private static double fullRegionMib(StoreConstraints constraints) {
-    return Math.max(LEAST_MIB, constraints.regionSizes().splitBytes() / MIB);
+    return Math.max(MIN_COST_MIB, constraints.regionSizes().splitBytes() / MIB);
   }
 
   /** Whether the store can gain (or lose) a full region now. */
@@ -93,7 +93,7 @@ public final class StoreLimits {
     }
     StoreConstraints constraints = pacedBy(store, gains);
     if (constraints != null) {
-      return Math.max(LEAST_MIB, sizeMib) / fullRegionMib(constraints);
+      return Math.max(MIN_COST_MIB, sizeMib) / fullRegionMib(constraints);
     }
     // Losing a peer is no work for a store that is down.
     return sizeMib <= SMALL_REGION_MIB || (!gains && image.isDown(store)) ? SMALL_COST : 1;

@@ -106,8 +106,8 @@ public record PlacementRule(
     return this;
   }
 
-  private static void require(boolean holds, String message) {
-    if (!holds) {
+  private static void require(boolean condition, String message) {
+    if (!condition) {
       throw PlacementException.content(message);
     }
   }

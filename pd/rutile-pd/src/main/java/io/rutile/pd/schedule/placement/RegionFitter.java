@@ -48,14 +48,14 @@ public final class RegionFitter {
     for (Peer peer : region.peers()) {
       if (!image.works(region, peer)) {
         peers = new ArrayList<>(region.peers());
-        peers.sort(Comparator.comparingInt(one -> ailment(image, region, one)));
+        peers.sort(Comparator.comparingInt(one -> healthRank(image, region, one)));
         break;
       }
     }
     return fit(rules, peers, region.leaderStoreId(), image::store);
   }
 
-  private static int ailment(ClusterImage image, RegionInfo region, Peer peer) {
+  private static int healthRank(ClusterImage image, RegionInfo region, Peer peer) {
     return image.isLost(region, peer) ? 2 : region.isPending(peer.getId()) ? 1 : 0;
   }
 

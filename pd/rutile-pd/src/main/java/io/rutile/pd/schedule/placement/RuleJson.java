@@ -187,8 +187,8 @@ public final class RuleJson {
     }
   }
 
-  private static void require(boolean holds, String message) {
-    if (!holds) {
+  private static void require(boolean condition, String message) {
+    if (!condition) {
       throw PlacementException.label(message);
     }
   }

@@ -27,8 +27,8 @@ import org.jspecify.annotations.Nullable;
  * @param operators the running operators; read-only here
  * @param ids supplies new peer IDs, or 0 if none is available
  * @param random picks candidates
- * @param shunned stores to which no leader may be transferred
- * @param keeping stores from which no leader may be transferred
+ * @param rejectingLeaders stores to which no leader may be transferred
+ * @param pinningLeaders stores from which no leader may be transferred
  * @param pinsHot whether a scheduler controls the placement of all hot regions
  * @param rules used only if placement rules are enabled
  * @param hot load statistics; read-only here
@@ -39,8 +39,8 @@ public record Planning(
     OperatorController operators,
     LongSupplier ids,
     RandomGenerator random,
-    Set<Long> shunned,
-    Set<Long> keeping,
+    Set<Long> rejectingLeaders,
+    Set<Long> pinningLeaders,
     boolean pinsHot,
     RuleSet rules,
     RegionLabels labels,
@@ -57,8 +57,8 @@ public record Planning(
         operators,
         () -> Long.MAX_VALUE,
         random,
-        shunned,
-        keeping,
+        rejectingLeaders,
+        pinningLeaders,
         pinsHot,
         rules,
         labels,

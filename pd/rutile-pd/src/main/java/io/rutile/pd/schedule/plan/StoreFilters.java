@@ -26,7 +26,7 @@ public final class StoreFilters {
   /** Like {@link #peerTarget}, but ignores the store limit. */
   public static @Nullable String peerTargetBeyondLimit(Planning planning, StoreInfo store) {
     String lasting = lastingPeerTarget(planning, store);
-    return lasting == null ? passingPeerTarget(planning, store) : lasting;
+    return lasting == null ? transientPeerTarget(planning, store) : lasting;
   }
 
   /** Like {@link #peerTarget}, but ignores transient conditions. */
@@ -49,7 +49,7 @@ public final class StoreFilters {
     return store.isLowSpace(config.lowSpaceRatio(), held) ? "store is low on space" : null;
   }
 
-  private static @Nullable String passingPeerTarget(Planning planning, StoreInfo store) {
+  private static @Nullable String transientPeerTarget(Planning planning, StoreInfo store) {
     ScheduleConfig config = planning.schedule();
     if (store.isDisconnected(planning.image().nowNanos())) {
       return "store is disconnected";
@@ -74,11 +74,11 @@ public final class StoreFilters {
 
   /** Checks the source of a balancing peer move. */
   public static @Nullable String peerSource(Planning planning, StoreInfo store) {
-    return store.isUp() ? passingPeerSource(planning, store) : "store is not up";
+    return store.isUp() ? transientPeerSource(planning, store) : "store is not up";
   }
 
   /** Checks only the transient conditions of a source, whatever the store's state. */
-  public static @Nullable String passingPeerSource(Planning planning, StoreInfo store) {
+  public static @Nullable String transientPeerSource(Planning planning, StoreInfo store) {
     if (store.stats().getIsBusy()) {
       return "store is busy";
     }
@@ -113,7 +113,7 @@ public final class StoreFilters {
     if (store.refusesLeaders()) {
       return "store is almost full";
     }
-    if (planning.shunned().contains(store.id())) {
+    if (planning.rejectingLeaders().contains(store.id())) {
       return "store rejects or evicts leaders";
     }
     return null;
@@ -127,6 +127,8 @@ public final class StoreFilters {
     if (store.isDisconnected(planning.image().nowNanos())) {
       return "store is disconnected";
     }
-    return planning.keeping().contains(store.id()) ? "leaders are pinned to the store" : null;
+    return planning.pinningLeaders().contains(store.id())
+        ? "leaders are pinned to the store"
+        : null;
   }
 }

@@ -41,9 +41,9 @@ final class Balance {
   }
 
   private static long leaderInfluence(ClusterImage image, StoreInfo store, Influence influence) {
-    Influence.OnStore coming = influence.of(store.id());
+    Influence.OnStore pending = influence.of(store.id());
     boolean bySize = image.config().schedule().leaderSchedulePolicy().equals("size");
-    return bySize ? coming.leaderSizeMib() : coming.leaders();
+    return bySize ? pending.leaderSizeMib() : pending.leaders();
   }
 
   /**

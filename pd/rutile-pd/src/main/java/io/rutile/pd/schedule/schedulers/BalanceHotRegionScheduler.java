@@ -47,15 +47,15 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   static final String NAME = "balance-hot-region-scheduler";
 
   /** The number of heartbeats until a move shows in the statistics. */
-  private static final int ECHO_REPORTS = 3;
+  private static final int LAG_REPORTS = 3;
 
   private static final long NANOS = 1_000_000_000L;
-  private static final long MIN_ECHO_NANOS = 60 * NANOS;
+  private static final long MIN_LAG_NANOS = 60 * NANOS;
 
   private static final long OVERLOAD_NANOS = 300 * NANOS;
 
   /** Leaves time to act on an overload that the last operator caused. */
-  private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_ECHO_NANOS;
+  private static final long SETTLED_NANOS = OVERLOAD_NANOS + 3 * MIN_LAG_NANOS;
 
   private static final double SETTLED_MARGIN = 0.05;
 
@@ -71,7 +71,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   private static final double LUKEWARM_RATIO = 0.9;
 
   /** The kinds of load that are balanced separately. */
-  private enum Burden {
+  private enum LoadKind {
     READ(HotKind.READ, true),
     WRITE_LEADER(HotKind.WRITE, true),
     WRITE_PEER(HotKind.WRITE, false);
@@ -79,24 +79,24 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     private final HotKind kind;
     private final boolean byLeaders;
 
-    Burden(HotKind kind, boolean byLeaders) {
+    LoadKind(HotKind kind, boolean byLeaders) {
       this.kind = kind;
       this.byLeaders = byLeaders;
     }
   }
 
   /** A move that the statistics do not reflect yet. */
-  private record Pending(Burden burden, Operator operator, HotPeer peer, long target) {
+  private record Pending(LoadKind loadKind, Operator operator, HotPeer peer, long target) {
     boolean isOver(Planning planning) {
       if (operator.isRunning()) {
         return planning.operators().operator(operator.regionId()) != operator;
       }
       return operator.status() != OperatorStatus.SUCCESS
-          || planning.image().nowNanos() - operator.endNanos() > echoNanos();
+          || planning.image().nowNanos() - operator.endNanos() > lagNanos();
     }
 
-    private long echoNanos() {
-      return Math.max(MIN_ECHO_NANOS, ECHO_REPORTS * peer.intervalSeconds() * NANOS);
+    private long lagNanos() {
+      return Math.max(MIN_LAG_NANOS, LAG_REPORTS * peer.intervalSeconds() * NANOS);
     }
 
     /**
@@ -106,7 +106,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     double hidden(long nowNanos) {
       return operator.isRunning()
           ? 1
-          : Math.max(0, 1 - (double) (nowNanos - operator.endNanos()) / echoNanos());
+          : Math.max(0, 1 - (double) (nowNanos - operator.endNanos()) / lagNanos());
     }
   }
 
@@ -117,11 +117,11 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   private record Candidate(Operator operator, HotPeer peer, long target, double ratio) {}
 
   /** A store that is overloaded in the first or second dimension of a kind of load. */
-  private record Overload(Burden burden, int dimension, long store) {}
+  private record Overload(LoadKind loadKind, int dimension, long store) {}
 
   /** The shared inputs of a search for candidates in one dimension. */
   private record Search(
-      Burden burden,
+      LoadKind loadKind,
       Dimension first,
       Dimension second,
       Map<Long, Load> loads,
@@ -168,16 +168,16 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return settings.toJson();
   }
 
-  private List<Dimension> dimensions(Burden burden) {
-    return switch (burden) {
+  private List<Dimension> dimensions(LoadKind loadKind) {
+    return switch (loadKind) {
       case READ -> settings.readPriorities();
       case WRITE_LEADER -> settings.writeLeaderPriorities();
       case WRITE_PEER -> settings.writePeerPriorities();
     };
   }
 
-  private boolean isForbidden(Burden burden) {
-    return burden.kind.name().equalsIgnoreCase(settings.forbidRwType());
+  private boolean isForbidden(LoadKind loadKind) {
+    return loadKind.kind.name().equalsIgnoreCase(settings.forbidRwType());
   }
 
   @Override
@@ -187,16 +187,16 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     if (!planning.operators().isAllowed(OperatorKind.HOT_REGION, planning.schedule())) {
       return Proposal.nothing("hot-region-schedule-limit is reached");
     }
-    List<Burden> order = new ArrayList<>(List.of(Burden.values()));
+    List<LoadKind> order = new ArrayList<>(List.of(LoadKind.values()));
     Collections.rotate(order, planning.random().nextInt(order.size()));
     order.removeIf(this::isForbidden);
-    for (Burden burden : order) {
-      Map<Long, Load> loads = loads(planning, burden);
+    for (LoadKind loadKind : order) {
+      Map<Long, Load> loads = loads(planning, loadKind);
       for (int dimension = 0; dimension < 2; dimension++) {
-        Candidate best = solve(planning, burden, dimension, loads);
+        Candidate best = solve(planning, loadKind, dimension, loads);
         if (best != null) {
           pending.put(
-              best.peer.regionId(), new Pending(burden, best.operator, best.peer, best.target));
+              best.peer.regionId(), new Pending(loadKind, best.operator, best.peer, best.target));
           return Proposal.of(best.operator);
         }
       }
@@ -208,17 +208,18 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * Each store's expected load once the pending moves finish. The sum of its hot peers reflects a
    * finished move immediately, and its own statistics only gradually, so the greater is used.
    */
-  private Map<Long, Load> loads(Planning planning, Burden burden) {
+  private Map<Long, Load> loads(Planning planning, LoadKind loadKind) {
     Map<Long, Load> carried = new HashMap<>();
     Map<Long, Load> reported = new HashMap<>();
     for (StoreInfo store : planning.image().liveStores()) {
       if (store.isUp() && !store.isTiFlash()) {
-        carried.put(store.id(), planning.hot().carried(burden.kind, store.id(), burden.byLeaders));
-        reported.put(store.id(), planning.hot().reported(burden.kind, store.id()));
+        carried.put(
+            store.id(), planning.hot().carried(loadKind.kind, store.id(), loadKind.byLeaders));
+        reported.put(store.id(), planning.hot().reported(loadKind.kind, store.id()));
       }
     }
     for (Pending move : pending.values()) {
-      if (move.burden == burden) {
+      if (move.loadKind == loadKind) {
         double hidden = move.hidden(planning.image().nowNanos());
         shift(reported, move.peer.storeId(), move, -hidden);
         shift(reported, move.target, move, hidden);
@@ -232,7 +233,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
         }
       }
     }
-    if (burden != Burden.WRITE_LEADER) {
+    if (loadKind != LoadKind.WRITE_LEADER) {
       carried.replaceAll((store, load) -> load.atLeast(loadOf(reported, store)));
     }
     return carried;
@@ -240,9 +241,9 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   /** Whether the store's hot peer total includes the moving peer. */
   private static boolean carries(Planning planning, long store, Pending move) {
-    Burden burden = move.burden;
-    HotPeer peer = planning.hot().peer(burden.kind, store, move.peer.regionId());
-    return peer != null && (peer.leader() || !burden.byLeaders);
+    LoadKind loadKind = move.loadKind;
+    HotPeer peer = planning.hot().peer(loadKind.kind, store, move.peer.regionId());
+    return peer != null && (peer.leader() || !loadKind.byLeaders);
   }
 
   private static void shift(Map<Long, Load> loads, long store, Pending move, double share) {
@@ -250,28 +251,28 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   private @Nullable Candidate solve(
-      Planning planning, Burden burden, int dimension, Map<Long, Load> loads) {
-    Dimension first = dimensions(burden).get(dimension);
+      Planning planning, LoadKind loadKind, int dimension, Map<Long, Load> loads) {
+    Dimension first = dimensions(loadKind).get(dimension);
     double mean = mean(loads, first);
-    LongToDoubleFunction norms = norms(planning, burden, loads, first);
+    LongToDoubleFunction norms = norms(planning, loadKind, loads, first);
     List<Long> sources = new ArrayList<>(loads.keySet());
     sources.removeIf(store ->
-        mean < burden.kind.threshold().of(first)
+        mean < loadKind.kind.threshold().of(first)
             || loadOf(loads, store).of(first)
                 <= norms.applyAsDouble(store) * settings.srcToleranceRatio());
-    noteOverloads(burden, dimension, sources, planning.image().nowNanos());
+    noteOverloads(loadKind, dimension, sources, planning.image().nowNanos());
     sources.sort(
         Comparator.comparingDouble((Long store) -> loadOf(loads, store).of(first)).reversed());
     List<Long> coolestFirst = new ArrayList<>(loads.keySet());
     coolestFirst.sort(Comparator.comparingDouble(store -> loadOf(loads, store).of(first)));
-    Dimension second = dimensions(burden).get(1 - dimension);
+    Dimension second = dimensions(loadKind).get(1 - dimension);
     Search search =
         new Search(
-            burden, first, second, loads, coolestFirst, norms(planning, burden, loads, second));
+            loadKind, first, second, loads, coolestFirst, norms(planning, loadKind, loads, second));
     long now = planning.image().nowNanos();
     double margin = planning.operators().isIdleFor(SETTLED_NANOS, now) ? SETTLED_MARGIN : 0;
     for (long source : sources) {
-      Overload overload = new Overload(burden, dimension, source);
+      Overload overload = new Overload(loadKind, dimension, source);
       long overloadNanos = now - overloadedSince.getOrDefault(overload, now);
       boolean lasting = overloadNanos >= OVERLOAD_NANOS;
       double early = overloadNanos >= HIGH_NANOS ? HIGH_RATIO : URGENT_RATIO;
@@ -300,10 +301,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   /** A follower is preferred, because moving a leader also shifts reads to a third store. */
   private @Nullable Candidate bestMove(
       Planning planning, Search search, long source, boolean lasting, double maxRatio) {
-    if (!lasting && !search.burden.byLeaders) {
+    if (!lasting && !search.loadKind.byLeaders) {
       return null;
     }
-    List<HotPeer> peers = movable(planning, search.burden, source, search.first);
+    List<HotPeer> peers = movable(planning, search.loadKind, source, search.first);
     peers.sort(Comparator.comparing(HotPeer::leader));
     Candidate best = null;
     for (HotPeer peer : peers) {
@@ -319,13 +320,13 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     return best;
   }
 
-  private void noteOverloads(Burden burden, int dimension, List<Long> stores, long nowNanos) {
+  private void noteOverloads(LoadKind loadKind, int dimension, List<Long> stores, long nowNanos) {
     overloadedSince
         .keySet()
         .removeIf(old ->
-            old.burden == burden && old.dimension == dimension && !stores.contains(old.store));
+            old.loadKind == loadKind && old.dimension == dimension && !stores.contains(old.store));
     stores.forEach(
-        store -> overloadedSince.putIfAbsent(new Overload(burden, dimension, store), nowNanos));
+        store -> overloadedSince.putIfAbsent(new Overload(loadKind, dimension, store), nowNanos));
   }
 
   /**
@@ -334,10 +335,10 @@ public final class BalanceHotRegionScheduler implements Scheduler {
    * zone with more stores.
    */
   private static LongToDoubleFunction norms(
-      Planning planning, Burden burden, Map<Long, Load> loads, Dimension dimension) {
+      Planning planning, LoadKind loadKind, Map<Long, Load> loads, Dimension dimension) {
     double mean = mean(loads, dimension);
     List<String> labels = planning.image().config().replication().locationLabels();
-    if (burden.byLeaders || labels.isEmpty()) {
+    if (loadKind.byLeaders || labels.isEmpty()) {
       return _ -> mean;
     }
     Map<String, Map<Long, Load>> zones = new HashMap<>();
@@ -373,14 +374,14 @@ public final class BalanceHotRegionScheduler implements Scheduler {
   }
 
   private List<HotPeer> movable(
-      Planning planning, Burden burden, long source, Dimension dimension) {
+      Planning planning, LoadKind loadKind, long source, Dimension dimension) {
     long minDegree = planning.schedule().hotRegionCacheHitsThreshold();
     List<HotPeer> peers = new ArrayList<>();
-    for (HotPeer peer : planning.hot().onStore(burden.kind, source)) {
+    for (HotPeer peer : planning.hot().onStore(loadKind.kind, source)) {
       RegionInfo region = planning.image().regions().region(peer.regionId());
       if (region != null
           && peer.degree() >= minDegree
-          && (!burden.byLeaders || peer.leader())
+          && (!loadKind.byLeaders || peer.leader())
           && !pending.containsKey(peer.regionId())
           && planning.operators().operator(peer.regionId()) == null
           && region.isHealthy()
@@ -398,14 +399,14 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     RegionInfo region = planning.image().regions().region(peer.regionId());
     Dimension first = search.first;
     double least =
-        Math.max(search.burden.kind.threshold().of(first), settings.leastRates().of(first));
+        Math.max(search.loadKind.kind.threshold().of(first), settings.minRates().of(first));
     if (region == null || peer.load().of(first) < least) {
       return null;
     }
     double sourceLoad = loadOf(search.loads, peer.storeId()).of(first);
     boolean mayCopy =
         lasting
-            && search.burden != Burden.WRITE_LEADER
+            && search.loadKind != LoadKind.WRITE_LEADER
             && !isLukewarm(planning, peer, first, sourceLoad);
     Safeguard safeguard = null;
     for (long target : search.coolestFirst) {
@@ -421,7 +422,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       if (safeguard == null) {
         safeguard = Safeguard.of(planning, region);
       }
-      Operator operator = move(planning, search.burden, region, safeguard, peer, target);
+      Operator operator = move(planning, search.loadKind, region, safeguard, peer, target);
       if (operator != null) {
         return new Candidate(operator, peer, target, ratio);
       }
@@ -450,7 +451,7 @@ public final class BalanceHotRegionScheduler implements Scheduler {
 
   private static @Nullable Operator move(
       Planning planning,
-      Burden burden,
+      LoadKind loadKind,
       RegionInfo region,
       Safeguard safeguard,
       HotPeer peer,
@@ -459,12 +460,12 @@ public final class BalanceHotRegionScheduler implements Scheduler {
     if (target == null || !safeguard.isReplicated()) {
       return null;
     }
-    String description = burden == Burden.READ ? "hot-read" : "hot-write";
+    String description = loadKind == LoadKind.READ ? "hot-read" : "hot-write";
     Peer present = region.peerOnStore(targetId);
-    if (burden.byLeaders && present != null) {
+    if (loadKind.byLeaders && present != null) {
       boolean possible =
           !RegionInfo.isLearner(present)
-              && !planning.keeping().contains(peer.storeId())
+              && !planning.pinningLeaders().contains(peer.storeId())
               && StoreFilters.leaderTarget(planning, target) == null
               && safeguard.admitsLeader(targetId);
       return possible
@@ -490,7 +491,8 @@ public final class BalanceHotRegionScheduler implements Scheduler {
       return builder.addLearner(targetId).build();
     }
     builder.addVoter(targetId);
-    boolean brings = burden == Burden.READ && StoreFilters.leaderTarget(planning, target) == null;
-    return brings ? builder.leader(targetId).build() : builder.build();
+    boolean movesLeader =
+        loadKind == LoadKind.READ && StoreFilters.leaderTarget(planning, target) == null;
+    return movesLeader ? builder.leader(targetId).build() : builder.build();
   }
 }

@@ -32,7 +32,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
   private static final int TRIES = 10;
 
   /** When a store is added, all others are sources, and few of their leaders can move to it. */
-  private static final int TRIES_IN_ALL = 100;
+  private static final int TOTAL_TRIES = 100;
 
   private static final String BATCH = "batch";
   private static final int DEFAULT_BATCH = 4;
@@ -49,7 +49,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
 
   BalanceLeaderScheduler(Map<String, ?> settings) {
     this.ranges = KeyRanges.parse(settings.get(SchedulerFactory.RANGES));
-    this.batch = Settings.whole(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);
+    this.batch = Settings.integer(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);
   }
 
   @Override
@@ -114,7 +114,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
     }
     sources.sort(Comparator.comparingDouble(Source::score).reversed());
     for (Source source : sources) {
-      for (int i = 0; i < Math.clamp(TRIES_IN_ALL / sources.size(), 1, TRIES); i++) {
+      for (int i = 0; i < Math.clamp(TOTAL_TRIES / sources.size(), 1, TRIES); i++) {
         Operator operator = transferOut(planning, influence, source.store, tolerance);
         if (operator != null
             && before.stream().noneMatch(other -> other.regionId() == operator.regionId())) {

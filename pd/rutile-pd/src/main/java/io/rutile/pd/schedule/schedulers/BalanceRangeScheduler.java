@@ -23,10 +23,10 @@ public final class BalanceRangeScheduler implements Scheduler {
   /** The setting that lists the jobs, oldest first. */
   public static final String JOBS = "jobs";
 
-  private static final Duration SHOWN = Duration.ofDays(7);
+  private static final Duration RETENTION = Duration.ofDays(7);
 
   private final List<RangeJob> jobs;
-  private boolean isEven;
+  private boolean isBalanced;
 
   BalanceRangeScheduler(Map<String, ?> settings) {
     this(parse(settings));
@@ -51,7 +51,7 @@ public final class BalanceRangeScheduler implements Scheduler {
       Map<String, ?> settings, Map<String, ?> input, KeyRanges ranges, Instant now) {
     List<RangeJob> jobs = parse(settings);
     long id = jobs.isEmpty() ? 1 : jobs.getLast().id() + 1;
-    RangeJob job = RangeJob.ordered(id, input, ranges, now);
+    RangeJob job = RangeJob.create(id, input, ranges, now);
     if (jobs.stream().anyMatch(other -> !other.isOver() && other.alias().equals(job.alias()))) {
       throw new SchedulerException("job already exists");
     }
@@ -96,17 +96,17 @@ public final class BalanceRangeScheduler implements Scheduler {
   }
 
   @Override
-  public @Nullable Map<String, Object> learnt(long wallMillis) {
+  public @Nullable Map<String, Object> changedSettings(long wallMillis) {
     Instant now = Instant.ofEpochMilli(wallMillis);
     List<RangeJob> next = new ArrayList<>(jobs);
-    next.removeIf(job -> job.ended() != null && job.ended().plus(SHOWN).isBefore(now));
+    next.removeIf(job -> job.ended() != null && job.ended().plus(RETENTION).isBefore(now));
     RangeJob job = open();
     Instant started = job == null ? null : job.started();
     if (job != null && started == null) {
       next.set(next.indexOf(job), job.begun(now));
     } else if (job != null
         && started != null
-        && (isEven || started.plusNanos(job.timeoutNanos()).isBefore(now))) {
+        && (isBalanced || started.plusNanos(job.timeoutNanos()).isBefore(now))) {
       next.set(next.indexOf(job), job.over(RangeJob.FINISHED, now));
     }
     return next.equals(jobs) ? null : new BalanceRangeScheduler(next).settings();
@@ -120,7 +120,7 @@ public final class BalanceRangeScheduler implements Scheduler {
   @Override
   public Proposal propose(Planning planning) {
     RangeJob job = open();
-    if (job == null || job.started() == null || isEven) {
+    if (job == null || job.started() == null || isBalanced) {
       return Proposal.nothing("no job is running");
     }
     boolean columnar = job.engine().equals("tiflash");
@@ -136,7 +136,7 @@ public final class BalanceRangeScheduler implements Scheduler {
           case RangeJob.LEARNERS -> spread.peers(RegionInfo::isLearner);
           default -> spread.peers(peer -> true);
         };
-    isEven = operator == null;
+    isBalanced = operator == null;
     return operator == null ? Proposal.nothing("the range is balanced") : Proposal.of(operator);
   }
 }

@@ -38,10 +38,10 @@ public final class BalanceRegionScheduler implements Scheduler {
   public static final String MOVE = "balance-region";
 
   private static final int MAX_TRIES = 10;
-  private static final long REST_NANOS_PER_STORE = 500_000_000L;
+  private static final long BACKOFF_NANOS_PER_STORE = 500_000_000L;
 
   /** The tolerance is multiplied by this for a region that has just moved. */
-  private static final int AGAIN = 3;
+  private static final int JUST_MOVED_FACTOR = 3;
 
   private final KeyRanges ranges;
   private final RecentMoves recent = new RecentMoves();
@@ -95,7 +95,7 @@ public final class BalanceRegionScheduler implements Scheduler {
     long tolerance = Balance.sizeTolerance(planning);
     failedNanos
         .values()
-        .removeIf(at -> image.nowNanos() - at >= stores.size() * REST_NANOS_PER_STORE);
+        .removeIf(at -> image.nowNanos() - at >= stores.size() * BACKOFF_NANOS_PER_STORE);
     for (Ranked source : stores.reversed()) {
       if (StoreFilters.peerSource(planning, source.store()) != null) {
         continue;
@@ -170,7 +170,7 @@ public final class BalanceRegionScheduler implements Scheduler {
     Peer peer = region.peerOnStore(source.id());
     long tolerance =
         Math.max(region.sizeMib(), leastTolerance)
-            * (recent.justMoved(region.id(), planning.image().nowNanos()) ? AGAIN : 1);
+            * (recent.justMoved(region.id(), planning.image().nowNanos()) ? JUST_MOVED_FACTOR : 1);
     for (Ranked to : emptiestFirst) {
       StoreInfo target = to.store();
       boolean possible =

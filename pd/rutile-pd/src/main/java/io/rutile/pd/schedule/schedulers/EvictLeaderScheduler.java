@@ -15,13 +15,13 @@ public final class EvictLeaderScheduler extends NamedStoresScheduler {
   }
 
   @Override
-  public boolean shuns(StoreInfo store) {
+  public boolean rejectsLeaders(StoreInfo store) {
     return stores.contains(store.id());
   }
 
   @Override
   public boolean evicts(StoreInfo store, RegionInfo region) {
-    return shuns(store) && stores.of(store.id()).covers(region);
+    return rejectsLeaders(store) && stores.of(store.id()).covers(region);
   }
 
   @Override
@@ -29,7 +29,7 @@ public final class EvictLeaderScheduler extends NamedStoresScheduler {
     return LeaderEviction.propose(
         planning,
         "evict-leader",
-        this::shuns,
+        this::rejectsLeaders,
         store -> stores.of(store.id()),
         LeaderEviction.DEFAULT_BATCH);
   }

@@ -22,26 +22,26 @@ public final class EvictSlowStoreScheduler implements Scheduler {
   private static final String RECOVERY = "recovery-duration";
   private static final String EVICTED = "evict-stores";
   private static final int DEFAULT_RECOVERY_SECONDS = 1800;
-  private static final long SLOW_FROM = 100;
-  private static final long WELL_UP_TO = 1;
+  private static final long EVICT_SCORE = 100;
+  private static final long RECOVERED_SCORE = 1;
   private static final long NANOS = 1_000_000_000L;
 
   private final int recoverySeconds;
   private final int batch;
-  private final long remembered;
+  private final long persisted;
   private long evicted;
-  private boolean isWell;
-  private long wellSinceNanos;
+  private boolean isHealthy;
+  private long healthySinceNanos;
 
   EvictSlowStoreScheduler(Map<String, ?> settings) {
     this.recoverySeconds =
-        Settings.whole(settings, RECOVERY, DEFAULT_RECOVERY_SECONDS, 0, Integer.MAX_VALUE);
+        Settings.integer(settings, RECOVERY, DEFAULT_RECOVERY_SECONDS, 0, Integer.MAX_VALUE);
     this.batch = LeaderEviction.batch(settings);
-    this.remembered =
+    this.persisted =
         settings.get(EVICTED) instanceof List<?> stores && !stores.isEmpty()
             ? Long.parseLong(String.valueOf(stores.getFirst()))
             : 0;
-    this.evicted = remembered;
+    this.evicted = persisted;
   }
 
   @Override
@@ -59,12 +59,12 @@ public final class EvictSlowStoreScheduler implements Scheduler {
   }
 
   @Override
-  public @Nullable Map<String, Object> learnt(long wallMillis) {
-    return evicted == remembered ? null : settings();
+  public @Nullable Map<String, Object> changedSettings(long wallMillis) {
+    return evicted == persisted ? null : settings();
   }
 
   @Override
-  public boolean shuns(StoreInfo store) {
+  public boolean rejectsLeaders(StoreInfo store) {
     return store.id() == evicted;
   }
 
@@ -72,13 +72,13 @@ public final class EvictSlowStoreScheduler implements Scheduler {
   public Proposal propose(Planning planning) {
     if (evicted == 0) {
       evicted = slowStore(planning);
-      isWell = false;
+      isHealthy = false;
     } else if (hasRecovered(planning)) {
       evicted = 0;
     }
     return evicted == 0
         ? Proposal.nothing("no store is slow, or more than one is")
-        : LeaderEviction.propose(planning, "evict-slow-store", this::shuns, batch);
+        : LeaderEviction.propose(planning, "evict-slow-store", this::rejectsLeaders, batch);
   }
 
   /** The only slow store, or 0 if there are none or several. */
@@ -93,7 +93,7 @@ public final class EvictSlowStoreScheduler implements Scheduler {
       }
     }
     StoreInfo slow = planning.image().store(found);
-    return slow != null && slow.stats().getSlowScore() >= SLOW_FROM ? found : 0;
+    return slow != null && slow.stats().getSlowScore() >= EVICT_SCORE ? found : 0;
   }
 
   private boolean hasRecovered(Planning planning) {
@@ -102,11 +102,11 @@ public final class EvictSlowStoreScheduler implements Scheduler {
       return true;
     }
     long now = planning.image().nowNanos();
-    boolean well = store.hasReported() && store.stats().getSlowScore() <= WELL_UP_TO;
-    if (well && !isWell) {
-      wellSinceNanos = now;
+    boolean healthy = store.hasReported() && store.stats().getSlowScore() <= RECOVERED_SCORE;
+    if (healthy && !isHealthy) {
+      healthySinceNanos = now;
     }
-    isWell = well;
-    return well && now - wellSinceNanos >= recoverySeconds * NANOS;
+    isHealthy = healthy;
+    return healthy && now - healthySinceNanos >= recoverySeconds * NANOS;
   }
 }

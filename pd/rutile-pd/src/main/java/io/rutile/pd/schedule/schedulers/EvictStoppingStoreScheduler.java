@@ -14,12 +14,12 @@ public final class EvictStoppingStoreScheduler implements Scheduler {
   }
 
   @Override
-  public boolean shuns(StoreInfo store) {
+  public boolean rejectsLeaders(StoreInfo store) {
     return store.stats().getIsStopping();
   }
 
   @Override
   public Proposal propose(Planning planning) {
-    return LeaderEviction.propose(planning, "evict-stopping-store", this::shuns);
+    return LeaderEviction.propose(planning, "evict-stopping-store", this::rejectsLeaders);
   }
 }

@@ -107,11 +107,11 @@ public final class GrantHotRegionScheduler implements Scheduler {
       return null;
     }
     return peer.leader() && peer.storeId() == region.leaderStoreId() && peer.storeId() != leader
-        ? bringLeader(planning, region)
-        : bringPeer(planning, region, peer.storeId());
+        ? moveLeader(planning, region)
+        : movePeer(planning, region, peer.storeId());
   }
 
-  private @Nullable Operator bringLeader(Planning planning, RegionInfo region) {
+  private @Nullable Operator moveLeader(Planning planning, RegionInfo region) {
     StoreInfo target = planning.image().store(leader);
     if (target == null || StoreFilters.leaderTarget(planning, target) != null) {
       return null;
@@ -156,7 +156,7 @@ public final class GrantHotRegionScheduler implements Scheduler {
     return found;
   }
 
-  private @Nullable Operator bringPeer(Planning planning, RegionInfo region, long source) {
+  private @Nullable Operator movePeer(Planning planning, RegionInfo region, long source) {
     Peer peer = region.peerOnStore(source);
     if (stores.contains(source) || peer == null) {
       return null;

@@ -24,7 +24,7 @@ public final class GrantLeaderScheduler extends NamedStoresScheduler {
   }
 
   @Override
-  public boolean keeps(StoreInfo store) {
+  public boolean pinsLeaders(StoreInfo store) {
     return stores.contains(store.id());
   }
 

@@ -19,8 +19,8 @@ import java.util.Map;
  * @param writeLeaderPriorities the same for writes by leader
  * @param writePeerPriorities the same for writes by peer
  * @param forbidRwType {@code read} or {@code write} to disable that kind, or {@code none}
- * @param leastRates the rates below which a region is not worth moving
- * @param idle settings of TiKV's PD that have no effect here, because this scheduler has one
+ * @param minRates the rates below which a region is not worth moving
+ * @param ignored settings of TiKV's PD that have no effect here, because this scheduler has one
  *     ranking formula and keeps its own history
  */
 record HotSettings(
@@ -32,32 +32,32 @@ record HotSettings(
     List<Dimension> writeLeaderPriorities,
     List<Dimension> writePeerPriorities,
     String forbidRwType,
-    Load leastRates,
-    Map<String, Object> idle) {
+    Load minRates,
+    Map<String, Object> ignored) {
   private static final List<String> FORBIDDEN = List.of("none", "read", "write");
   private static final int MAX_PEERS = 10_000;
-  private static final String LEAST_BYTES = "min-hot-byte-rate";
-  private static final String LEAST_KEYS = "min-hot-key-rate";
-  private static final String LEAST_QUERIES = "min-hot-query-rate";
+  private static final String MIN_BYTE_RATE = "min-hot-byte-rate";
+  private static final String MIN_KEY_RATE = "min-hot-key-rate";
+  private static final String MIN_QUERY_RATE = "min-hot-query-rate";
 
-  private static final Map<String, Object> IDLE = new LinkedHashMap<>();
+  private static final Map<String, Object> IGNORED = new LinkedHashMap<>();
 
   static {
-    IDLE.put("min-hot-cpu-rate", 10.0);
-    IDLE.put("max-zombie-rounds", 3);
-    IDLE.put("pending-weight", 1.0);
-    IDLE.put("byte-rate-rank-step-ratio", 0.05);
-    IDLE.put("key-rate-rank-step-ratio", 0.05);
-    IDLE.put("query-rate-rank-step-ratio", 0.05);
-    IDLE.put("cpu-rate-rank-step-ratio", 0.05);
-    IDLE.put("count-rank-step-ratio", 0.01);
-    IDLE.put("minor-dec-ratio", 0.99);
-    IDLE.put("strict-picking-store", "true");
-    IDLE.put("enable-for-tiflash", "true");
-    IDLE.put("rank-formula-version", "v2");
-    IDLE.put("split-thresholds", 0.2);
-    IDLE.put("history-sample-duration", "5m0s");
-    IDLE.put("history-sample-interval", "30s");
+    IGNORED.put("min-hot-cpu-rate", 10.0);
+    IGNORED.put("max-zombie-rounds", 3);
+    IGNORED.put("pending-weight", 1.0);
+    IGNORED.put("byte-rate-rank-step-ratio", 0.05);
+    IGNORED.put("key-rate-rank-step-ratio", 0.05);
+    IGNORED.put("query-rate-rank-step-ratio", 0.05);
+    IGNORED.put("cpu-rate-rank-step-ratio", 0.05);
+    IGNORED.put("count-rank-step-ratio", 0.01);
+    IGNORED.put("minor-dec-ratio", 0.99);
+    IGNORED.put("strict-picking-store", "true");
+    IGNORED.put("enable-for-tiflash", "true");
+    IGNORED.put("rank-formula-version", "v2");
+    IGNORED.put("split-thresholds", 0.2);
+    IGNORED.put("history-sample-duration", "5m0s");
+    IGNORED.put("history-sample-interval", "30s");
   }
 
   private static final double MAX_RATIO = 100;
@@ -71,34 +71,34 @@ record HotSettings(
         Settings.decimal(json, "src-tolerance-ratio", 1.05, 1, MAX_RATIO),
         Settings.decimal(json, "dst-tolerance-ratio", 1.05, 1, MAX_RATIO),
         Settings.decimal(json, "great-dec-ratio", 0.95, 0, 1),
-        Settings.whole(json, "max-peer-number", 60, 1, MAX_PEERS),
+        Settings.integer(json, "max-peer-number", 60, 1, MAX_PEERS),
         priorities(json, "read-priorities", Dimension.QUERIES, Dimension.BYTES),
         priorities(json, "write-leader-priorities", Dimension.QUERIES, Dimension.BYTES),
         priorities(json, "write-peer-priorities", Dimension.BYTES, Dimension.KEYS),
         forbidden,
         new Load(
-            rate(json, LEAST_BYTES, 100),
-            rate(json, LEAST_KEYS, 10),
-            rate(json, LEAST_QUERIES, 10)),
-        idle(json));
+            rate(json, MIN_BYTE_RATE, 100),
+            rate(json, MIN_KEY_RATE, 10),
+            rate(json, MIN_QUERY_RATE, 10)),
+        ignored(json));
   }
 
   private static double rate(Map<String, ?> json, String key, double otherwise) {
     return Settings.decimal(json, key, otherwise, 0, Double.MAX_VALUE);
   }
 
-  private static Map<String, Object> idle(Map<String, ?> json) {
-    Map<String, Object> idle = new LinkedHashMap<>();
-    IDLE.forEach((key, otherwise) -> {
+  private static Map<String, Object> ignored(Map<String, ?> json) {
+    Map<String, Object> ignored = new LinkedHashMap<>();
+    IGNORED.forEach((key, otherwise) -> {
       Object given = json.get(key);
       boolean number = otherwise instanceof Number;
       if (given != null && number) {
-        idle.put(key, rate(json, key, 0));
+        ignored.put(key, rate(json, key, 0));
       } else {
-        idle.put(key, given == null ? otherwise : String.valueOf(given));
+        ignored.put(key, given == null ? otherwise : String.valueOf(given));
       }
     });
-    return idle;
+    return ignored;
   }
 
   Map<String, Object> toJson() {
@@ -111,10 +111,10 @@ record HotSettings(
     json.put("write-leader-priorities", names(writeLeaderPriorities));
     json.put("write-peer-priorities", names(writePeerPriorities));
     json.put("forbid-rw-type", forbidRwType);
-    json.put(LEAST_BYTES, leastRates.bytes());
-    json.put(LEAST_KEYS, leastRates.keys());
-    json.put(LEAST_QUERIES, leastRates.queries());
-    json.putAll(idle);
+    json.put(MIN_BYTE_RATE, minRates.bytes());
+    json.put(MIN_KEY_RATE, minRates.keys());
+    json.put(MIN_QUERY_RATE, minRates.queries());
+    json.putAll(ignored);
     return json;
   }
 

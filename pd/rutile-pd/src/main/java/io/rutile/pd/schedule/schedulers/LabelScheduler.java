@@ -50,7 +50,7 @@ public final class LabelScheduler implements Scheduler {
   }
 
   @Override
-  public boolean shuns(StoreInfo store) {
+  public boolean rejectsLeaders(StoreInfo store) {
     for (StoreLabel label : rejected) {
       if (store.label(label.getKey()).equals(label.getValue())) {
         return true;
@@ -61,6 +61,6 @@ public final class LabelScheduler implements Scheduler {
 
   @Override
   public Proposal propose(Planning planning) {
-    return LeaderEviction.propose(planning, "label-reject-leader", this::shuns);
+    return LeaderEviction.propose(planning, "label-reject-leader", this::rejectsLeaders);
   }
 }

@@ -26,7 +26,7 @@ final class LeaderEviction {
   private LeaderEviction() {}
 
   static int batch(Map<String, ?> settings) {
-    return Settings.whole(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);
+    return Settings.integer(settings, BATCH, DEFAULT_BATCH, 1, MAX_BATCH);
   }
 
   static Proposal propose(Planning planning, String description, Predicate<StoreInfo> from) {

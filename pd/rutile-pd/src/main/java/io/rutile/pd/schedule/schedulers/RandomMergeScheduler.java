@@ -44,8 +44,8 @@ public final class RandomMergeScheduler implements Scheduler {
     RegionTree tree = planning.image().regions().tree();
     RegionInfo other = planning.random().nextBoolean() ? tree.before(region) : tree.after(region);
     if (other == null
-        || !RegionMerge.isSound(planning, region)
-        || !RegionMerge.isSound(planning, other)
+        || !RegionMerge.isMergeable(planning, region)
+        || !RegionMerge.isMergeable(planning, other)
         || RegionMerge.isBoundaryBetween(planning, region, other)
         || RegionMerge.burdensLeavingStore(planning, region, other)) {
       return Proposal.nothing("the selected regions cannot be merged");

@@ -41,7 +41,7 @@ record RangeJob(
    *
    * @throws SchedulerException if a field is missing or invalid
    */
-  static RangeJob ordered(long id, Map<String, ?> input, KeyRanges ranges, Instant now) {
+  static RangeJob create(long id, Map<String, ?> input, KeyRanges ranges, Instant now) {
     String timeout = input.containsKey("timeout") ? text(input, "timeout") : "30m";
     long nanos;
     try {

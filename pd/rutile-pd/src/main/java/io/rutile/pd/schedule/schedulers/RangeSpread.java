@@ -85,17 +85,17 @@ final class RangeSpread {
   }
 
   /** Returns a move of a matching peer that improves the balance, or null. */
-  @Nullable Operator peers(Predicate<Peer> meant) {
+  @Nullable Operator peers(Predicate<Peer> filter) {
     Map<Long, Integer> peers = new HashMap<>();
     for (RegionInfo region : regions) {
       for (Peer peer : region.peers()) {
-        if (meant.test(peer)) {
+        if (filter.test(peer)) {
           peers.merge(peer.getStoreId(), 1, Integer::sum);
         }
       }
     }
     return planning.operators().isAllowed(OperatorKind.REGION, planning.schedule())
-        ? between(peers, (source, target) -> movePeer(source, target, meant))
+        ? between(peers, (source, target) -> movePeer(source, target, filter))
         : null;
   }
 
@@ -140,7 +140,7 @@ final class RangeSpread {
         && Safeguard.of(planning, region).admitsLeader(store);
   }
 
-  private @Nullable Operator movePeer(StoreInfo source, StoreInfo target, Predicate<Peer> meant) {
+  private @Nullable Operator movePeer(StoreInfo source, StoreInfo target, Predicate<Peer> filter) {
     if (StoreFilters.peerSource(planning, source) != null
         || StoreFilters.peerTarget(planning, target) != null) {
       return null;
@@ -149,7 +149,7 @@ final class RangeSpread {
       Peer peer = region.peerOnStore(source.id());
       Safeguard safeguard = Safeguard.of(planning, region);
       if (peer == null
-          || !meant.test(peer)
+          || !filter.test(peer)
           || region.leader() == null
           || !region.isHealthy()
           || region.inJointState()

@@ -17,7 +17,7 @@ public interface Scheduler {
 
   /** Whether it evicts the region's leader from the store. */
   default boolean evicts(StoreInfo store, RegionInfo region) {
-    return shuns(store);
+    return rejectsLeaders(store);
   }
 
   /** Whether it compares stores, which is misleading until every region has reported. */
@@ -41,17 +41,17 @@ public interface Scheduler {
    *
    * @return null if nothing has changed
    */
-  default @Nullable Map<String, Object> learnt(long wallMillis) {
+  default @Nullable Map<String, Object> changedSettings(long wallMillis) {
     return null;
   }
 
   /** Whether this scheduler forbids transferring leaders to the store. */
-  default boolean shuns(StoreInfo store) {
+  default boolean rejectsLeaders(StoreInfo store) {
     return false;
   }
 
   /** Whether this scheduler forbids transferring leaders from the store. */
-  default boolean keeps(StoreInfo store) {
+  default boolean pinsLeaders(StoreInfo store) {
     return false;
   }
 

@@ -16,15 +16,15 @@ public final class SchedulerFactory {
           EvictSlowStoreScheduler.NAME,
           EvictStoppingStoreScheduler.NAME);
 
-  private static final Map<String, Function<Map<String, ?>, Scheduler>> MAKERS =
+  private static final Map<String, Function<Map<String, ?>, Scheduler>> CONSTRUCTORS =
       Map.ofEntries(
           Map.entry(BalanceLeaderScheduler.NAME, BalanceLeaderScheduler::new),
           Map.entry(BalanceRegionScheduler.NAME, BalanceRegionScheduler::new),
           Map.entry(BalanceHotRegionScheduler.NAME, BalanceHotRegionScheduler::new),
           Map.entry(EvictSlowStoreScheduler.NAME, EvictSlowStoreScheduler::new),
           Map.entry(BalanceRangeScheduler.NAME, BalanceRangeScheduler::new),
-          Map.entry(RestingScheduler.SLOW_TREND, RestingScheduler::slowTrend),
-          Map.entry(RestingScheduler.WITNESS, RestingScheduler::witness),
+          Map.entry(NoOpScheduler.SLOW_TREND, NoOpScheduler::slowTrend),
+          Map.entry(NoOpScheduler.WITNESS, NoOpScheduler::witness),
           Map.entry(
               EvictStoppingStoreScheduler.NAME, settings -> new EvictStoppingStoreScheduler()),
           Map.entry(EvictLeaderScheduler.NAME, EvictLeaderScheduler::new),
@@ -71,7 +71,7 @@ public final class SchedulerFactory {
   }
 
   /** The scheduler that would undo this one's work, or null. */
-  public static @Nullable String opponent(String name) {
+  public static @Nullable String conflicting(String name) {
     return switch (name) {
       case GrantHotRegionScheduler.NAME -> BalanceHotRegionScheduler.NAME;
       case BalanceHotRegionScheduler.NAME -> GrantHotRegionScheduler.NAME;
@@ -94,13 +94,13 @@ public final class SchedulerFactory {
    * @throws SchedulerException if the name is unknown
    */
   public static Scheduler create(String name, Map<String, ?> settings) {
-    Function<Map<String, ?>, Scheduler> maker =
+    Function<Map<String, ?>, Scheduler> constructor =
         name.startsWith(ScatterRangeScheduler.PREFIX + "-")
             ? ScatterRangeScheduler::new
-            : MAKERS.get(name);
-    if (maker == null) {
+            : CONSTRUCTORS.get(name);
+    if (constructor == null) {
       throw new SchedulerException("unknown scheduler " + name);
     }
-    return maker.apply(settings);
+    return constructor.apply(settings);
   }
 }

@@ -10,41 +10,41 @@ final class Settings {
   /**
    * @throws SchedulerException unless the value is an integer within the bounds
    */
-  static int whole(Map<String, ?> settings, String key, int otherwise, int least, int most) {
+  static int integer(Map<String, ?> settings, String key, int otherwise, int min, int max) {
     Object value = settings.get(key);
     if (value == null) {
       return otherwise;
     }
     try {
       int number = Integer.parseInt(value.toString());
-      if (number >= least && number <= most) {
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException e) {
       // Reported below, like any other invalid value.
     }
     throw new SchedulerException(
-        Texts.format("%s must be from %d to %d, not %s", key, least, most, value));
+        Texts.format("%s must be from %d to %d, not %s", key, min, max, value));
   }
 
   /**
    * @throws SchedulerException unless the value is a number within the bounds
    */
   static double decimal(
-      Map<String, ?> settings, String key, double otherwise, double least, double most) {
+      Map<String, ?> settings, String key, double otherwise, double min, double max) {
     Object value = settings.get(key);
     if (value == null) {
       return otherwise;
     }
     try {
       double number = Double.parseDouble(value.toString());
-      if (number >= least && number <= most) {
+      if (number >= min && number <= max) {
         return number;
       }
     } catch (NumberFormatException e) {
       // Reported below, like any other invalid value.
     }
     throw new SchedulerException(
-        Texts.format("%s must be from %s to %s, not %s", key, least, most, value));
+        Texts.format("%s must be from %s to %s, not %s", key, min, max, value));
   }
 }

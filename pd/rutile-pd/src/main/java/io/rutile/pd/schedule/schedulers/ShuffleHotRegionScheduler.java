@@ -23,7 +23,7 @@ public final class ShuffleHotRegionScheduler implements Scheduler {
   private final int limit;
 
   ShuffleHotRegionScheduler(Map<String, ?> settings) {
-    this.limit = Settings.whole(settings, LIMIT, 1, 1, MAX_LIMIT);
+    this.limit = Settings.integer(settings, LIMIT, 1, 1, MAX_LIMIT);
   }
 
   @Override

@@ -57,7 +57,7 @@ class HotBucketsTest {
   }
 
   @Test
-  void newBucketsGoOnFromTheOldOnesThatTheyOverlap() {
+  void newBucketsInheritFromTheOldOnesThatTheyOverlap() {
     report(1, "adgk", "xx.");
     report(1, "adgk", "x..");
     assertThat(degrees(1)).isEqualTo("ad2 dg0 gk-2");
@@ -66,7 +66,7 @@ class HotBucketsTest {
   }
 
   @Test
-  void aSplitRegionHandsItsDegreesOn() {
+  void degreesSurviveASplit() {
     report(1, "agz", "xx");
     report(1, "agz", "xx");
     report(2, "am", "x");
@@ -78,7 +78,7 @@ class HotBucketsTest {
   }
 
   @Test
-  void passesOverWhatMakesNoSense() {
+  void ignoresInvalidBounds() {
     report(1, "za", "x");
     report(1, "a", "");
     report(1, "a-z", "xx");

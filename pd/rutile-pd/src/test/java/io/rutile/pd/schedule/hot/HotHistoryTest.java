@@ -22,7 +22,7 @@ class HotHistoryTest {
   }
 
   @Test
-  void keepsWhatWasHotAndForgetsOldDays() throws Exception {
+  void storesRecordsAndDeletesExpiredDays() throws Exception {
     HotHistory history = new HotHistory(directory.resolve("hot"));
     assertThat(history.find(0, NOW, record -> true)).isEmpty();
     history.append(List.of(record(NOW - 2 * DAY, 1)), NOW - 2 * DAY, 7);
@@ -38,7 +38,7 @@ class HotHistoryTest {
   }
 
   @Test
-  void aLineThatWasCutIsPassedOver() throws Exception {
+  void aTruncatedLineIsSkipped() throws Exception {
     HotHistory history = new HotHistory(directory);
     history.append(List.of(record(NOW, 1)), NOW, 7);
     try (Stream<Path> files = Files.list(directory)) {

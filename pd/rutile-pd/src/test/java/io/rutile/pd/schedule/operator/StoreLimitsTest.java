@@ -35,12 +35,12 @@ class StoreLimitsTest {
   }
 
   @Test
-  void greatRegionsComeOneEveryFourSeconds() {
+  void largeRegionsMoveOnceEveryFourSeconds() {
     assertThat(movesInAMinute(96)).isEqualTo(15);
   }
 
   @Test
-  void smallRegionsComeFiveTimesAsFast() {
+  void smallRegionsMoveFiveTimesAsFast() {
     assertThat(movesInAMinute(10)).isBetween(74, 75);
   }
 
@@ -52,12 +52,12 @@ class StoreLimitsTest {
   }
 
   @Test
-  void emptyRegionsAreNotHeldUp() {
+  void emptyRegionsAreNotLimited() {
     assertThat(movesInAMinute(1)).isEqualTo((int) (MINUTE_NANOS / TICK_NANOS));
   }
 
   @Test
-  void whatWasNotUsedIsNotMadeUpForAtOnce() {
+  void unusedTokensDoNotAccumulate() {
     assertThat(limits.isAvailable(store, true, at(0))).isTrue();
     ClusterImage later = at(10 * MINUTE_NANOS);
     limits.take(store, true, 96, later);

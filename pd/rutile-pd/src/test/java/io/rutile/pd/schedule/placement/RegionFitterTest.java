@@ -117,7 +117,7 @@ class RegionFitterTest {
   }
 
   @Test
-  void leaderAndFollowerRulesLookAtWhoLeads() {
+  void leaderAndFollowerRulesDependOnTheLeader() {
     List<PlacementRule> rules =
         List.of(
             rule("l", "leader", 1, "label_constraints", in("zone", "b")),
@@ -143,7 +143,7 @@ class RegionFitterTest {
   }
 
   @Test
-  void columnarStoresServeOnlyRulesThatAskForThem() {
+  void tiFlashStoresMatchOnlyRulesThatSelectThem() {
     List<PlacementRule> rules =
         List.of(
             rule("v", "voter", 3),

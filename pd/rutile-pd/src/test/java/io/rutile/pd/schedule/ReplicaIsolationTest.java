@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
  * rack names in each zone, on full disks, with unlabeled stores, and while a store is disconnected.
  * Each test runs with and without placement rules.
  */
-class CopiesTest {
+class ReplicaIsolationTest {
   private static final long SEED = FirstSeed.get();
 
   private static List<PdSim> sims(Map<String, ?> replication) {
@@ -53,14 +53,14 @@ class CopiesTest {
   }
 
   @Test
-  void ofOnePeerTooManyTheSilentOneGoes() {
+  void anExtraPeerIsRemovedFromTheDisconnectedStore() {
     for (PdSim sim : sims(Map.of())) {
       for (long id = 1; id <= 4; id++) {
         sim.addStore(id);
       }
       sim.addRegions(4, 1, 1, 2, 4);
       sim.runSeconds(5);
-      sim.missesPeers = false;
+      sim.reportsDownPeers = false;
       sim.dead.add(3L);
       sim.runSeconds((int) (StoreInfo.DISCONNECT_NANOS / 1_000_000_000L) + 5);
       sim.regions.replaceAll((id, region) ->
@@ -80,7 +80,7 @@ class CopiesTest {
   }
 
   @Test
-  void racksOfOneNameInSeveralZonesAreSeveralPlaces() {
+  void racksWithTheSameNameInDifferentZonesAreIsolated() {
     for (PdSim sim : sims(Map.of("location-labels", "zone,rack", "isolation-level", "rack"))) {
       for (long id = 1; id <= 3; id++) {
         sim.addStore(id, "zone", "z" + id, "rack", "r1");
@@ -95,7 +95,7 @@ class CopiesTest {
   }
 
   @Test
-  void aCopyWaitsForItsZoneWhileTheStoreThereIsAtItsLimit() {
+  void aReplicaWaitsForItsZoneWhileTheStoreThereIsAtItsLimit() {
     for (PdSim sim : sims(Map.of("location-labels", "zone"))) {
       for (long id = 1; id <= 6; id++) {
         sim.addStore(id, "zone", "z" + id % 3);
@@ -118,7 +118,7 @@ class CopiesTest {
 
   /** Leaders report the peer as down for only a second, as newly elected ones do. */
   @Test
-  void aDeadStoreIsReplacedAfterItsOwnSilence() {
+  void replacementUsesTheStoresDownTime() {
     for (PdSim sim : sims(Map.of(), Map.of("max-store-down-time", "1m"))) {
       for (long id = 1; id <= 4; id++) {
         sim.addStore(id);
@@ -135,7 +135,7 @@ class CopiesTest {
 
   /** The remove-peer limit exists to protect a working store. */
   @Test
-  void aDeadStoreHoldsUpNobody() {
+  void aDownStoreIsExemptFromItsRemovePeerLimit() {
     for (PdSim sim : sims(Map.of(), Map.of("max-store-down-time", "1m"))) {
       for (long id = 1; id <= 14; id++) {
         sim.addStore(id);
@@ -151,7 +151,7 @@ class CopiesTest {
   }
 
   @Test
-  void aSmallClusterOnFullDisksHasItsCopies() {
+  void aSmallClusterOnFullDisksIsFullyReplicated() {
     for (PdSim sim : sims(Map.of())) {
       for (long id = 1; id <= 4; id++) {
         sim.addStore(id);
@@ -166,7 +166,7 @@ class CopiesTest {
   }
 
   @Test
-  void aStoreWithoutLabelsOrInOtherLettersAttractsNobody() {
+  void missingOrDifferentlyCasedLabelsAttractNoReplicas() {
     for (PdSim sim : sims(Map.of("location-labels", "zone"))) {
       sim.addStore(1, "zone", "z1");
       sim.addStore(2, "zone", "z2");

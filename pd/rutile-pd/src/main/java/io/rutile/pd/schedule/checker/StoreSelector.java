@@ -20,7 +20,7 @@ import org.jspecify.annotations.Nullable;
  * @param isolationLevel the label at which all peers must be isolated; empty for none
  * @param admits filters the candidate stores
  */
-record PeerPlaces(
+record StoreSelector(
     Planning planning,
     RegionInfo region,
     List<String> labels,
@@ -75,12 +75,12 @@ record PeerPlaces(
   }
 
   /** Excludes stores with corrupt files, which accept no snapshot in those files' ranges. */
-  PeerPlaces intactOnly() {
+  StoreSelector intactOnly() {
     return only(store -> store.damagedRegions().isEmpty());
   }
 
-  PeerPlaces only(Predicate<StoreInfo> stores) {
-    return new PeerPlaces(planning, region, labels, isolationLevel, admits.and(stores));
+  StoreSelector only(Predicate<StoreInfo> stores) {
+    return new StoreSelector(planning, region, labels, isolationLevel, admits.and(stores));
   }
 
   /** Whether the store's labels allow a peer there, given those on the other stores. */

@@ -8,5 +8,5 @@ import java.util.random.RandomGenerator;
  *
  * @param random picks scheduling candidates; used by one thread at a time
  */
-public record Surroundings(
+public record LeaderEnvironment(
     Clock clock, LocalRecords records, RandomGenerator random, LeaderThreads threads) {}

@@ -8,17 +8,17 @@ import java.util.Map;
  * A placeholder for a scheduler of TiKV's PD that does not apply here. It can be added and removed,
  * so that setup scripts work, and its diagnostic explains why it does nothing.
  */
-record RestingScheduler(String name, String reason) implements Scheduler {
+record NoOpScheduler(String name, String reason) implements Scheduler {
   static final String SLOW_TREND = "evict-slow-trend-scheduler";
   static final String WITNESS = "balance-witness-scheduler";
 
   static Scheduler slowTrend(Map<String, ?> settings) {
-    return new RestingScheduler(
+    return new NoOpScheduler(
         SLOW_TREND, "stores do not report a slow trend; use evict-slow-store-scheduler");
   }
 
   static Scheduler witness(Map<String, ?> settings) {
-    return new RestingScheduler(WITNESS, "witness peers are not supported");
+    return new NoOpScheduler(WITNESS, "witness peers are not supported");
   }
 
   @Override
