@@ -201,7 +201,7 @@ final class MetaSim {
     for (int left = 250; left > 0 && leader() != wanted; left--) {
       step();
     }
-    assertThat(leader()).as("leader after order %d", order).isSameAs(wanted);
+    assertThat(leader()).as("leader after transfer %d", order).isSameAs(wanted);
   }
 
   private void failTransfer() {
@@ -508,7 +508,7 @@ final class MetaSim {
       step();
     }
     SimMember leader = leader();
-    assertThat(leader).as("somebody leads").isNotNull();
+    assertThat(leader).as("the leader").isNotNull();
     for (SimMember member : present()) {
       if (!lists(leader, member)) {
         boolean hasContact =

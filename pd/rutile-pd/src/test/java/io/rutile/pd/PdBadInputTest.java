@@ -186,7 +186,7 @@ class PdBadInputTest {
   @Test
   void theSafePointOnlyGrows() {
     assertThat(safePointAfterUpdateTo(500)).isEqualTo(500);
-    assertThat(safePointAfterUpdateTo(499)).as("the answer names the one in force").isEqualTo(500);
+    assertThat(safePointAfterUpdateTo(499)).as("the response has the current one").isEqualTo(500);
     assertThat(
             pd.stub()
                 .getGCSafePoint(GetGCSafePointRequest.newBuilder().setHeader(pd.header()).build())

@@ -198,7 +198,7 @@ class PdServerTest {
             .loadKeyspace(
                 LoadKeyspaceRequest.newBuilder().setHeader(header()).setName("DEFAULT").build());
     assertThat(keyspace.getHeader().getError().getType())
-        .as("its bounds are not there, since the region has not split yet")
+        .as("the region has not split at the keyspace's bounds yet")
         .isEqualTo(ErrorType.ENTRY_NOT_FOUND);
     assertThat(
             KeyspaceGrpc.newBlockingStub(channel())

@@ -69,7 +69,7 @@ record HeatColumn(long endMillis, KeyAxis axis, Map<Traffic, double[]> rates) {
   double[] of(Traffic kind) {
     double[] values = rates.get(kind);
     if (values == null) {
-      throw new IllegalArgumentException("no " + kind);
+      throw new IllegalArgumentException("no rates for " + kind);
     }
     return values;
   }

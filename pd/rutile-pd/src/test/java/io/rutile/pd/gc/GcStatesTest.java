@@ -35,7 +35,7 @@ class GcStatesTest {
 
     assertThat(gc.updateGcSafePoint(ALL, 2000)).isEqualTo(1000);
     assertThat(gc.txnSafePoint(GcScope.of(ALL))).isEqualTo(1000);
-    assertThat(gc.updateGcSafePoint(ALL, 500)).as("never back").isEqualTo(1000);
+    assertThat(gc.updateGcSafePoint(ALL, 500)).as("never decreases").isEqualTo(1000);
 
     gc.deleteBarrier(ALL, "cdc-1");
     gc.updateService(ALL, "br", 3600, 1500);

@@ -87,7 +87,7 @@ class UnsafeRoutesTest {
     report(alone, false, demote.getStep());
     assertThat(lastInfo()).isEqualTo("Unsafe recovery finished");
     assertThat(pd.get("/pd/api/v1/regions/count").get("count").asInt())
-        .as("the map begins anew")
+        .as("the region map is reset")
         .isZero();
     pd.report(PdHarness.healthy(alone).build());
   }

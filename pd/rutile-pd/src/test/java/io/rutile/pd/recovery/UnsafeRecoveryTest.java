@@ -256,7 +256,7 @@ class UnsafeRecoveryTest {
     cluster.recovery.begin(Set.of(3L, 4L), 600, false);
     assertThat(cluster.run()).isEqualTo(RecoveryStage.FINISHED);
     assertThat(cluster.sent)
-        .as("the new configuration has its majority: nobody has to be demoted")
+        .as("the new configuration has its majority, so no voter is demoted")
         .anyMatch(plan -> plan.contains("region 10 demotes peers ]"));
   }
 

@@ -286,7 +286,7 @@ class ReplicationModeTest {
     assertThat(state()).isEqualTo(DRAutoSyncState.SYNC_RECOVER);
     mode = open(ON);
     pass(59);
-    assertThat(state()).as("nobody has reported yet").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
+    assertThat(state()).as("no store has reported yet").isEqualTo(DRAutoSyncState.SYNC_RECOVER);
   }
 
   @Test

@@ -73,7 +73,7 @@ class PdSimCasesTest {
 
   private static void assertStable(PdSim sim) {
     assertSettles(sim);
-    assertThat(sim.pingPongs).as("peers brought and taken away again, seed %d", SEED).isZero();
+    assertThat(sim.pingPongs).as("peers added and removed again, seed %d", SEED).isZero();
   }
 
   /** Runs until nothing has moved for a minute, which must happen soon. */
@@ -83,7 +83,7 @@ class PdSimCasesTest {
       before = sim.orders;
       sim.runSeconds(60);
     }
-    assertThat(sim.orders).as("a balanced cluster rests, seed %d", SEED).isEqualTo(before);
+    assertThat(sim.orders).as("a balanced cluster is idle, seed %d", SEED).isEqualTo(before);
   }
 
   private static boolean isReplicated(PdSim sim, int voters) {

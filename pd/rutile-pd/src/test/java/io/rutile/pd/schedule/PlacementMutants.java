@@ -40,21 +40,21 @@ final class PlacementMutants {
         copy(
             "anExtraPeerIsRemovedFromTheDisconnectedStore",
             new Mutant(
-                "only a leader's report tells whether a peer works",
+                "a peer's health ignores its store's state",
                 CORE + "ClusterImage",
                 "isLost",
                 insteadOfCall("StoreInfo", "isDisconnected", PlacementMutants::alwaysConnected))),
         copy(
             "racksWithTheSameNameInDifferentZonesAreIsolated",
             new Mutant(
-                "a place is named by its last label alone",
+                "isolation compares only the last label",
                 LOCATIONS,
                 "isIsolated",
                 beforeCall("List", "subList", PlacementMutants::lastLabelOnly))),
         copy(
             "aReplicaWaitsForItsZoneWhileTheStoreThereIsAtItsLimit",
             new Mutant(
-                "a store of the best place at its limit is passed over",
+                "the best store is skipped while at its limit",
                 CHECKER + "StoreSelector",
                 "farther",
                 insteadOfCall(
@@ -62,14 +62,14 @@ final class PlacementMutants {
         copy(
             "aSmallClusterOnFullDisksIsFullyReplicated",
             new Mutant(
-                "a store with room to begin is low on space",
+                "a store with few regions counts as low on space",
                 CORE + "StoreInfo",
                 "isLowSpace",
                 insteadOfCall("StoreRegions", "regionCount", code -> code.pop().sipush(1000)))),
         copy(
             "replacementUsesTheStoresDownTime",
             new Mutant(
-                "a dead store is as silent as a new leader has counted",
+                "down time restarts with each new leader",
                 CHECKER + "RuleChecker",
                 "isDead",
                 insteadOfCall("StoreInfo", "silentNanos", PlacementMutants::oneSecond))),
@@ -83,14 +83,14 @@ final class PlacementMutants {
         copy(
             labels,
             new Mutant(
-                "a store without a label is far from everybody",
+                "a store without a label is isolated from all others",
                 LOCATIONS,
                 "distance",
                 insteadOfCall("String", "isEmpty", no(1)))),
         copy(
             labels,
             new Mutant(
-                "a label in other letters names another place",
+                "label values are case-sensitive",
                 LOCATIONS,
                 "distance",
                 insteadOfCall(
@@ -102,12 +102,12 @@ final class PlacementMutants {
         emptied(
             "noOperatorAddsAPeerToAnOfflineStore",
             new Mutant(
-                "operators bring peers to a store that leaves",
+                "operators add peers to an offline store",
                 PLAN + "Planning$Bounds",
                 "mayTakePeer",
                 returnBoolean(true))),
         leader(
-            "a store that leaves",
+            "an offline store",
             "noLeaderMovesToAnOfflineStore",
             "StoreInfo",
             "isUp",
@@ -126,12 +126,7 @@ final class PlacementMutants {
             "StoreStats",
             "getIsStopping",
             no(1)),
-        leader(
-            "a store that is emptied of leaders",
-            "noLeaderMovesToAnEvictedStore",
-            "Set",
-            "contains",
-            no(2)));
+        leader("an evicted store", "noLeaderMovesToAnEvictedStore", "Set", "contains", no(2)));
   }
 
   private static Planted copy(String test, Mutant mutant) {

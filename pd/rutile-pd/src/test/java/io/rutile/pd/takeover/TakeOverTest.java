@@ -172,7 +172,7 @@ class TakeOverTest {
     PdServerConfig config = PdServerConfig.single("new", directory.resolve("new"), "127.0.0.1", 0);
     PdImport.takeOver(config, List.of(old.pd().clientUrl()));
 
-    assertThat(leader()).as("whom the old members see").isEqualTo("rutile");
+    assertThat(leader()).as("the leader that the old members see").isEqualTo("rutile");
     for (int start = 0; start < 2; start++) {
       try (PdServer pd = PdServer.start(config)) {
         assertThat(pd.clusterId()).isEqualTo(clusterId);
@@ -194,7 +194,7 @@ class TakeOverTest {
                     .getSafePoint())
             .isEqualTo(4711);
         assertThat(tso(PDGrpc.newStub(channels.channel(pd.clientUrl())), clusterId) >> 18)
-            .as("above all that the old PD may have given")
+            .as("above all that the old PD may have allocated")
             .isGreaterThanOrEqualTo(ahead / 1_000_000);
         assertThat(page(pd, "/config"))
             .contains("\"leader-schedule-limit\": 7")

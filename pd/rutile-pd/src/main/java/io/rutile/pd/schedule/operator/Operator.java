@@ -49,7 +49,7 @@ public final class Operator {
       List<OperatorStep> steps,
       @Nullable Peer damagedPeer) {
     if (steps.isEmpty()) {
-      throw new IllegalArgumentException("an operator without steps");
+      throw new IllegalArgumentException("an operator needs at least one step");
     }
     this.description = description;
     this.kind = kind;
