@@ -214,6 +214,12 @@ public final class RegionInfo {
     return false;
   }
 
+  /** Whether the store has a peer that is down or pending, and so should not become the leader. */
+  public boolean isDownOrPendingOn(long storeId) {
+    Peer peer = peerOnStore(storeId);
+    return peer != null && (isDown(peer.getId()) || isPending(peer.getId()));
+  }
+
   public static boolean isLearner(Peer peer) {
     return peer.getRole() == PeerRole.Learner;
   }

@@ -50,8 +50,7 @@ public final class JointStateChecker {
   private static OperatorStep transferLeader(
       Planning planning, RegionInfo region, List<Peer> staying) {
     Comparator<Peer> bestFirst =
-        Comparator.comparing(
-                (Peer peer) -> region.isPending(peer.getId()) || region.isDown(peer.getId()))
+        Comparator.comparing((Peer peer) -> region.isDownOrPendingOn(peer.getStoreId()))
             .thenComparing(peer -> !planning.mayLead(region, peer.getStoreId()));
     List<Long> stores = staying.stream().sorted(bestFirst).map(Peer::getStoreId).toList();
     return new OperatorStep.MoveLeader(

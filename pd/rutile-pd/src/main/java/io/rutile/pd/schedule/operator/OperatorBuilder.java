@@ -225,7 +225,7 @@ public final class OperatorBuilder {
     target.forEach((store, role) -> {
       if (role == PeerRole.Voter
           && store != present
-          && !isAiling(store)
+          && !region.isDownOrPendingOn(store)
           && mayLead.test(store)
           && stores.mayLead(store)) {
         (isSettledVoter(store) ? settled : fresh).add(store);
@@ -238,12 +238,7 @@ public final class OperatorBuilder {
 
   private boolean isSettledVoter(long store) {
     Peer peer = region.peerOnStore(store);
-    return peer != null && peer.getRole() == PeerRole.Voter && !isAiling(store);
-  }
-
-  private boolean isAiling(long store) {
-    Peer peer = region.peerOnStore(store);
-    return peer != null && (region.isPending(peer.getId()) || region.isDown(peer.getId()));
+    return peer != null && peer.getRole() == PeerRole.Voter && !region.isDownOrPendingOn(store);
   }
 
   private void changeJointly(

@@ -143,8 +143,7 @@ public final class BalanceLeaderScheduler implements Scheduler {
       if (store == null
           || store.id() == source.id()
           || Balance.leaderTargetScore(image, influence, store, tolerance) >= sourceScore
-          || region.isPending(peer.getId())
-          || region.isDown(peer.getId())
+          || region.isDownOrPendingOn(store.id())
           || !planning.mayLead(region, store.id())
           || !Safeguard.of(planning, region).admitsLeader(store.id())
           || (planning.isHot(region) && !keepsLoadEven(planning, influence, region, store))) {
