@@ -53,7 +53,7 @@ public final class RegionScatterer {
   /** By the hash of the name, which may be long; the least recently used comes first. */
   private final SequencedMap<HashCode, Group> groups = new LinkedHashMap<>(16, 0.75f, true);
 
-  /** By store: since when it has had a pending peer in each of its regions that was to scatter. */
+  /** By store: the start of its current run of scatter requests that found its peer pending. */
   private final Map<Long, Long> laggingSinceNanos = new HashMap<>();
 
   /**
@@ -107,7 +107,7 @@ public final class RegionScatterer {
     return operator == null ? Proposal.nothing("") : Proposal.of(operator);
   }
 
-  /** Whether a refusal is one that a region gets for a short time after its split. */
+  /** Whether a refusal is expected only briefly after a split, so that a retry can succeed. */
   public static boolean isTransient(String refusal) {
     return refusal.endsWith(NO_LEADER)
         || refusal.endsWith(CATCHING_UP)
@@ -115,8 +115,9 @@ public final class RegionScatterer {
   }
 
   /**
-   * A peer on a store that is gone or overloaded stays pending, and a client that retries would
-   * hold up its statement for minutes.
+   * Whether the region has pending peers that should all catch up soon. A peer on a disconnected or
+   * overloaded store stays pending, and a client that kept retrying would stall its statement for
+   * minutes.
    */
   private boolean isCatchingUp(ClusterImage image, RegionInfo region) {
     long now = image.nowNanos();
