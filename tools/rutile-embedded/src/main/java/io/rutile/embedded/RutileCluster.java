@@ -15,8 +15,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A Placement Driver and some stores in this process, on free ports of 127.0.0.1. They are the
- * servers that production runs, with small caches; clients connect as to any cluster of TiKV.
+ * PD and one or more stores in this process, on free ports of 127.0.0.1. They are the production
+ * servers with small caches, so any TiKV client can connect.
  *
  * <pre>{@code
  * try (RutileCluster cluster = RutileCluster.start(1);
@@ -26,9 +26,9 @@ import org.slf4j.LoggerFactory;
  * }
  * }</pre>
  *
- * <p>Data lies in a temporary directory, which {@link #close} removes. Close the cluster before the
- * JVM starts to shut down: an open one makes the process skip the exit handlers of native
- * libraries, since RocksDB's could hang. Safe for any thread.
+ * <p>Data is stored in a temporary directory, which {@link #close} removes. Close the cluster
+ * before the JVM starts to shut down: an open one makes the process skip the exit handlers of
+ * native libraries, since RocksDB's could hang. Thread-safe.
  */
 public final class RutileCluster implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(RutileCluster.class);
@@ -38,7 +38,7 @@ public final class RutileCluster implements AutoCloseable {
   private final List<StoreNode> stores = new ArrayList<>();
   private final PdServer pd;
 
-  /** Stores so far, those that stopped included. */
+  /** The number of stores started so far, including stopped ones. */
   private int started;
 
   private RutileCluster(Map<String, String> settings) {
@@ -54,11 +54,11 @@ public final class RutileCluster implements AutoCloseable {
   }
 
   /**
-   * Starts a cluster whose stores have settings of their own.
+   * Starts a cluster with custom store settings.
    *
-   * @param settings keys of TiKV's configuration file with their values, for example {@code
+   * @param settings keys of TiKV's configuration file and their values, such as {@code
    *     storage.api-version} and {@code 2}
-   * @throws IllegalArgumentException when there is no store
+   * @throws IllegalArgumentException if {@code stores} is less than 1
    */
   public static RutileCluster start(int stores, Map<String, String> settings) {
     if (stores < 1) {
@@ -77,12 +77,12 @@ public final class RutileCluster implements AutoCloseable {
     }
   }
 
-  /** Where clients find the cluster: PD's host and port. */
+  /** Returns PD's host and port, which clients connect to. */
   public String pdEndpoint() {
     return LocalStore.HOST + ":" + pd.clientPort();
   }
 
-  /** Host and port of each store that runs. */
+  /** Returns the host and port of each running store. */
   public synchronized List<String> storeAddresses() {
     return stores.stream().map(StoreNode::address).toList();
   }
@@ -99,9 +99,9 @@ public final class RutileCluster implements AutoCloseable {
   }
 
   /**
-   * Stops a store as SIGTERM would. The cluster goes on as long as a majority of replicas is left.
+   * Stops a store as SIGTERM would. The cluster keeps serving while a majority of replicas remains.
    *
-   * @throws IllegalArgumentException when no store that runs has this address
+   * @throws IllegalArgumentException if no running store has this address
    */
   public synchronized void stopStore(String address) {
     StoreNode store =
@@ -113,7 +113,7 @@ public final class RutileCluster implements AutoCloseable {
     store.close();
   }
 
-  /** A process that serves only this would end; the test's own must not. */
+  /** A standalone store exits on a fatal error, but the test's process must not. */
   private static Fatal logged() {
     return (reason, cause) ->
         LOG.error("fatal error in a store of the embedded cluster: {}", reason, cause);

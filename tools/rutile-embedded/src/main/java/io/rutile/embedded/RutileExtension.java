@@ -20,16 +20,18 @@ import org.junit.jupiter.api.extension.ParameterResolver;
  * }
  * }</pre>
  *
- * <p>Another number of stores, or settings: {@code @RegisterExtension static final RutileExtension
+ * <p>For more stores or custom settings, use {@code @RegisterExtension static final RutileExtension
  * RUTILE = new RutileExtension(3, Map.of());}.
  */
 public final class RutileExtension implements ParameterResolver {
   private static final Namespace NAMESPACE = Namespace.create(RutileExtension.class);
 
-  /** What tells one cluster from another. */
+  /** Identifies a shared cluster. */
   private record Kind(int stores, Map<String, String> settings) {}
 
-  /** JUnit before 5.13 closes only a {@code CloseableResource}; later ones want both types. */
+  /**
+   * JUnit before 5.13 closes only a {@code CloseableResource}; later versions expect both types.
+   */
   @SuppressWarnings("deprecation")
   private record Running(RutileCluster cluster)
       implements AutoCloseable, ExtensionContext.Store.CloseableResource {
@@ -46,7 +48,7 @@ public final class RutileExtension implements ParameterResolver {
     this(1, Map.of());
   }
 
-  /** A cluster as {@link RutileCluster#start(int, Map)} starts it. */
+  /** A cluster with these stores and settings; see {@link RutileCluster#start(int, Map)}. */
   public RutileExtension(int stores, Map<String, String> settings) {
     this.kind = new Kind(stores, Map.copyOf(settings));
   }

@@ -44,7 +44,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** GC without TiDB, from PD's setting to the store's refusals. */
+/**
+ * Tests GC without TiDB, from PD's retention setting to the store's rejection of old timestamps.
+ */
 @Tag("night")
 class RetentionTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);

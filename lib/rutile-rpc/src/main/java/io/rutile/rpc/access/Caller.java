@@ -68,7 +68,7 @@ public final class Caller {
   }
 
   /**
-   * The request as this caller may have it served.
+   * Returns the request, narrowed to this caller's keys if necessary.
    *
    * @throws AccessDeniedException if it reaches beyond the caller's keys
    */

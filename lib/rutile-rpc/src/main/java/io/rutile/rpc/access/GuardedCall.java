@@ -46,7 +46,7 @@ final class GuardedCall<Q, R> extends SimpleForwardingServerCall<Q, R> {
     return new Requests(next.startCall(this, headers));
   }
 
-  /** Whether any message would pass as it is. */
+  /** Whether every message would be allowed unchanged. */
   boolean passesUnchanged() {
     return !refused && right != Right.KEYS && caller.privileges().has(right);
   }

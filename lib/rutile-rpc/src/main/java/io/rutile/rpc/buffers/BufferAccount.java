@@ -7,8 +7,9 @@ import java.util.concurrent.ConcurrentHashMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The allocator of one call or one connection, and its part of the {@link NetworkBuffers}. A
- * connection's own account has what belongs to no call, such as partial frames and TLS records.
+ * The allocator of one call or one connection, and its share of the {@link NetworkBuffers}. A
+ * connection's own account holds the buffers that belong to no call, such as partial frames and TLS
+ * records.
  *
  * <p>Thread-safe. Only the threads that serve this call or connection take its monitor.
  */
@@ -84,8 +85,8 @@ public final class BufferAccount extends CountingAllocator {
   }
 
   /**
-   * Whether a call that nobody reads should end now. Evicting it at the limit frees its buffers too
-   * late for a large response that needs them at once.
+   * Whether this call should end now if its client is not reading. Evicting it at the limit would
+   * free its buffers too late for a large response that needs them at once.
    */
   public boolean holdsScarceBuffers() {
     return !peer && bytes > 0 && all.isHalfFull();
@@ -120,7 +121,7 @@ public final class BufferAccount extends CountingAllocator {
     add(amount);
   }
 
-  /** Returns what has not been allocated of the reservation. */
+  /** Releases the unallocated part of the reservation. */
   public synchronized void settle() {
     if (reservedBytes > 0) {
       add(-reservedBytes);

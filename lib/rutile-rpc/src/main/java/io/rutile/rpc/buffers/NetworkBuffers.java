@@ -17,15 +17,16 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Limits the network buffers of a process's incoming connections. Every call and connection
- * allocates through its own {@link BufferAccount}, so the count is what is really held.
+ * allocates through its own {@link BufferAccount}, so the count is exact.
  *
- * <p>Above three quarters of the direct memory, holders are evicted in one order: the stalled ones,
- * longest first; then the calls of the connection that holds the most, large and new ones first.
- * Old calls go last because they carry a client's other requests, and because of many uploads some
- * must finish. A connection is closed only if it is stalled itself. Peers are never evicted.
+ * <p>Above three quarters of the direct memory, holders are evicted in this order: the stalled
+ * ones, longest first; then the calls of the connection that holds the most, large and new ones
+ * first. Old calls go last because they carry a client's other requests, and so that some of many
+ * concurrent uploads finish. A connection is closed only if it is stalled itself. Peers are never
+ * evicted.
  *
- * <p>Not reading a socket is no alternative. Its window updates and the rest of its partial
- * messages are what frees buffers.
+ * <p>Pausing reads from a socket would not help: buffers are freed by its window updates and by the
+ * rest of its partial messages.
  *
  * <p>Thread-safe. The monitor is taken only above the limit.
  */
@@ -38,7 +39,7 @@ public final class NetworkBuffers {
   /** After this long without progress, a call with large buffers is stalled. */
   private static final long STALL_NANOS = Duration.ofMillis(250).toNanos();
 
-  /** The same for small calls and for connections, which a GC pause must not condemn. */
+  /** The limit for small calls and for connections, which must survive a GC pause. */
   private static final long LONG_STALL_NANOS = Duration.ofSeconds(5).toNanos();
 
   /**

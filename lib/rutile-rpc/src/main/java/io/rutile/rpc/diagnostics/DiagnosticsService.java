@@ -20,7 +20,10 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.Supplier;
 import java.util.regex.PatternSyntaxException;
 
-/** The service {@code diagnosticspb.Diagnostics}. A process that logs to no file finds nothing. */
+/**
+ * Implements {@code diagnosticspb.Diagnostics}. Log searches return nothing unless the process logs
+ * to a file.
+ */
 public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBase {
   private static final long READY_POLL_NANOS = 5_000_000L;
   private static final int BATCH = 1024;
@@ -34,9 +37,9 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   private final Semaphore searches = new Semaphore(SEARCHES_MAX);
 
   /**
-   * @param logFile where the process logs at present
-   * @param dataDir whose disk is told
-   * @param blocking where files are read
+   * @param logFile the current log file
+   * @param dataDir a directory on the disk to report
+   * @param blocking runs the file reads
    */
   public DiagnosticsService(Supplier<Optional<Path>> logFile, Path dataDir, Executor blocking) {
     this.logFile = logFile;
@@ -98,7 +101,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
     }
   }
 
-  /** Messages on their way to a client, as fast as it takes them. */
+  /** Sends log messages in batches, no faster than the client reads them. */
   private static final class Answers {
     private final ServerCallStreamObserver<SearchLogResponse> out;
     private final List<LogMessage> batch = new ArrayList<>(BATCH);
@@ -109,7 +112,7 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
       out.setOnCancelHandler(() -> {});
     }
 
-    /** Whether the client still listens. */
+    /** Returns false if the client has cancelled. */
     private boolean add(LogMessage message) {
       batch.add(message);
       batchBytes += message.getSerializedSize();

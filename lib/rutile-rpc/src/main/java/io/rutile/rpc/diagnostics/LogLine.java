@@ -10,14 +10,14 @@ import org.jspecify.annotations.Nullable;
 /**
  * One line of the unified log format: {@code [time] [LEVEL] rest}.
  *
- * @param millis wall clock
- * @param text what follows time and level
+ * @param millis wall-clock time
+ * @param text the rest of the line
  */
 record LogLine(long millis, LogLevel level, String text) {
   private static final DateTimeFormatter TIME =
       DateTimeFormatter.ofPattern("yyyy/MM/dd HH:mm:ss.SSS xxx");
 
-  /** The line, null when it does not begin with a time and a level. */
+  /** Returns null if the line does not start with a time and a level. */
   static @Nullable LogLine parse(String line) {
     int timeEnd = line.indexOf(']');
     if (!line.startsWith("[") || timeEnd < 0 || !line.startsWith(" [", timeEnd + 1)) {

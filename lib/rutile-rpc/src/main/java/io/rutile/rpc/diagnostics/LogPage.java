@@ -20,8 +20,8 @@ import java.util.function.Supplier;
 import java.util.regex.Pattern;
 
 /**
- * The newest lines of this process's log that have all the words asked for: {@code
- * ?from=MILLIS&to=MILLIS&level=warn&text=...}, where {@code level} is the lowest that is wanted.
+ * Serves the newest lines of this process's log that contain all the given words: {@code
+ * ?from=MILLIS&to=MILLIS&level=warn&text=...}, where {@code level} is the minimum level.
  */
 public final class LogPage implements HttpHandler {
   private static final int MAX_LINES = 500;
@@ -37,7 +37,7 @@ public final class LogPage implements HttpHandler {
   private final Supplier<Optional<Path>> logFile;
 
   /**
-   * @param logFile where the process logs at present
+   * @param logFile the current log file
    */
   public LogPage(Supplier<Optional<Path>> logFile) {
     this.logFile = logFile;

@@ -19,8 +19,8 @@ import java.util.regex.PatternSyntaxException;
 import java.util.stream.Stream;
 
 /**
- * A search in a log file and in the closed ones beside it. A line that is not a log line belongs to
- * the one before it. All patterns must be found; no levels mean all.
+ * A search of a log file and its rotated files. A line without a time and a level inherits those of
+ * the previous line. Every pattern must match, and an empty set of levels matches all levels.
  */
 final class LogSearch {
   private final long from;
@@ -29,7 +29,7 @@ final class LogSearch {
   private final List<Pattern> patterns;
 
   /**
-   * @throws PatternSyntaxException when a pattern is none
+   * @throws PatternSyntaxException if a pattern is invalid
    */
   LogSearch(SearchLogRequest request) {
     this.from = request.getStartTime();
@@ -40,7 +40,7 @@ final class LogSearch {
     this.patterns = compiled;
   }
 
-  /** The file's closed predecessors, oldest first, and the file itself. */
+  /** Returns the rotated files, oldest first, followed by the active file. */
   static List<Path> files(Path active) throws IOException {
     String name = active.getFileName().toString();
     int dot = name.lastIndexOf('.');
@@ -64,16 +64,16 @@ final class LogSearch {
         && Character.isDigit(name.charAt(stem.length() + 1));
   }
 
-  /** Whether the file was written to in the time that is searched. */
+  /** Whether the file was modified at or after the start of the searched period. */
   boolean mayMatch(Path file) throws IOException {
     return Files.getLastModifiedTime(file).toMillis() >= from;
   }
 
   /**
-   * Hands over what it finds in a file, in order.
+   * Passes the matching lines of a file to {@code into}, in order.
    *
-   * @param into says whether more is wanted
-   * @return whether more is wanted
+   * @param into returns false to stop the search
+   * @return false if it was stopped
    */
   boolean run(Path file, Predicate<LogMessage> into) throws IOException {
     LogLine last = new LogLine(0, LogLevel.UNKNOWN, "");

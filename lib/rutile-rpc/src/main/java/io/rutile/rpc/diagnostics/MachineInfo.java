@@ -17,11 +17,11 @@ import java.util.TreeMap;
 import java.util.stream.Stream;
 
 /**
- * What machine the process runs on, from Java's own knowledge and from Linux's {@code /proc}; where
- * there is no such file system, items that come from it are left out.
+ * Collects hardware, system and load information from the JVM and Linux's {@code /proc}. Without
+ * {@code /proc}, its items are omitted.
  */
 final class MachineInfo {
-  /** Kernel settings that are told: directories of {@code sys}. */
+  /** The directories under {@code /proc/sys} whose settings are reported. */
   private static final List<String> KERNEL = List.of("kernel", "vm", "net", "fs");
 
   private static final int MAX_SETTING_BYTES = 4096;
@@ -31,7 +31,7 @@ final class MachineInfo {
 
   /**
    * @param proc where {@code /proc} is mounted
-   * @param dataDir whose disk is told
+   * @param dataDir a directory on the disk to report
    */
   MachineInfo(Path proc, Path dataDir) {
     this.proc = proc;
@@ -117,7 +117,7 @@ final class MachineInfo {
     add(response, "system", "sysctl", settings);
   }
 
-  /** Some settings cannot be read though their mode says so. */
+  /** Some settings are unreadable despite their file mode. */
   private static void setting(Map<String, String> settings, String name, Path file) {
     try {
       byte[] value = Files.readAllBytes(file);
@@ -157,7 +157,7 @@ final class MachineInfo {
     return values;
   }
 
-  /** In bytes, by Linux's names. */
+  /** The fields of {@code /proc/meminfo}, in bytes. */
   private Map<String, Long> memory() {
     Map<String, Long> values = new TreeMap<>();
     for (String line : text("meminfo").split("\n")) {

@@ -1,7 +1,6 @@
 /**
- * The service {@code diagnosticspb}, the same on a store and on PD: search in this process's log
- * files, and what machine it runs on. Stateless; calls run on the server's virtual threads and read
- * files as they go.
+ * The {@code diagnosticspb} service of stores and PD: log search and machine information. Calls run
+ * on the server's virtual threads and read files on demand.
  */
 @NullMarked
 package io.rutile.rpc.diagnostics;

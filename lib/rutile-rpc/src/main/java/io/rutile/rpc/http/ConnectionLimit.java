@@ -101,13 +101,13 @@ public final class ConnectionLimit {
   }
 
   /**
-   * A leak's connections are alike, and most of the sample: either all have open calls, or none.
+   * Leaked connections dominate the sample, and either all of them have open calls or none does.
    */
   private Connection chooseVictim() {
     List<Connection> withCalls = new ArrayList<>();
     List<Connection> without = new ArrayList<>();
     for (int i = 0; i < Math.min(SAMPLE, open.size()); i++) {
-      // At random, because the connections from before a leak are neighbors.
+      // Sample randomly, because the connections that predate a leak are adjacent in the list.
       Connection sampled = open.get(open.size() <= SAMPLE ? i : random.nextInt(open.size()));
       (sampled.hasCalls.getAsBoolean() ? withCalls : without).add(sampled);
     }
@@ -130,7 +130,7 @@ public final class ConnectionLimit {
     private final BooleanSupplier hasCalls;
     private volatile long readNanos = clock.monotonicNanos() - SILENT_NANOS;
 
-    /** Its place in {@link #open}; negative once removed. */
+    /** Its index in {@link #open}; negative once removed. */
     private int index;
 
     Connection(Channel channel, BooleanSupplier hasCalls) {

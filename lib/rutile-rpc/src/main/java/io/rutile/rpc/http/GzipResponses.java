@@ -8,9 +8,9 @@ import java.util.regex.Pattern;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * Compresses long answers for clients that accept it, on the thread of their handler. Netty's
- * compressor would hold up the event loop, which serves gRPC too: for each long answer, and for a
- * good part of a second at the first connection, when it loads zstd. Stateless.
+ * Compresses large responses on the handler's thread, for clients that accept gzip. Netty's
+ * compressor would block the event loop, which also serves gRPC: for every large response, and for
+ * a good part of a second on the first connection, while it loads zstd. Stateless.
  */
 final class GzipResponses {
   private static final int FROM_BYTES = 1024;
@@ -23,7 +23,7 @@ final class GzipResponses {
 
   private GzipResponses() {}
 
-  /** The answer as it goes to that request. */
+  /** Returns the response, compressed if the request allows it. */
   static HttpResponse encode(HttpRequest request, HttpResponse response) {
     String accepted = request.header("accept-encoding");
     if (accepted == null || !acceptsGzip(accepted)) {

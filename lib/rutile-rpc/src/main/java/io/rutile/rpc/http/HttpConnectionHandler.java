@@ -26,17 +26,18 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One connection: requests are handled one after the other in the order in which they came, and
- * reading pauses while one is being handled or the client is behind with the responses. Owned by
- * the connection's event loop; only the router and compression run elsewhere.
+ * Serves the requests of one connection sequentially, in arrival order. Reading pauses while a
+ * request is being handled or the client is slow to read a response.
+ *
+ * <p>Owned by: the connection's event loop. Only the router and compression run elsewhere.
  */
 final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject> {
-  /** For a request to arrive, and for each megabyte of a response to be read. */
+  /** The time allowed to receive a request, and to send each megabyte of a response. */
   private static final long TRANSFER_SECONDS = 60;
 
   private static final int PIPELINED_MAX = 128;
 
-  /** The parsed head of a request that waits behind another. */
+  /** The charge for the parsed head of a pipelined request. */
   private static final long PIPELINED_BYTES = 32 << 10;
 
   private final HttpBuffers buffers;
@@ -181,7 +182,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     });
   }
 
-  /** The next request waits until the socket has taken this response. */
+  /** The next request waits until this response has been written to the socket. */
   private void finish(
       ChannelHandlerContext ctx,
       Exchange exchange,

@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** Ends a handler with an answer of this status and text. */
+/** Thrown by a handler to respond with this status and message. */
 public final class HttpException extends RutileException {
   private final int status;
 

@@ -29,7 +29,7 @@ record HttpGuard(boolean admitted, @Nullable String name, @Nullable AccessContro
     return new HttpGuard(admitted, PeerNames.name(session), access);
   }
 
-  /** Ends the {@link CallerChain} with this client. Without TLS there is no chain. */
+  /** Appends this client to the {@link CallerChain}. Without TLS there is no chain. */
   void identify(Map<String, String> headers) {
     String forwarded = headers.remove(CallerChain.HEADER);
     if (name != null) {

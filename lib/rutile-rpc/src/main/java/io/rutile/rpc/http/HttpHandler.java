@@ -1,11 +1,11 @@
 package io.rutile.rpc.http;
 
-/** Answers one kind of request. Runs on a virtual thread and may block. */
+/** Handles the requests of one route. Runs on a virtual thread and may block. */
 @FunctionalInterface
 public interface HttpHandler {
   /**
-   * @throws HttpException to answer with that status and text
-   * @throws Exception anything else becomes status 500 with the exception's text
+   * @throws HttpException to respond with its status and message
+   * @throws Exception any other exception becomes status 500 with its message
    */
   HttpResponse handle(HttpRequest request) throws Exception;
 }

@@ -12,7 +12,10 @@ import java.util.concurrent.TimeUnit;
 import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
-/** What turns a connection's bytes into routed requests. Shared by all connections of a server. */
+/**
+ * Creates the Netty handlers that turn a connection's bytes into routed requests. Shared by all
+ * connections of a server.
+ */
 public final class HttpPipeline {
   private static final int IDLE_SECONDS = 300;
 

@@ -8,14 +8,14 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A whole request. Its strings are decoded as UTF-8, which corrupts a binary key: read those with
- * {@link #queryBytes} and {@link #pathBytesAfter}.
+ * A fully received request. Its strings are decoded as UTF-8, which corrupts a binary key: read
+ * those with {@link #queryBytes} and {@link #pathBytesAfter}.
  *
  * @param method upper case
  * @param path decoded, without the query
- * @param pathParameters values of the route's {@code {name}} parts
+ * @param pathParameters values of the route's {@code {name}} segments
  * @param query decoded parameters, each with its values in order
- * @param headers by lower-case name, and {@link #TARGET}
+ * @param headers by lower-case name, including {@link #TARGET}
  */
 public record HttpRequest(
     String method,
@@ -24,10 +24,10 @@ public record HttpRequest(
     Map<String, List<String>> query,
     Map<String, String> headers,
     byte[] body) {
-  /** Pseudo header, as HTTP/2 names it: path and query as they came, still encoded. */
+  /** The HTTP/2-style pseudo-header that holds the path and query as received, still encoded. */
   public static final String TARGET = ":path";
 
-  /** The value of a {@code {name}} part of the route. */
+  /** The value of a {@code {name}} segment of the route. */
   public String pathParameter(String name) {
     String value = pathParameters.get(name);
     if (value == null) {
@@ -36,7 +36,7 @@ public record HttpRequest(
     return value;
   }
 
-  /** A whole number in the path; anything else there is the caller's mistake. */
+  /** An integer path parameter. Any other value fails with status 400. */
   public long longPathParameter(String name) {
     return parseLong(name, pathParameter(name));
   }
@@ -76,7 +76,7 @@ public record HttpRequest(
     return Objects.requireNonNull(header(TARGET));
   }
 
-  /** A whole number in the query; anything else there is the caller's mistake. */
+  /** An integer query parameter. Any other non-empty value fails with status 400. */
   public long longQueryParameter(String name, long otherwise) {
     String value = queryParameter(name);
     return value == null || value.isEmpty() ? otherwise : parseLong(name, value);

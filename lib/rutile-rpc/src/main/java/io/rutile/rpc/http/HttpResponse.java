@@ -10,9 +10,9 @@ import org.jspecify.annotations.Nullable;
 import tools.jackson.core.JsonGenerator;
 
 /**
- * A response, with its body either in memory or still to be written.
+ * A response whose body is either in memory or streamed.
  *
- * @param headers without those of framing, which are added when it is written
+ * @param headers excluding the framing headers, which are added when it is sent
  * @param body empty when there is a {@code writer}
  */
 public record HttpResponse(
@@ -61,7 +61,7 @@ public record HttpResponse(
     return bytes(status, "text/html; charset=utf-8", text.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** {@code value} as indented JSON, as PD and TiKV answer it; a string becomes a JSON string. */
+  /** Returns {@code value} as indented JSON, as PD and TiKV do. A string becomes a JSON string. */
   public static HttpResponse json(int status, Object value) {
     return bytes(status, JSON, IndentedJson.WRITER.writeValueAsBytes(value));
   }

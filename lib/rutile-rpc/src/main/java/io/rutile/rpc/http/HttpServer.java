@@ -23,7 +23,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import org.jspecify.annotations.Nullable;
 
-/** A server for HTTP alone, as the status port of a store is. Safe for use by any thread. */
+/** An HTTP-only server, such as a store's status port. Thread-safe. */
 public final class HttpServer implements AutoCloseable {
   /** Every connection may be receiving a body, and the largest is a list of settings. */
   private static final int MAX_BODY_BYTES = 64 << 10;
@@ -41,18 +41,18 @@ public final class HttpServer implements AutoCloseable {
   }
 
   /**
-   * Starts to listen.
+   * Starts listening.
    *
    * @param port 0 for a free one
    * @param tls null for plain text
-   * @throws ServerStartException when the address cannot be bound
+   * @throws ServerStartException if the address cannot be bound
    */
   public static HttpServer start(
       EventLoops loops, String host, int port, Router router, @Nullable TlsIdentity tls) {
     return start(loops, host, port, router, tls, null);
   }
 
-  /** The same with access control, which applies only with TLS. */
+  /** Starts listening with access control, which applies only with TLS. */
   public static HttpServer start(
       EventLoops loops,
       String host,

@@ -8,8 +8,8 @@ import tools.jackson.databind.ObjectWriter;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * JSON for people, laid out as PD, {@code pd-ctl} and {@code tikv-ctl} lay it out, since people's
- * scripts search it as text.
+ * Formats JSON exactly as PD, {@code pd-ctl} and {@code tikv-ctl} do, because users' scripts search
+ * it as text.
  */
 public final class IndentedJson {
   public static final ObjectWriter WRITER = JsonMapper.shared().writer().with(printer());

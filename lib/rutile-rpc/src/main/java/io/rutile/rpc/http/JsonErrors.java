@@ -3,7 +3,7 @@ package io.rutile.rpc.http;
 import tools.jackson.core.JacksonException;
 import tools.jackson.core.TokenStreamLocation;
 
-/** Says what is wrong with a JSON document that a person wrote, and where. */
+/** Describes errors in hand-written JSON, with their position. */
 public final class JsonErrors {
   private JsonErrors() {}
 

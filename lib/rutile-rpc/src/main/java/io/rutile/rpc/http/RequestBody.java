@@ -36,7 +36,7 @@ final class RequestBody {
     return fits;
   }
 
-  /** Hands over the content, which counts until {@link #release}. */
+  /** Returns and clears the content, which stays charged until {@link #release}. */
   byte[] take() {
     byte[] bytes = content.toByteArray();
     content = ByteString.EMPTY;

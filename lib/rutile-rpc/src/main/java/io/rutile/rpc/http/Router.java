@@ -14,12 +14,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Finds the handler of a request by method and path. A path is made of parts; {@code {name}}
- * matches one part and hands it to the handler, {@code {name...}} at the end matches all that is
- * left. A fixed part wins over a named one. HEAD is answered by the handler of GET.
+ * Routes requests by method and path. {@code {name}} matches one path segment and passes it to the
+ * handler; a final {@code {name...}} matches the rest of the path. A literal segment takes
+ * precedence over a parameter. HEAD requests go to the GET handler.
  *
- * <p>Routes are added before the server starts; from then on the router does not change and is used
- * by any thread.
+ * <p>Routes are added before the server starts. After that the router is immutable and thread-safe.
  */
 public final class Router {
   private static final Logger LOG = LoggerFactory.getLogger(Router.class);
@@ -29,7 +28,7 @@ public final class Router {
   private final Map<Node, Right> readRights = new HashMap<>();
   private final Around around;
 
-  /** Stands around every handler, to time it for example. */
+  /** Wraps every handler, for example to time it. */
   @FunctionalInterface
   public interface Around {
     HttpHandler wrap(String method, String path, HttpHandler handler);
@@ -47,14 +46,14 @@ public final class Router {
     return route("GET", path, handler);
   }
 
-  /** A page that peers read even when their certificate has none of the names allowed. */
+  /** Adds a GET route that is exempt from the check of allowed certificate names. */
   public Router getByAnybody(String path, HttpHandler handler) {
     get(path, handler);
     openPaths.add(path);
     return this;
   }
 
-  /** Whether any peer may make this request, whatever its certificate's names. */
+  /** Whether this request is exempt from the check of allowed certificate names. */
   boolean isOpen(HttpRequest request) {
     return request.method().equals("GET") && openPaths.contains(request.path());
   }
@@ -116,14 +115,14 @@ public final class Router {
     return this;
   }
 
-  /** Every route as {@code METHOD /path}, sorted, named parts as {@code {}}. */
+  /** Every route as {@code METHOD /path}, sorted, with parameters shown as {@code {}}. */
   public List<String> describe() {
     TreeSet<String> all = new TreeSet<>();
     describe(root, "", all);
     return List.copyOf(all);
   }
 
-  /** Runs the handler of a request; whatever goes wrong becomes an answer. */
+  /** Runs the request's handler, and turns any exception into an error response. */
   public HttpResponse handle(HttpRequest request) {
     // Proxying handlers append the target to a server's URL, where it must not extend the host.
     String target = request.header(HttpRequest.TARGET);

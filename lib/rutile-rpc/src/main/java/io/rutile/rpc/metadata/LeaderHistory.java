@@ -7,12 +7,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The recent PD leaders that a copy of PD's data descends from. Each leadership has a random ID,
- * and its successor notes the TSO bound that it inherited. A store that has seen an unknown leader,
- * or a timestamp beyond its leader's bound, has therefore seen a part of history that PD has lost.
- * No clock is compared with another. Immutable.
+ * and its successor records the TSO bound that it inherited. A store that has seen an unknown
+ * leader, or a timestamp beyond its leader's bound, has therefore seen a part of history that PD
+ * has lost. No clocks are compared. Immutable.
  *
  * @param horizonMillis the newest bound of the leaders that are no longer listed
- * @param current the ID of the present leadership; 0 if there is none
+ * @param current the ID of the current leadership; 0 if there is none
  */
 public record LeaderHistory(long horizonMillis, List<Past> past, long current) {
   public static final LeaderHistory EMPTY = new LeaderHistory(0, List.of(), 0);

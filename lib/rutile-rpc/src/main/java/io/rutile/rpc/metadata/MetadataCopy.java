@@ -16,8 +16,8 @@ import java.util.zip.GZIPInputStream;
 import java.util.zip.GZIPOutputStream;
 
 /**
- * What one store knows of PD. It has the same form in the store's file, on its status port and in
- * PD's inbox: gzip, whose CRC covers all of it. Immutable.
+ * One store's copy of PD's metadata. The store's file, its status port and PD's inbox all use the
+ * same encoding: gzip, whose CRC covers all of it. Immutable.
  *
  * @param safePoints the GC safe points that the store has acted on, by keyspace ID or {@link
  *     #CLUSTER_SCOPE}
@@ -38,13 +38,13 @@ public record MetadataCopy(
   private static final long MAGIC = 0x52_55_54_50_44_43_30_31L; // RUTPDC01
 
   /**
-   * How far PD had come.
+   * The latest state of PD that the store has observed.
    *
    * @param leaderId the last leadership that the store heard from, see {@link LeaderHistory}
    * @param millis the physical part of the last timestamp that it got from that leader
    * @param boundMillis above every timestamp that can have reached the store by now
-   * @param silentMillis since it last heard from PD
-   * @param highestId of the stores, regions and peers that it knows
+   * @param silentMillis the time since it last heard from PD
+   * @param highestId the highest store, region or peer ID that it has seen
    */
   public record Seen(
       long leaderId, long millis, long boundMillis, long silentMillis, long highestId) {}

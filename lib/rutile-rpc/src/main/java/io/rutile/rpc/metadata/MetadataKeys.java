@@ -2,7 +2,7 @@ package io.rutile.rpc.metadata;
 
 /** The keys in PD through which it exchanges metadata with the stores. */
 public final class MetadataKeys {
-  /** What the leader publishes, and every store reads each second. */
+  /** The keys that the leader publishes and every store reads once a second. */
   public static final String LEADER_PREFIX = "/rutile/recovery/leader/";
 
   /** A {@link LeaderHistory}. */

@@ -12,10 +12,12 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one call holds of the request quota: a single request from its arrival, as a {@link
+ * One call's share of the request quota: a single request from its arrival, as a {@link
  * RequestReservation}; a stream's large message while it is handled; and its {@link
  * UnsentResponses}. A service with a long-lived stream accounts for what it keeps after handling a
- * message. Owned by the call; gRPC may end the call from another thread.
+ * message.
+ *
+ * <p>Owned by: the call. gRPC may end the call from another thread.
  */
 final class CallMemory extends ServerStreamTracer {
   private static final Context.Key<CallMemory> KEY = Context.key("rutile-call-memory");

@@ -14,12 +14,12 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.BooleanSupplier;
 
 /**
- * Hands a call of a {@link OnePortServer} to another server, whatever its kind, and its answers
- * back.
+ * Forwards a call of any type from a {@link OnePortServer} to another server, and relays the
+ * responses.
  *
- * <p>A message is asked for on one side when the other side can take it, so a proxied stream is as
- * slow as its slower end and buffers one message. What the onward call holds in network buffers
- * counts toward the caller's {@link BufferAccount}.
+ * <p>A message is requested from one side only when the other is ready, so a proxied stream runs at
+ * the speed of its slower end and buffers one message. The outgoing call's network buffers count
+ * toward the caller's {@link BufferAccount}.
  */
 public final class CallProxy {
   /** The flow-control window of a store's forwarded calls. */
@@ -31,10 +31,10 @@ public final class CallProxy {
   private CallProxy() {}
 
   /**
-   * Starts the call on {@code target} with {@code headers}, in the name of the original caller.
+   * Starts the call on {@code target} with {@code headers}, on behalf of the original caller.
    *
    * @param windowBytes the flow-control window of {@code target}
-   * @return what an interceptor returns for the call
+   * @return the listener for the interceptor to return
    */
   public static <Q, R> ServerCall.Listener<Q> start(
       ServerCall<Q, R> call, Metadata headers, Channel target, int windowBytes) {
@@ -59,7 +59,7 @@ public final class CallProxy {
     return new Requests<>(onward, answers);
   }
 
-  /** From the caller to the target. */
+  /** Relays requests from the caller to the target. */
   private static final class Requests<Q, R> extends ServerCall.Listener<Q> {
     private final ClientCall<Q, R> onward;
     private final Answers<Q, R> answers;
@@ -114,7 +114,7 @@ public final class CallProxy {
     }
   }
 
-  /** From the target to the caller. */
+  /** Relays responses from the target to the caller. */
   private static final class Answers<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
     private final Buffers partial;
@@ -177,7 +177,7 @@ public final class CallProxy {
     }
   }
 
-  /** Asks for the next message of one direction when its receiving end can take one. */
+  /** Flow control for one direction: requests the next message once the receiver is ready. */
   private static final class Pace {
     /** Held until the receiving end is ready. */
     final Buffers buffers;
@@ -193,7 +193,7 @@ public final class CallProxy {
     }
 
     synchronized void sent() {
-      // Owed before the question: an end that becomes ready in between calls ready() afterwards.
+      // Set the flag before checking, so that a concurrent ready() is not missed.
       owed = true;
       ready();
     }
@@ -207,7 +207,7 @@ public final class CallProxy {
     }
   }
 
-  /** What the onward connection holds for the call. Thread-safe. */
+  /** The bytes that the outgoing connection buffers for the call. Thread-safe. */
   private record Buffers(BufferAccount account, AtomicLong held) {
     Buffers(BufferAccount account) {
       this(account, new AtomicLong());

@@ -23,20 +23,20 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.Supplier;
 
 /**
- * Hands the chunks of a client's stream, in order, to a consumer that may block. Small chunks are
+ * Passes the chunks of a client stream, in order, to a consumer that may block. Small chunks are
  * read ahead, a large one is not. Each is reserved from the memory quota before it is decoded; a
  * stream whose chunk does not fit fails with {@code RESOURCE_EXHAUSTED}, which clients retry. So
  * does a stream that the {@link StreamLimit} does not admit. Called on the transport's thread.
  *
- * @param <Q> the chunks
- * @param <R> the one response
+ * @param <Q> the chunk type
+ * @param <R> the response type
  */
 public final class ChunkStream<Q extends Message, R> implements StreamObserver<byte[]> {
   private static final int WINDOW_CHUNKS = 4;
   private static final int WINDOW_BYTES = 1 << 20;
   private static final int FREE_RETAINED_BYTES = 512 << 10;
 
-  /** Takes the chunks. */
+  /** Consumes the chunks of one stream. */
   public interface Taker<Q, R> extends AutoCloseable {
     void take(Q chunk);
 
@@ -50,10 +50,10 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       return false;
     }
 
-    /** All chunks have come. */
+    /** Called after the last chunk. */
     R finish();
 
-    /** Called once, and last, in any case. */
+    /** Always called last, exactly once. */
     @Override
     void close();
   }
@@ -80,9 +80,9 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private long lastActiveNanos;
 
   /**
-   * Serves a client-streaming method with a new taker for each call.
+   * Serves a client-streaming method with a new sink for each call.
    *
-   * @param executor runs what blocks
+   * @param executor runs the blocking work
    */
   public static <Q extends Message, R> ServerMethodDefinition<byte[], R> serve(
       MethodDescriptor<Q, R> method,
@@ -162,7 +162,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     return true;
   }
 
-  /** The close handler then closes the taker. */
+  /** The close handler then closes the sink. */
   private synchronized void evictIfIdle(long idleNanos) {
     if (queued == 0 && !finishing && streams.nowNanos() - lastActiveNanos >= idleNanos) {
       reportFailure(
@@ -260,7 +260,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     }
   }
 
-  /** Asks for one more chunk if there is room and none is asked for. */
+  /** Requests another chunk if there is room and no request is outstanding. */
   private void onQueueChanged(int chunks, long bytes) {
     synchronized (this) {
       lastActiveNanos = streams.nowNanos();
@@ -275,7 +275,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     call.request(1);
   }
 
-  /** Called when no chunk is being taken. */
+  /** Called when no chunk is being consumed. */
   private synchronized void fail(Throwable failure) {
     try {
       close();
@@ -341,7 +341,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
         });
   }
 
-  /** UNKNOWN, as TiKV answers: clients read the text and try again. */
+  /** Defaults to UNKNOWN, as in TiKV: clients inspect the message and retry. */
   public static StatusRuntimeException status(Throwable failure) {
     Throwable cause = failure;
     while (cause instanceof CompletionException && cause.getCause() != null) {

@@ -66,7 +66,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
   /** The call whose headers gRPC is reading on this thread. */
   private static final FastThreadLocal<@Nullable Call> OPENING = new FastThreadLocal<>();
 
-  /** gRPC asks it while it reads a call's headers. */
+  /** gRPC calls this while it reads a call's headers. */
   static final ServerStreamTracer.Factory TRACERS =
       new ServerStreamTracer.Factory() {
         @Override
@@ -76,7 +76,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       };
 
   /**
-   * What the connections of a server share.
+   * The limits that the connections of a server share.
    *
    * @param calls counts open calls, not bytes
    * @param peerPaths see {@link OnePortServer.Builder#peerStream}
@@ -98,7 +98,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
     private boolean resetAfterTrailers;
     private int sendWindow;
 
-    /** The checks in a row that have found responses queued and none of their bytes sent since. */
+    /** Consecutive checks that found responses queued, with no bytes sent in between. */
     private int unreadChecks;
 
     private long mergedBytes;
@@ -151,7 +151,7 @@ final class ConnectionCalls extends Http2FrameListenerDecorator {
       grpc.flush(ctx);
     }
 
-    /** gRPC moves a paused call's small frames to the heap, but flow control still knows them. */
+    /** gRPC moves a paused call's small frames to the heap, but flow control still counts them. */
     private void countUnread() {
       int unreadBytes = http2.local().flowController().unconsumedBytes(stream);
       long merged = Math.max(0, unreadBytes - (buffers.bytes() - mergedBytes));

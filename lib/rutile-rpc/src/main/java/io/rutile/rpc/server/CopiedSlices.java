@@ -21,7 +21,7 @@ final class CopiedSlices extends ChannelOutboundHandlerAdapter {
         frame.release();
         frame = copy;
       } catch (OutOfMemoryError e) {
-        // The frame's header is queued already, so it goes as it is.
+        // The frame's header is already queued, so send the frame without copying it.
       }
     }
     var _ = ctx.write(frame, promise);

@@ -14,7 +14,10 @@ import org.jspecify.annotations.Nullable;
  * encoded size alone is no bound: a key of ten bytes becomes twenty times as much in objects.
  */
 public final class DecodedSize {
-  /** Smaller messages are taken to be all small fields, which keeps the usual ones fast. */
+  /**
+   * Smaller messages are assumed to consist of small fields, which saves scanning the typical
+   * request.
+   */
   static final int SCANNED_FROM_BYTES = 4 << 10;
 
   /** The message, the decoded values, and the write or response that is made from them. */
@@ -23,7 +26,7 @@ public final class DecodedSize {
   /** The objects for a key, value or nested message on its way through the store. */
   private static final int FIELD_BYTES = 160;
 
-  /** Deeper messages, which only expressions have, are taken to be all small fields. */
+  /** Deeper messages, which only expressions have, are assumed to consist of small fields. */
   private static final int DEPTH_MAX = 32;
 
   private static final int SMALL_FIELD_EXPANSION = 16;
@@ -45,7 +48,7 @@ public final class DecodedSize {
     return FIELD_BYTES + (long) SMALL_FIELD_EXPANSION * length;
   }
 
-  /** The estimate from a message's fields. A malformed one counts up to its first fault. */
+  /** Estimates from a message's fields. A malformed message counts up to its first error. */
   public static long scan(Descriptor type, byte[] encoded, int from, int length) {
     DecodedSize size = new DecodedSize();
     size.add(type, encoded, from, length, 0);

@@ -8,23 +8,23 @@ import java.util.logging.Logger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the log free of clients that went away in the midst of an answer. gRPC writes a stack trace
- * for each of their streams, though nothing is wrong with this server. Safe for use by any thread.
+ * Suppresses the stack trace that gRPC logs for each stream of a client that disconnects during a
+ * response, which is not a server error. Thread-safe.
  */
 final class DepartedClients implements Filter {
-  /** Kept, since loggers that nobody holds are forgotten. */
+  /** A strong reference: an unreferenced logger is garbage-collected, along with its filter. */
   private static final Logger GRPC = Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
   private final @Nullable Filter next;
 
   /**
-   * @param next the filter for all other records, null when they all pass
+   * @param next the filter for all other records, or null to let them pass
    */
   private DepartedClients(@Nullable Filter next) {
     this.next = next;
   }
 
-  /** Puts one before gRPC's log in this process; a second call does nothing. */
+  /** Installs the filter on gRPC's logger. Idempotent. */
   static synchronized void install() {
     Filter present = GRPC.getFilter();
     if (!(present instanceof DepartedClients)) {

@@ -13,20 +13,20 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lets a streaming call exchange small messages with the socket directly, past gRPC's and Netty's
- * HTTP/2 layers. With cold CPU caches, those layers cost as much as serving a point get.
+ * Lets a streaming call exchange small messages with the socket directly, bypassing gRPC's and
+ * Netty's HTTP/2 layers. With cold CPU caches, those layers cost as much as serving a point get.
  *
- * <p>It is only a shortcut: gRPC still opens and ends the call, and carries every message that the
- * shortcut declines. A message takes it only while gRPC has none of this call in flight in that
+ * <p>It is only a fast path: gRPC still opens and ends the call, and carries every message that the
+ * fast path declines. A message takes it only while gRPC has nothing of this call in flight in that
  * direction, which is decided by counting bytes on both sides of gRPC. Interceptors do not see such
- * messages, so access control is asked about each.
+ * messages, so access control is checked here for each.
  *
- * <p>Owned by the connection's event loop, except where a method says otherwise.
+ * <p>Owned by: the connection's event loop, except where a method says otherwise.
  */
 public final class DirectStream {
   private static final Context.Key<DirectStream> KEY = Context.key("rutile-direct-stream");
 
-  /** Takes messages in place of the call's listener. */
+  /** Receives messages instead of the call's listener. */
   @FunctionalInterface
   public interface Receiver {
     /** Returns false, having done nothing, to leave the message to gRPC. Must not throw. */
@@ -38,12 +38,12 @@ public final class DirectStream {
   private volatile @Nullable Receiver receiver;
   private volatile BooleanSupplier allowed = () -> false;
 
-  /** What the socket has passed to gRPC, and gRPC to the socket. */
+  /** Bytes passed from the socket to gRPC, and from gRPC to the socket. */
   private long bytesToGrpc;
 
   private long bytesFromGrpc;
 
-  /** What gRPC has deframed and framed. Each is written by one thread at a time. */
+  /** Bytes that gRPC has deframed and framed. Each is written by one thread at a time. */
   private volatile long deframedBytes;
 
   private volatile long framedBytes;

@@ -71,7 +71,10 @@ final class DirectStreams extends ChannelDuplexHandler {
     return new AdaptiveRecvByteBufAllocator(MIN_READ_BYTES, MIN_READ_BYTES, MAX_READ_BYTES);
   }
 
-  /** Makes the calls of these methods direct. gRPC asks it while it reads a call's headers. */
+  /**
+   * Makes the calls of these methods direct. gRPC calls the factory while it reads a call's
+   * headers.
+   */
   static ServerStreamTracer.Factory tracers(Set<String> methods) {
     return new ServerStreamTracer.Factory() {
       @Override
@@ -215,7 +218,7 @@ final class DirectStreams extends ChannelDuplexHandler {
     DirectFrames.sendMessage(context(), stream.id(), message);
   }
 
-  /** Returns received bytes to the client's window if they are many; the result is still owed. */
+  /** Sends a window update once enough bytes are owed, and returns the bytes still owed. */
   int repay(int streamId, int owed) {
     if (owed < repaidAt) {
       return owed;

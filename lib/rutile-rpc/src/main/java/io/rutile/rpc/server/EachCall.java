@@ -6,8 +6,8 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 
 /**
- * A two-way stream in which each request gets one response, in order; a request that fails ends it.
- * gRPC calls the methods one at a time.
+ * A bidirectional stream in which each request gets one response, in order. A failed request ends
+ * the stream. gRPC calls the methods one at a time.
  */
 public final class EachCall<Q, R> implements StreamObserver<Q> {
   private final StreamObserver<R> out;
@@ -17,7 +17,7 @@ public final class EachCall<Q, R> implements StreamObserver<Q> {
   private boolean ended;
 
   /**
-   * @param status what a failure is on the wire
+   * @param status maps a failure to its gRPC status
    */
   public EachCall(
       StreamObserver<R> out,

@@ -16,7 +16,7 @@ final class FrameScanner {
   private int payloadLeft;
 
   /**
-   * @param prefaceBytes what precedes the first frame
+   * @param prefaceBytes the number of bytes before the first frame
    */
   FrameScanner(int prefaceBytes) {
     payloadLeft = prefaceBytes;

@@ -13,9 +13,9 @@ import java.io.InputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Services that are added to a running server. While the server does not serve yet, a call that
- * nobody takes is UNAVAILABLE: clients come again, whereas UNIMPLEMENTED tells them that they never
- * need to. Safe for use by any thread.
+ * A registry of services that are added after the server has started. Until the server is serving,
+ * a call to an unknown method fails with UNAVAILABLE, which clients retry, rather than
+ * UNIMPLEMENTED, which they do not. Thread-safe.
  */
 final class LateServices extends HandlerRegistry {
   private static final Status NOT_YET =
@@ -25,7 +25,7 @@ final class LateServices extends HandlerRegistry {
   private volatile boolean serving;
 
   /**
-   * @param serving whether what is missing is missing for good
+   * @param serving whether unknown methods fail with UNIMPLEMENTED
    */
   LateServices(boolean serving) {
     this.serving = serving;
@@ -62,7 +62,7 @@ final class LateServices extends HandlerRegistry {
         });
   }
 
-  /** Messages of a call that is refused. */
+  /** Ignores the messages of a refused call. */
   private static final class Unread implements MethodDescriptor.Marshaller<InputStream> {
     @Override
     public InputStream stream(InputStream value) {

@@ -11,18 +11,20 @@ import org.jspecify.annotations.Nullable;
 import org.slf4j.LoggerFactory;
 
 /**
- * One line, and that not often, for requests that are no messages, in place of the stack trace that
- * gRPC writes for each of them: whoever can connect could fill the disk with those. The call itself
- * ends with a status, and the connection goes on; both are gRPC's work.
+ * Replaces the stack trace that gRPC logs for each malformed request with one rate-limited line.
+ * Otherwise any client could fill the disk. gRPC still ends the call with a status, and keeps the
+ * connection open.
  *
- * <p>gRPC parses a request before any interceptor sees it, so its log is the only place to meet the
- * failure. Safe for use by any thread.
+ * <p>gRPC parses a request before any interceptor sees it, so its log is the only place to observe
+ * the failure. Thread-safe.
  */
 final class MalformedRequests implements Filter {
-  /** At least this long between two lines. */
+  /** The minimum interval between log lines. */
   static final long QUIET_NANOS = 10_000_000_000L;
 
-  /** Where gRPC writes what handlers throw; kept, since loggers that nobody holds are forgotten. */
+  /**
+   * Where gRPC logs handlers' exceptions. A strong reference keeps it from being garbage-collected.
+   */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
   private final Clock clock;
@@ -33,7 +35,7 @@ final class MalformedRequests implements Filter {
   private long untold;
 
   /**
-   * @param next the filter for all other records, null when they all pass
+   * @param next the filter for all other records, or null to let them pass
    */
   MalformedRequests(Clock clock, Consumer<String> line, @Nullable Filter next) {
     this.clock = clock;
@@ -41,7 +43,7 @@ final class MalformedRequests implements Filter {
     this.next = next;
   }
 
-  /** Puts one before gRPC's log in this process; a second call does nothing. */
+  /** Installs the filter on gRPC's logger. Idempotent. */
   static synchronized void install() {
     Filter present = GRPC.getFilter();
     if (!(present instanceof MalformedRequests)) {

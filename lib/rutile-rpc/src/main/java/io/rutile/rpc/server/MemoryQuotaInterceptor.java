@@ -92,7 +92,7 @@ record MemoryQuotaInterceptor(MemoryQuota quota) implements ServerInterceptor {
     }
   }
 
-  /** Hides a refused message from the service, and all that follows it. */
+  /** Hides a refused message, and all later ones, from the service. */
   private static final class Requests<Q> extends SimpleForwardingServerCallListener<Q> {
     private final Responses<Q, ?> call;
     private final CallMemory memory;

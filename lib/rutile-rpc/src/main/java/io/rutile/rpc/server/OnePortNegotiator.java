@@ -13,10 +13,10 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives every connection a {@link ProtocolSniffer}. It implements an interface that gRPC calls
- * internal: the version of gRPC is pinned, and {@code OnePortServerTest} fails when it changes.
+ * Gives every connection a {@link ProtocolSniffer}. It implements an internal interface of gRPC, so
+ * gRPC's version is pinned, and {@code OnePortServerTest} fails when it changes.
  *
- * @param beforeGrpc what a gRPC connection gets in front of gRPC's own handler, the nearest first
+ * @param beforeGrpc the handlers to install in front of gRPC's own, nearest first
  */
 record OnePortNegotiator(
     HttpPipeline http,

@@ -41,19 +41,19 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * gRPC services and HTTP/1.1 routes on one port, plain or with TLS. The first bytes of a connection
- * decide which of the two it is (see {@link ProtocolSniffer}).
+ * Serves gRPC and HTTP/1.1 on one port, with or without TLS. The first bytes of a connection select
+ * the protocol (see {@link ProtocolSniffer}).
  *
- * <p>Also served: {@code grpc.health.v1.Health}, which says SERVING for the empty service name,
- * because clients ask that before they adopt a leader; and reflection. Clients may ping every ten
- * seconds on connections without calls. Requests are held to a {@link MemoryQuota}, and their
- * buffers to the {@link NetworkBuffers}. Metadata that nobody here knows is ignored.
+ * <p>It also serves reflection and {@code grpc.health.v1.Health}, which reports SERVING for the
+ * empty service name, because clients check that before they adopt a leader. Clients may ping up to
+ * twice a second, even on connections without calls. Requests are limited by a {@link MemoryQuota},
+ * and their buffers by the {@link NetworkBuffers}. Unknown metadata is ignored.
  *
- * <p>gRPC handlers run where {@link Builder#executor} says. The default is a virtual thread for
- * each call; a service that never blocks may ask for {@link Builder#onEventLoop()} and saves a
- * thread change for each message. HTTP handlers always run on virtual threads.
+ * <p>By default each gRPC call runs on a virtual thread. A service that never blocks may use {@link
+ * Builder#onEventLoop()}, which saves a thread switch per message. HTTP handlers always run on
+ * virtual threads.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  */
 public final class OnePortServer implements AutoCloseable {
   private static final long FOREVER_DAYS = 3650;
@@ -88,7 +88,7 @@ public final class OnePortServer implements AutoCloseable {
     return new Builder();
   }
 
-  /** The port that is listened on. */
+  /** The bound port. */
   public int port() {
     return server.getPort();
   }
@@ -98,8 +98,8 @@ public final class OnePortServer implements AutoCloseable {
   }
 
   /**
-   * What the health service says from now on, for the empty service name. While a server does not
-   * serve, calls to services that are not there are UNAVAILABLE, later UNIMPLEMENTED.
+   * Sets the health status of the empty service name. Calls to unknown services fail with
+   * UNAVAILABLE while the server is not serving, and with UNIMPLEMENTED otherwise.
    */
   public void setServing(boolean serving) {
     lateServices.setServing(serving);
@@ -112,8 +112,8 @@ public final class OnePortServer implements AutoCloseable {
   }
 
   /**
-   * Stops taking calls, says NOT_SERVING, lets calls under way end, and after {@code graceMillis}
-   * ends them with UNAVAILABLE. A second call does nothing.
+   * Stops accepting calls, reports NOT_SERVING, and waits up to {@code graceMillis} for the calls
+   * in flight before it ends them with UNAVAILABLE. Idempotent.
    */
   public void shutdown(long graceMillis) {
     if (server.isTerminated()) {
@@ -133,13 +133,13 @@ public final class OnePortServer implements AutoCloseable {
     virtualThreads.shutdownNow();
   }
 
-  /** {@link #shutdown} without grace. */
+  /** {@link #shutdown} without a grace period. */
   @Override
   public void close() {
     shutdown(0);
   }
 
-  /** What a server is made of. Used by one thread. */
+  /** Configures and starts a server. Not thread-safe. */
   public static final class Builder {
     private String host = "127.0.0.1";
     private int port;
@@ -180,7 +180,7 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** TLS for both protocols; the identity stays the caller's to close. */
+    /** TLS for both protocols. The caller closes the identity. */
     public Builder tls(@Nullable TlsIdentity identity) {
       this.tls = identity;
       return this;
@@ -192,7 +192,7 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** Threads to share with other servers and channels; they stay the caller's to close. */
+    /** Event loops to share with other servers and channels. The caller closes them. */
     public Builder eventLoops(EventLoops shared) {
       this.loops = shared;
       return this;
@@ -203,7 +203,7 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** A quota to share with services; by default an own one of the configured size. */
+    /** A quota to share with services. By default the server creates one of the configured size. */
     public Builder memoryQuota(MemoryQuota shared) {
       this.quota = shared;
       return this;
@@ -274,19 +274,19 @@ public final class OnePortServer implements AutoCloseable {
       return this;
     }
 
-    /** gRPC handlers run on the event loop: only for services that never block. */
+    /** Runs gRPC handlers on the event loop. Only for services that never block. */
     public Builder onEventLoop() {
       this.executor = Runnable::run;
       return this;
     }
 
-    /** The same for one method. */
+    /** Runs one method, which must never block, on the event loop. */
     public Builder onEventLoop(MethodDescriptor<?, ?> method) {
       executors.put(method.getFullMethodName(), Runnable::run);
       return this;
     }
 
-    /** The opposite, for a method whose requests take long to decode or to serve. */
+    /** Runs one method on virtual threads, because its requests take long to decode or serve. */
     public Builder offEventLoop(MethodDescriptor<?, ?> method) {
       executors.put(method.getFullMethodName(), virtualThreads);
       return this;
@@ -337,16 +337,16 @@ public final class OnePortServer implements AutoCloseable {
       return executors.get(call.getMethodDescriptor().getFullMethodName());
     }
 
-    /** The server listens early, but serves only when {@link #setServing} says so. */
+    /** The server listens at once, but does not serve until {@link #setServing}. */
     public Builder notServingYet() {
       this.serving = false;
       return this;
     }
 
     /**
-     * Starts to listen.
+     * Starts listening.
      *
-     * @throws ServerStartException when the address cannot be bound
+     * @throws ServerStartException if the address cannot be bound
      */
     public OnePortServer start() {
       MalformedRequests.install();
@@ -376,7 +376,7 @@ public final class OnePortServer implements AutoCloseable {
             .workerEventLoopGroup(shared.group())
             .channelType(shared.serverChannelType());
       }
-      // gRPC calls the interceptor that was added last first.
+      // gRPC calls interceptors in reverse order of registration.
       for (ServerInterceptor interceptor : interceptors.reversed()) {
         builder.intercept(interceptor);
       }
@@ -423,8 +423,8 @@ public final class OnePortServer implements AutoCloseable {
 
     private void limits(NettyServerBuilder builder, MemoryQuota limit) {
       builder
-          // An HTTP/1.1 connection never completes what gRPC calls a handshake; silence is the
-          // sniffer's business.
+          // An HTTP/1.1 connection never completes gRPC's handshake. The sniffer closes silent
+          // connections instead.
           .handshakeTimeout(FOREVER_DAYS, TimeUnit.DAYS)
           .permitKeepAliveTime(PERMIT_PING_MILLIS, TimeUnit.MILLISECONDS)
           .permitKeepAliveWithoutCalls(true)

@@ -4,19 +4,20 @@ import java.util.Set;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Streams that clients keep open for good. A server that stops would wait for them in vain, so each
- * says here how it is ended: once what it owes its client is answered. Safe for use by any thread.
+ * Tracks the streams that clients keep open indefinitely, which would otherwise hold up a graceful
+ * shutdown. Each registers a callback that ends it once its pending responses are sent.
+ * Thread-safe.
  */
 public final class OpenStreams {
   private final Set<Runnable> ends = ConcurrentHashMap.newKeySet();
   private volatile boolean ending;
 
   /**
-   * Adds a stream.
+   * Registers a stream.
    *
-   * @param end ends it soon, from any thread; run at most once, at once when the server stops
-   *     already
-   * @return to be run when the stream has ended by itself
+   * @param end ends it soon, from any thread. Runs at most once, and immediately if the server is
+   *     already stopping
+   * @return unregisters the stream when it has ended by itself
    */
   public Runnable add(Runnable end) {
     ends.add(end);
@@ -26,7 +27,7 @@ public final class OpenStreams {
     return () -> ends.remove(end);
   }
 
-  /** Ends all streams, and those that are still to come. */
+  /** Ends all current and future streams. */
   public void end() {
     ending = true;
     ends.forEach(this::run);

@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Discards the messages of a {@code BatchCommands} stream that exceed the server's limit, as they
- * arrive. gRPC would end the stream instead, which clients take for a network error: they resend
+ * arrive. gRPC would end the stream instead, which clients treat as a network error: they resend
  * the request for minutes, and lose all others on the stream each time.
  *
  * <p>gRPC gets a small substitute with the same IDs and a {@link Stub} for each request, which the
@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p><b>Flow control.</b> gRPC returns the substitute's bytes to the client's window, so that many
  * of the discarded bytes must be held back for it.
  *
- * <p>Owned by the connection's event loop.
+ * <p>Owned by: the connection's event loop.
  */
 public final class OversizedBatches {
   static final String PATH = "/tikvpb.Tikv/BatchCommands";
@@ -32,13 +32,13 @@ public final class OversizedBatches {
   /** Enough for about a thousand requests, and well below half of any flow control window. */
   private static final int SUBSTITUTE_BYTES_MAX = 16 << 10;
 
-  /** What a message needs around its only request. */
+  /** The overhead of a message with a single request. */
   private static final int ENVELOPE_BYTES = 64;
 
   private static final int PREFIX_BYTES = 5;
 
   /**
-   * What is left of a discarded request.
+   * The placeholder for a discarded request.
    *
    * @param command its field number
    * @param excessiveBytes its size if it is too large by itself; 0 if only its message was
@@ -55,7 +55,7 @@ public final class OversizedBatches {
   private long prefix;
   private int prefixBytes;
 
-  /** Of the current message. */
+  /** The remaining bytes of the current message. */
   private long left;
 
   private @Nullable Substitute substitute;
@@ -124,7 +124,7 @@ public final class OversizedBatches {
     }
   }
 
-  /** What the next varint of a discarded message is. */
+  /** The meaning of the next varint in a discarded message. */
   private enum Next {
     TAG,
     VALUE,

@@ -11,7 +11,7 @@ import io.rutile.rpc.access.CallerChain;
 import io.rutile.rpc.tls.PeerNames;
 import javax.net.ssl.SSLSession;
 
-/** Refuses calls of peers whose certificate does not name somebody who is admitted. */
+/** Refuses calls from peers whose certificate has none of the allowed names. */
 final class PeerNameInterceptor implements ServerInterceptor {
   private final AllowedNames allowedNames;
 

@@ -23,16 +23,15 @@ import javax.net.ssl.SSLSession;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Looks at the first three bytes of a connection and hands it to gRPC when they are those of the
- * HTTP/2 preface, else to HTTP/1.1. With TLS it looks behind the TLS handler, which it installs
- * itself.
+ * Detects a connection's protocol from its first three bytes: gRPC if they start the HTTP/2
+ * preface, otherwise HTTP/1.1. With TLS it installs the TLS handler and inspects the decrypted
+ * bytes.
  *
- * <p>gRPC announces the start of negotiation by an event that comes before any byte. The event is
- * held until the protocol is known and is then passed to gRPC's own handler; without it that
- * handler closes the connection. A peer that says nothing is cut off after {@link
- * #SILENCE_SECONDS}.
+ * <p>gRPC fires its negotiation event before any byte arrives. The event is held until the protocol
+ * is known, then passed to gRPC's own handler, which would close the connection without it. A peer
+ * that sends nothing is disconnected after {@link #SILENCE_SECONDS}.
  *
- * <p>Owned by the connection's event loop.
+ * <p>Owned by: the connection's event loop.
  */
 final class ProtocolSniffer extends ByteToMessageDecoder {
   static final int SILENCE_SECONDS = 30;

@@ -8,10 +8,10 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A response stream that goes no faster than the client reads. Made on the transport's thread;
- * sending blocks the sender's.
+ * A response stream with backpressure: sending blocks until the client has read enough. Create it
+ * on the transport's thread.
  *
- * @param <R> the responses
+ * @param <R> the response type
  */
 public final class ReadyStream<R> {
   private final ServerCallStreamObserver<R> call;
@@ -34,7 +34,7 @@ public final class ReadyStream<R> {
     return !call.isCancelled();
   }
 
-  /** Returns false if the client has neither caught up nor gone within the timeout. */
+  /** Returns false if the client has neither caught up nor cancelled within the timeout. */
   public boolean awaitReady(Duration timeout) {
     while (!call.isReady() && !call.isCancelled()) {
       try {

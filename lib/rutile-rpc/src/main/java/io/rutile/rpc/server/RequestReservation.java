@@ -7,7 +7,7 @@ import java.util.concurrent.atomic.AtomicLong;
 
 /**
  * The memory reserved for a call's single request message. It counts against the quota while it has
- * a holder. The call is one until it ends. A handler that queues the request must be another,
+ * a holder. The call holds it until it ends. A handler that queues the request must hold it too,
  * because a cancelled call ends at once while its request stays in the queue. Thread-safe.
  */
 public final class RequestReservation {

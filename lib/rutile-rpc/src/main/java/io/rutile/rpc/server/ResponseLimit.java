@@ -38,7 +38,7 @@ public final class ResponseLimit implements ServerInterceptor {
     return next.startCall(unary ? new LimitedCall<>(call) : call, headers);
   }
 
-  /** One at a time, because it is the sending that charges the quota. Returns the refusal. */
+  /** Synchronized, because the quota is charged only by sending. Returns the refusal, if any. */
   private synchronized @Nullable Status sendIfItFits(int bytes, Runnable send) {
     long limit = quota.limitBytes() / 4 * 3;
     String response = "the request was executed, but its response of " + bytes + " bytes ";

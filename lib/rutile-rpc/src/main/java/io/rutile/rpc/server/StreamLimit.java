@@ -20,7 +20,7 @@ import java.util.function.BooleanSupplier;
  * may take the place of one that has long been idle. Thread-safe.
  */
 public final class StreamLimit {
-  /** A smaller window does not admit more streams, because their writers do not shrink with it. */
+  /** A lower bound for the window, because a stream's writers do not shrink with it. */
   private static final long WINDOW_BYTES_MIN = 2 << 20;
 
   static final Duration IDLE_TIMEOUT = Duration.ofSeconds(30);

@@ -5,14 +5,14 @@ import io.grpc.stub.StreamObserver;
 import java.util.function.Function;
 import java.util.function.Supplier;
 
-/** How a handler that may wait answers a unary call. Stateless; runs on the handler's thread. */
+/** Sends the result of a unary call whose handler may block. Runs on the handler's thread. */
 public final class UnaryReply {
   private UnaryReply() {}
 
   /**
-   * Runs the call and sends its answer and the end, or the status that its failure has on the wire.
+   * Runs the call, and sends its response or its error status.
    *
-   * @param status by the rules of the service's protocol
+   * @param status maps a failure to the gRPC status that the service's protocol requires
    */
   public static <R> void send(
       StreamObserver<R> out,

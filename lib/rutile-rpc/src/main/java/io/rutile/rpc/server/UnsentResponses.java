@@ -31,7 +31,10 @@ public final class UnsentResponses {
     return current == null ? new UnsentResponses(quota, new AtomicLong()) : current;
   }
 
-  /** Leaves the current call's responses to the limit on network buffers alone. */
+  /**
+   * Exempts the current call's responses from the quota. The limit on network buffers still
+   * applies.
+   */
   public static void exemptCurrentCall() {
     Objects.requireNonNull(KEY.get()).onCallEnded();
   }

@@ -24,7 +24,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Log search and server information, asked for over a socket. */
+/** Tests log search and server information over a socket. */
 class DiagnosticsServiceTest {
   @TempDir Path directory;
   private Path log;

@@ -25,7 +25,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** What a forwarded stream that is not read really holds, whatever its quota says. */
+/** Measures the real memory of a forwarded stream that is not read, regardless of its quota. */
 @Timeout(60)
 class CallProxyTest {
   private static final int MB = 1 << 20;

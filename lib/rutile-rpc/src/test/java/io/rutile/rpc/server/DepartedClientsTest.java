@@ -29,7 +29,7 @@ class DepartedClientsTest {
 
   private final Queue<String> logged = new ConcurrentLinkedQueue<>();
 
-  /** Kept, since loggers that nobody holds are forgotten. */
+  /** A strong reference: an unreferenced logger is garbage-collected. */
   private final Logger grpc = Logger.getLogger("io.grpc.netty");
 
   @Test
@@ -80,7 +80,7 @@ class DepartedClientsTest {
     };
   }
 
-  /** A connection that a test can tear. */
+  /** A TCP proxy whose connection the test can reset. */
   private static final class Wire implements AutoCloseable {
     private final ServerSocket listener;
     private final CountDownLatch answered = new CountDownLatch(1);
@@ -121,11 +121,11 @@ class DepartedClientsTest {
           left -= count;
         }
       } catch (IOException e) {
-        // The wire was cut.
+        // The connection was reset.
       }
     }
 
-    /** Resets both ends once the answer has begun. */
+    /** Resets both ends once the response has started. */
     void cutInTheMidst() throws Exception {
       answered.await();
       close();

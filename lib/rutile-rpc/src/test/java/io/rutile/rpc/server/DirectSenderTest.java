@@ -36,7 +36,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** A client that takes the shortcut whenever it may, under a real gRPC server. */
+/** Tests a client that uses the fast path whenever it can, against a real gRPC server. */
 @Timeout(120)
 class DirectSenderTest {
   private static final int MESSAGES = 2000;

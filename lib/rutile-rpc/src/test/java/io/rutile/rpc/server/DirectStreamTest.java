@@ -32,7 +32,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** An echo service that takes the shortcut whenever it may, under a real gRPC client. */
+/** Tests an echo service that uses the fast path whenever it can, against a real gRPC client. */
 @Timeout(120)
 class DirectStreamTest {
   private static final int WINDOW_BYTES = 64 << 10;

@@ -12,7 +12,7 @@ import java.io.InputStream;
 import java.io.UncheckedIOException;
 import java.util.function.BiConsumer;
 
-/** A unary method on plain bytes whose behaviour a test gives. */
+/** A unary method on raw bytes, with a handler that the test supplies. */
 public final class EchoService {
   public static final MethodDescriptor<byte[], byte[]> ECHO =
       MethodDescriptor.<byte[], byte[]>newBuilder()

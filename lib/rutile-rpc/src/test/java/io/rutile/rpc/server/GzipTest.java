@@ -34,7 +34,7 @@ class GzipTest {
           .setResponseMarshaller(ProtoUtils.marshaller(BytesValue.getDefaultInstance()))
           .build();
 
-  /** Bytes of messages on the wire, as the client sees them. */
+  /** Message bytes on the wire, as the client sees them. */
   private final AtomicLong sent = new AtomicLong();
 
   private final AtomicLong received = new AtomicLong();
@@ -63,7 +63,7 @@ class GzipTest {
     assertThat(received.get()).isGreaterThanOrEqualTo(100_000);
   }
 
-  /** Sends that many equal bytes there and back, and says how many came back. */
+  /** Echoes a compressible message of this size, and returns the size of the response. */
   private int echo(@Nullable Gzip requests, @Nullable Gzip answers, int size) {
     sent.set(0);
     received.set(0);

@@ -12,7 +12,7 @@ final class SelfSigned {
 
   private SelfSigned() {}
 
-  @SuppressWarnings("deprecation") // Its successor is a library of its own.
+  @SuppressWarnings("deprecation") // Its replacement is in a separate library.
   static TlsIdentity identity() throws CertificateException {
     var files = new io.netty.handler.ssl.util.SelfSignedCertificate(NAME, "EC", 256);
     Path certificate = files.certificate().toPath();

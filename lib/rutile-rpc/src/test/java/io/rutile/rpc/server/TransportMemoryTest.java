@@ -60,7 +60,7 @@ class TransportMemoryTest {
             ServerServiceDefinition.builder("rutile.test.Echo").addMethod(STREAM, handler).build());
   }
 
-  /** Answers the first request with as many megabytes as it has bytes, and reads no more. */
+  /** Responds to the first request with a megabyte per byte of it, and reads no more. */
   private ServerCall.Listener<byte[]> serve(ServerCall<byte[], byte[]> call) {
     call.request(1);
     call.sendHeaders(new Metadata());
@@ -407,7 +407,7 @@ class TransportMemoryTest {
     // On a channel that is still connecting, later calls can overtake this one's request.
     await().until(() -> buffers.usedBytes() / MB >= held);
     for (int i = 0; i < 2; i++) {
-      new Call(channel, 0).accepted.get(); // until the server has done what it can for it
+      new Call(channel, 0).accepted.get(); // lets the server send all that it can
     }
     clock.advanceMillis(1000);
     return unread;

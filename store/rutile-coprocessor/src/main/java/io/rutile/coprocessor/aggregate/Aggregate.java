@@ -4,23 +4,25 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.vector.Column;
 
 /**
- * What an aggregate function knows of each group. Groups are numbered from 0 on and are opened in
- * this order. Owned by the thread that runs the request.
+ * The per-group state of an aggregate function. Groups are numbered from 0 and opened in that
+ * order.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 public interface Aggregate {
-  /** Begins a group that has no rows yet. */
+  /** Initializes an empty group. */
   void open(int group);
 
   /**
-   * Takes in the values of the first {@code rows} rows.
+   * Accumulates the values of the first {@code rows} rows.
    *
-   * @param groups to which group each row belongs
+   * @param groups the group of each row
    */
   void update(EvalContext context, int[] groups, int rows, Column values);
 
-  /** Makes the group {@code to} what {@code from} is, which comes after it. */
+  /** Moves the state of group {@code from} to the earlier group {@code to}. */
   void move(int from, int to);
 
-  /** Appends the group's result to as many columns as the function has results. */
+  /** Appends the group's results, one per column, starting at {@code first}. */
   void write(int group, Column[] columns, int first);
 }

@@ -15,12 +15,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * An aggregate function of a query, ready to be computed. Its argument is cast where the function
- * works on another type: SUM on decimals and reals, BIT_AND on integers.
+ * A compiled aggregate function. Its argument is cast to a type that the function accepts: decimal
+ * or real for SUM, integer for BIT_AND.
  *
- * @param argument what it is computed over
- * @param results types of the columns that it gives: AVG gives the number of values and their sum
- * @param states what it knows of each group
+ * @param results the types of its output columns; AVG outputs a count and a sum
+ * @param states its per-group state
  */
 public record AggregateCall(Expression argument, List<FieldType> results, Aggregate states) {
   private static final int BINARY = 63;
@@ -36,7 +35,7 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
     return new FieldType(tp, flag, flen, decimal, BINARY, "", List.of());
   }
 
-  /** Fails with {@link PlanException} for what is no aggregate function of this store. */
+  /** Throws {@link PlanException} if the function is not a supported aggregate. */
   public static AggregateCall compile(
       ExpressionCompiler compiler, EvalContext context, Expr call, List<FieldType> schema) {
     ExprType function = call.getTp();
@@ -166,7 +165,7 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
     return new AggregateCall(argument, List.of(type), new IntegerSum(type.isUnsigned()));
   }
 
-  /** Text is compared by the collation of the result; an ENUM as text. */
+  /** Strings are compared in the result's collation, and ENUMs by name. */
   private static AggregateCall extreme(Expression argument, FieldType type, int sign) {
     EvalType evalType = argument.type().evalType();
     checkResult(type, evalType);

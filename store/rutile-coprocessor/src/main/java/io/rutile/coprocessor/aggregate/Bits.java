@@ -5,7 +5,7 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 import java.util.function.LongBinaryOperator;
 
-/** BIT_AND, BIT_OR and BIT_XOR; over no values the result is what changes no other value. */
+/** BIT_AND, BIT_OR and BIT_XOR. An empty group yields the operator's identity. */
 final class Bits implements Aggregate {
   private final long neutral;
   private final LongBinaryOperator operator;

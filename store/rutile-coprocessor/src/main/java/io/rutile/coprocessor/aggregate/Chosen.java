@@ -7,15 +7,15 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
 /**
- * MIN, MAX and FIRST: one of each group's values. They are appended to a column when they are
- * chosen; when most of it is values that were chosen once, it is written anew.
+ * MIN, MAX and FIRST, which select one value per group. Selected values are appended to a column,
+ * which is compacted when most of it has been superseded.
  */
 final class Chosen implements Aggregate {
   private static final int NONE = -1;
   private static final int GARBAGE_MIN = Threshold.of(1024);
   private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
 
-  /** Whether a value takes the place of the one that was chosen before it. */
+  /** Decides whether a value replaces the group's current one. */
   @FunctionalInterface
   interface Choice {
     boolean replaces(Column values, int row, Column chosen, int place);

@@ -4,7 +4,7 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
-/** COUNT: values that are not NULL. */
+/** COUNT of non-NULL values. */
 final class Count implements Aggregate {
   private long[] counts = new long[1];
 

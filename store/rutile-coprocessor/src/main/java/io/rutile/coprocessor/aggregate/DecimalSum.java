@@ -5,7 +5,7 @@ import io.rutile.coprocessor.type.Decimal;
 import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
-/** SUM of decimals; for AVG the number of values stands before it. */
+/** SUM and AVG of decimals. AVG outputs the count before the sum. */
 final class DecimalSum implements Aggregate {
   private final boolean average;
   private long[] counts = new long[1];

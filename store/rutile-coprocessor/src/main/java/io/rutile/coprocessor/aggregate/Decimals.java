@@ -4,7 +4,7 @@ import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.type.Decimal;
 import org.jspecify.annotations.Nullable;
 
-/** Arithmetic of aggregates, which does not go on with a result that lost digits. */
+/** Checks decimal arithmetic for aggregates, which fail rather than lose digits. */
 final class Decimals {
   private Decimals() {}
 

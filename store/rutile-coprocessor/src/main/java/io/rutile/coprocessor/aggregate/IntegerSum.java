@@ -5,7 +5,7 @@ import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
-/** SUM of integers that stays an integer; it fails when it does not fit. */
+/** SUM_INT: an integer sum that fails on overflow. */
 final class IntegerSum implements Aggregate {
   private final boolean unsigned;
   private boolean[] some = new boolean[1];

@@ -4,7 +4,7 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
-/** SUM of reals; for AVG the number of values stands before it. */
+/** SUM and AVG of reals. AVG outputs the count before the sum. */
 final class RealSum implements Aggregate {
   private final boolean average;
 

@@ -5,8 +5,8 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
 /**
- * VAR_POP and VAR_SAMP of reals: number of values, sum and variance, kept up value by value. The
- * sample's variance of a single value is NULL.
+ * VAR_POP and VAR_SAMP of reals, computed incrementally. Outputs the count, sum and variance. The
+ * sample variance of a single value is NULL.
  */
 final class Variance implements Aggregate {
   private final boolean sample;

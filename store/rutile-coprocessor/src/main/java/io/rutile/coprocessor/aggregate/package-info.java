@@ -1,4 +1,4 @@
-/** Aggregate functions: COUNT, SUM and the others, each over many groups at once. */
+/** Aggregate functions, such as COUNT and SUM, vectorized over many groups. */
 @NullMarked
 package io.rutile.coprocessor.aggregate;
 

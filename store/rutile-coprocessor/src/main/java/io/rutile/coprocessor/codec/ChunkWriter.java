@@ -9,11 +9,11 @@ import io.rutile.coprocessor.type.Durations;
 import io.rutile.coprocessor.vector.Column;
 
 /**
- * Columns as answers in the chunk encoding have them, all numbers lowest byte first:
+ * Writes columns in TiDB's chunk encoding, which is little-endian:
  *
  * <pre>
- * rows (4) | NULLs (4) | if there are any: a bit a row, 0 for NULL
- *     | for values of any length: where each begins, and where the last ends (8 each) | values
+ * row count (4) | NULL count (4) | null bitmap, if there are NULLs (0 means NULL)
+ * | for variable-length types: row count + 1 offsets (8 each) | values
  * </pre>
  */
 public final class ChunkWriter {
@@ -77,7 +77,7 @@ public final class ChunkWriter {
     }
   }
 
-  /** A BIT is a string of as many bytes as its length needs. */
+  /** A BIT is written as a big-endian string, just long enough for its declared width. */
   private static void writeBits(FieldType type, Column column, int rows, ByteWriter out) {
     int skipped = Math.clamp((Long.SIZE - type.flen()) / Byte.SIZE, 0, Long.BYTES);
     int length = Long.BYTES - skipped;
@@ -131,7 +131,7 @@ public final class ChunkWriter {
       put(bytes, at, end);
     }
     if (!column.isConstant() && rows > 0 && column.endAt(rows - 1) - column.startAt(0) == end) {
-      // The values lie one behind the other already.
+      // The values are already contiguous.
       out.write(column.bytes(), column.startAt(0), (int) end);
       return;
     }

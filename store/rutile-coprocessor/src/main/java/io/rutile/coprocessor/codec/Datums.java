@@ -13,11 +13,11 @@ import io.rutile.coprocessor.vector.Column;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Datums: a flag that tells the kind, then the value. Keys have them, rows of the old format, and
- * answers in the default encoding. Numbers and strings have two forms: one that keeps their order,
- * for keys, and a shorter one.
+ * The datum encoding: a flag byte for the type, then the value. It is used in keys, in row format
+ * v1, and in responses with the default encoding. Numbers and strings have a memcomparable form,
+ * for keys, and a compact one.
  *
- * <p>Damaged ones fail with {@link io.rutile.base.error.CorruptionException} or {@link
+ * <p>Corrupt datums throw {@link io.rutile.base.error.CorruptionException} or {@link
  * EvalException}.
  */
 public final class Datums {
@@ -49,7 +49,7 @@ public final class Datums {
 
   private Datums() {}
 
-  /** Moves behind the datum that the reader is on. */
+  /** Skips the next datum. */
   public static void skip(ByteReader in) {
     int flag = in.readUnsignedByte();
     switch (flag) {
@@ -70,7 +70,7 @@ public final class Datums {
     return (int) Math.min(Integer.MAX_VALUE, Integer.BYTES + dimensions * Float.BYTES);
   }
 
-  /** Length of the document that the reader is on: its type and its value. */
+  /** The length of the next JSON document, including its type byte. */
   private static int jsonLength(ByteReader in) {
     ByteReader ahead = ahead(in);
     int from = ahead.position();
@@ -99,7 +99,7 @@ public final class Datums {
     return new ByteReader(in.array(), in.position(), in.position() + in.remaining());
   }
 
-  /** Appends the value of the datum that the reader is on. */
+  /** Decodes the next datum and appends it to the column. */
   public static void read(EvalContext context, FieldType type, ByteReader in, Column column) {
     int flag = in.readUnsignedByte();
     if (flag == NIL) {
@@ -144,7 +144,7 @@ public final class Datums {
     appendReal(type, value, column);
   }
 
-  /** NaN is NULL, and a FLOAT has no more digits than four bytes hold. */
+  /** NaN becomes NULL, and a FLOAT is rounded to single precision. */
   static void appendReal(FieldType type, double value, Column column) {
     if (Double.isNaN(value)) {
       column.appendNull();
@@ -153,7 +153,7 @@ public final class Datums {
     }
   }
 
-  /** Appends the string of the datum that the reader is on. */
+  /** Decodes the next datum as a string and appends it to the column. */
   public static void readString(ByteReader in, Column column) {
     readBytes(in.readUnsignedByte(), in, column);
   }
@@ -205,14 +205,14 @@ public final class Datums {
     };
   }
 
-  /** An element's number and its name; a number that names none has no name. */
+  /** Appends an ENUM's number and name. The name is empty if the number is out of range. */
   public static void appendEnum(FieldType type, long number, Column column) {
     boolean known = number > 0 && number <= type.elems().size();
     String name = known ? type.elems().get((int) number - 1) : "";
     column.appendNamed(number, name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /** Writes a column's value as answers in the default encoding have it. */
+  /** Writes a column's value in the default response encoding. */
   public static void write(
       EvalContext context, FieldType type, Column column, int row, ByteWriter out) {
     if (column.isNull(row)) {
@@ -244,10 +244,7 @@ public final class Datums {
     }
   }
 
-  /**
-   * Writes the datum that the reader is on as rows of the old format have it: numbers in their
-   * short form, a duration as a number.
-   */
+  /** Re-encodes the reader's datum as in row format v1, with integers and durations as varints. */
   public static void writeShort(ByteReader in, ByteWriter out) {
     int start = in.position();
     int flag = in.readUnsignedByte();
@@ -262,7 +259,7 @@ public final class Datums {
     out.writeByte(COMPACT_BYTES).writeCompactBytes(value);
   }
 
-  /** A number in the form that keeps the order. */
+  /** Writes an integer in memcomparable form. */
   public static void writeInteger(FieldType type, long value, ByteWriter out) {
     if (type.isUnsigned()) {
       out.writeByte(UINT).writeLong(value);

@@ -8,22 +8,23 @@ import io.rutile.base.threshold.Threshold;
 import java.util.Arrays;
 
 /**
- * Finds columns in rows of the second format:
+ * Locates columns in row format v2:
  *
  * <pre>
- * 128 | flags | columns with a value (2) | NULL columns (2) | ids of the former | ids of the latter
- *     | where each value ends | values | checksums
+ * 128 | flags | non-NULL count (2) | NULL count (2) | non-NULL column IDs | NULL column IDs
+ * | end offsets | values | checksums
  * </pre>
  *
- * <p>Ids and ends have 1 and 2 bytes, or 4 each in large rows. Rows of one table mostly begin
- * alike, up to the ends: what was searched for in one row holds for each that begins so. Owned by
- * the thread that runs the request.
+ * <p>IDs take 1 byte and offsets 2, or 4 each in large rows. Most rows of a table have the same
+ * header (everything before the offsets), so column lookups are cached per header.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 public final class PackedRow {
-  /** The first byte of such a row. No datum begins with it. */
+  /** The first byte of a v2 row. No datum starts with it. */
   public static final int VERSION = 128;
 
-  /** The column has no value in the row, which does not say NULL either. */
+  /** The row has neither a value nor a NULL for the column. */
   public static final int MISSING = -1;
 
   public static final int NULL = -2;
@@ -43,17 +44,17 @@ public final class PackedRow {
   private int values;
   private int limit;
 
-  /** What rows that begin alike have in common. */
+  /** The column layout of all rows with the same header. */
   public static final class Shape {
     private final byte[] beginning;
     private final boolean big;
     private final int count;
     private final int[] places;
 
-    /** The beginning as numbers of eight bytes, of which the last overlaps the one before. */
+    /** The header as 8-byte words. The last overlaps the one before. */
     private final long[] words;
 
-    /** Which bits of {@link #words} count: not all if the beginning is shorter than one. */
+    /** The significant bits of the last word, for a header shorter than 8 bytes. */
     private final long mask;
 
     private Shape(byte[] beginning, boolean big, int count, int[] places) {
@@ -75,7 +76,7 @@ public final class PackedRow {
       return big;
     }
 
-    /** Where rows say where their values end. */
+    /** The position of the end offsets in a row. */
     int endsOffset() {
       return beginning.length;
     }
@@ -85,8 +86,8 @@ public final class PackedRow {
     }
 
     /**
-     * Whether a row outside the heap begins so, and goes on behind its beginning. Of rows with less
-     * than eight bytes it says no.
+     * Whether an off-heap row starts with this header and is long enough for its offsets. Always
+     * false for a row shorter than 8 bytes.
      */
     public boolean fits(long row, int length) {
       if (length < Math.max(Long.BYTES, valuesOffset())) {
@@ -105,7 +106,7 @@ public final class PackedRow {
       return true;
     }
 
-    /** The column's place among the values, {@link #NULL} or {@link #MISSING}. */
+    /** The index of the column's value, {@link #NULL} or {@link #MISSING}. */
     public int place(int column) {
       return places[column];
     }
@@ -130,24 +131,24 @@ public final class PackedRow {
   }
 
   /**
-   * @param ids of the columns that are going to be asked for, by their place here
+   * @param ids the IDs of the columns to locate. Other methods take an index into this array
    */
   public PackedRow(long[] ids) {
     this.ids = ids.clone();
     this.shape = new Shape(new byte[] {0}, false, 0, new int[ids.length]);
   }
 
-  /** What the row that was looked at last begins with. */
+  /** The shape of the most recent row. */
   public Shape shape() {
     return shape;
   }
 
-  /** Goes to the row in {@code row[from, to)}. */
+  /** Opens the row in {@code row[from, to)}. */
   public void open(byte[] row, int from, int to) {
     open(shapeOf(row, from, to), row, from, to);
   }
 
-  /** Finds out where the row in {@code row[from, to)} has its columns. */
+  /** Returns the shape of the row in {@code row[from, to)}. */
   public Shape shapeOf(byte[] row, int from, int to) {
     if (!shape.fits(row, from, to)) {
       shape = findShape(row, from, to);
@@ -155,7 +156,7 @@ public final class PackedRow {
     return shape;
   }
 
-  /** The same for a row outside the heap. */
+  /** Returns the shape of an off-heap row. */
   public Shape shapeOf(long row, int length) {
     if (!shape.fits(row, length)) {
       shape = findShape(row, length);
@@ -172,7 +173,7 @@ public final class PackedRow {
     return findShape(OffHeap.toArray(row, length), 0, length);
   }
 
-  /** Goes to a row whose shape is known. */
+  /** Opens a row whose shape is known. */
   public void open(Shape known, byte[] row, int from, int to) {
     shape = known;
     bytes = row;
@@ -242,12 +243,12 @@ public final class PackedRow {
     return MISSING;
   }
 
-  /** The column's place among the values, {@link #NULL} or {@link #MISSING}. */
+  /** The index of the column's value, {@link #NULL} or {@link #MISSING}. */
   public int place(int column) {
     return shape.place(column);
   }
 
-  /** Where the value at this place begins in the array that was opened. */
+  /** The start of a value in the opened array. */
   public int start(int place) {
     return place == 0 ? values : end(place - 1);
   }

@@ -10,9 +10,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads columns out of several rows of the second format that begin alike, outside the heap. It
- * goes column by column: first it finds out where the rows have their values, then it appends them
- * all. Both are loops without calls. Owned by the thread that runs the request.
+ * Decodes a run of off-heap v2 rows with the same shape, one column at a time. A first loop locates
+ * the column's value in every row, and a second appends them all. Both loops avoid calls.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 public final class PackedRun {
   /** Holds any packed decimal, which is shorter than its chunk form. */
@@ -27,10 +28,10 @@ public final class PackedRun {
   private int[] lengths = {};
 
   /**
-   * Goes to the rows [first, end).
+   * Opens the rows [first, end).
    *
-   * @param common what they all begin with
-   * @param addresses of the rows
+   * @param common their shape
+   * @param addresses the addresses of the rows
    */
   public void open(
       PackedRow.Shape common, long[] addresses, int[] lengthsOfRows, int first, int end) {
@@ -54,7 +55,7 @@ public final class PackedRun {
       return;
     }
     int at = ends + place * Short.BYTES;
-    // The first value begins at 0, whatever stands before the ends.
+    // The first value starts at 0, so mask out the header bytes that precede its end offset.
     int before = place == 0 ? 0 : 0xffff;
     for (int i = 0; i < count; i++) {
       long row = rows[from + i];
@@ -79,7 +80,7 @@ public final class PackedRun {
     lengths[i] = end - start;
   }
 
-  /** Appends the integers at this place of the rows. */
+  /** Appends each row's integer at this value index. */
   public void appendIntegers(int place, boolean unsigned, Column into) {
     locate(place);
     int first = open(into);
@@ -89,14 +90,14 @@ public final class PackedRun {
       if (!PackedValues.isNumber(0, length)) {
         throw PackedValues.notANumber(unsigned);
       }
-      // Before a value there are more bytes of its row than eight.
+      // More than 8 bytes of the row precede any value, so this read stays in bounds.
       long ending = OffHeap.getLong(starts[i] + length - Long.BYTES);
       int others = Long.SIZE - length * Byte.SIZE;
       longs[first + i] = unsigned ? ending >>> others : ending >> others;
     }
   }
 
-  /** Appends the doubles at this place of the rows. */
+  /** Appends each row's double at this value index. */
   public void appendDoubles(int place, Column into) {
     locate(place);
     int first = open(into);
@@ -112,7 +113,7 @@ public final class PackedRun {
     }
   }
 
-  /** Appends the decimals at this place of the rows. */
+  /** Appends each row's decimal at this value index. */
   public void appendDecimals(int place, Column into) {
     locate(place);
     for (int i = 0; i < count; i++) {
@@ -122,7 +123,7 @@ public final class PackedRun {
     }
   }
 
-  /** Appends the bytes at this place of the rows. */
+  /** Appends each row's bytes at this value index. */
   public void appendBytes(int place, Column into) {
     locate(place);
     into.appendBytes(starts, lengths, count);

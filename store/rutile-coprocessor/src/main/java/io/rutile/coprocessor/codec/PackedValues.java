@@ -14,8 +14,8 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The values in rows of the second format: without a flag, since the column's type tells the kind,
- * and numbers in as few bytes as they need, lowest first.
+ * Decodes the values of row format v2. They have no flag byte, since the column's type is known.
+ * Integers are little-endian, in as few bytes as they need.
  */
 public final class PackedValues {
   private static final VarHandle SHORT =
@@ -57,15 +57,13 @@ public final class PackedValues {
     };
   }
 
-  /**
-   * Whether a number has 1, 2, 4 or 8 bytes, and can be had by {@link #number}, without a branch.
-   */
+  /** Whether the length is 1, 2, 4 or 8, so that {@link #number} can read it without a branch. */
   public static boolean isNumber(int from, int to) {
     int length = to - from;
     return length > 0 && length <= Long.BYTES && (length & length - 1) == 0;
   }
 
-  /** The number that ends at {@code to}, in a row: before it there are more bytes than eight. */
+  /** Reads the integer that ends at {@code to}. More than 8 bytes of its row must precede it. */
   public static long number(byte[] bytes, int from, int to, boolean unsigned) {
     long ending = (long) LONG.get(bytes, to - Long.BYTES);
     int others = Long.SIZE - (to - from) * Byte.SIZE;
@@ -112,7 +110,7 @@ public final class PackedValues {
     return Datums.invalid("Failed to decode datum payload as f64");
   }
 
-  /** Writes the value in {@code bytes[from, to)} as a datum, without a look at what it means. */
+  /** Re-encodes the value in {@code bytes[from, to)} as a datum, without interpreting it. */
   public static void write(FieldType type, byte[] bytes, int from, int to, ByteWriter out) {
     switch (type.tp()) {
       case MysqlType.TINY,

@@ -13,7 +13,7 @@ import java.util.HexFormat;
  * </pre>
  */
 public final class TableKeys {
-  /** Where a row's handle begins, and an index's number. */
+  /** The offset of a row's handle or an index ID. */
   public static final int PREFIX_BYTES = 1 + Long.BYTES + 2;
 
   public static final int INDEX_PREFIX_BYTES = PREFIX_BYTES + Long.BYTES;
@@ -22,7 +22,7 @@ public final class TableKeys {
 
   private TableKeys() {}
 
-  /** The table that the key [from, to) belongs to. */
+  /** The table ID of the key in {@code keys[from, to)}. */
   public static long tableId(byte[] keys, int from, int to) {
     if (to - from < TABLE_BYTES || keys[from] != 't') {
       throw Datums.invalid("record key expected, but got " + hex(keys, from, to));
@@ -55,7 +55,7 @@ public final class TableKeys {
     }
   }
 
-  /** A row's handle that is a number. */
+  /** The integer handle of a row key. */
   public static long handle(byte[] keys, int from, int to) {
     checkRecord(keys, from, to);
     if (to - from < PREFIX_BYTES + Long.BYTES) {
@@ -71,7 +71,7 @@ public final class TableKeys {
     return key;
   }
 
-  /** What the keys of all rows of a table begin with. */
+  /** The prefix of a table's row keys. */
   public static byte[] records(long tableId) {
     byte[] key = new byte[PREFIX_BYTES];
     key[0] = 't';
@@ -81,7 +81,7 @@ public final class TableKeys {
     return key;
   }
 
-  /** Behind the keys of all rows of a table. */
+  /** The exclusive upper bound of a table's row keys. */
   public static byte[] recordsEnd(long tableId) {
     byte[] key = records(tableId);
     key[PREFIX_BYTES - 1]++;

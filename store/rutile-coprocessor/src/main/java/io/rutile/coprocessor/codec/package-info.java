@@ -1,4 +1,4 @@
-/** Values, rows and index entries as TiDB stores them, and as answers carry them. */
+/** TiDB's encodings of values, rows, index entries and responses. */
 @NullMarked
 package io.rutile.coprocessor.codec;
 

@@ -57,7 +57,7 @@ final class BinaryCollation extends Collation {
     return padded ? withoutPadding(text, from, to) : to;
   }
 
-  /** Eight bytes at a time. */
+  /** Hashes eight bytes at a time. */
   private static int hashBytes(byte[] text, int from, int to) {
     long hash = (long) to - from;
     int at = from;

@@ -4,8 +4,8 @@ import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 
 /**
- * Collations that give each character one weight, and pad: {@code utf8mb4_general_ci} and those of
- * GBK and GB18030.
+ * A PAD SPACE collation with one weight per character: {@code utf8mb4_general_ci} and the GBK and
+ * GB18030 collations.
  */
 final class CharacterCollation extends Collation {
   private static final int ASCII = 128;
@@ -16,7 +16,7 @@ final class CharacterCollation extends Collation {
     int of(int character);
   }
 
-  /** What stands for bytes that are no UTF-8: the end of the text, or a question mark each. */
+  /** How invalid UTF-8 is treated: as the end of the string, or as one question mark per byte. */
   enum Malformed {
     ENDS_TEXT,
     QUESTION_MARK
@@ -25,7 +25,7 @@ final class CharacterCollation extends Collation {
   private final Weights weights;
   private final Malformed malformed;
 
-  /** Bytes of the smallest weight in a sort key. */
+  /** The minimum bytes per weight in a sort key. */
   private final int leastWidth;
 
   private final int[] ascii = new int[ASCII];

@@ -14,13 +14,13 @@ import java.util.Arrays;
 import java.util.Locale;
 
 /**
- * A MySQL character set. Text is kept as UTF-8 whatever its set; only binary strings that were made
- * from it, or are to become it, have the set's own bytes.
+ * A MySQL character set. Text is stored as UTF-8 in every character set. The set's own encoding is
+ * used only in conversions to and from binary strings.
  */
 public enum CharacterSet {
   UTF8,
   UTF8MB4,
-  /** UTF-8 as well: TiDB takes it so. */
+  /** Treated as UTF-8, as in TiDB. */
   LATIN1,
   ASCII,
   BINARY,
@@ -30,7 +30,7 @@ public enum CharacterSet {
   private static final int CANNOT_CONVERT = 3854;
   private static final int MOST_SHOWN = 6;
 
-  /** Fails with {@link PlanException} for a name that TiKV does not know. */
+  /** Throws {@link PlanException} for a name that TiKV does not support. */
   public static CharacterSet of(String name) {
     for (CharacterSet set : values()) {
       if (set.lowerCase().equals(name)) {
@@ -41,9 +41,9 @@ public enum CharacterSet {
   }
 
   /**
-   * The text's bytes in this set. As in TiKV, GBK has the euro sign as 0x80 (which it does not
-   * decode) and any character that it lacks as an HTML reference; only GBK and GB18030 change the
-   * bytes.
+   * Encodes UTF-8 text in this character set. Only GBK and GB18030 change the bytes. As in TiKV,
+   * GBK encodes the euro sign as 0x80 (which it does not decode), and an unmappable character as an
+   * HTML character reference.
    */
   public byte[] encode(byte[] text, int from, int to) {
     if (this != GBK && this != GB18030) {
@@ -69,7 +69,7 @@ public enum CharacterSet {
     return bytes.toByteArray();
   }
 
-  /** The text that the bytes of this set stand for. Fails where they stand for none. */
+  /** Decodes bytes in this character set to UTF-8. Throws if they are invalid. */
   public byte[] decode(byte[] bytes, int from, int to) {
     return switch (this) {
       case BINARY -> Arrays.copyOfRange(bytes, from, to);
@@ -122,7 +122,7 @@ public enum CharacterSet {
     return text.toString().getBytes(UTF_8);
   }
 
-  /** The second range is what an error shows. */
+  /** An error message quotes the second range. */
   private CharBuffer decodeGb18030(
       byte[] bytes, int from, int to, byte[] all, int allFrom, int allTo) {
     try {

@@ -4,20 +4,20 @@ import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.type.Utf8;
 
 /**
- * The order of text under one of MySQL's collations, and which texts are equal in it.
+ * A MySQL collation, which defines the order and equality of strings.
  *
- * <p>Text is bytes as they are stored, which is UTF-8 for every collation but {@code binary} and
- * {@code latin1_bin}; also those of GBK and GB18030 get UTF-8. Collations "with padding" take no
- * notice of spaces at the end. Immutable; shared by all threads.
+ * <p>Strings are passed as stored, which is UTF-8 for every collation except {@code binary} and
+ * {@code latin1_bin}, even for GBK and GB18030. PAD SPACE collations ignore trailing spaces.
+ * Immutable and thread-safe.
  */
 public abstract class Collation {
-  /** What a pattern of LIKE is made of, and when two of its characters are the same. */
+  /** How LIKE splits a string into characters and compares them. */
   public enum Characters {
     /** Single bytes. */
     BYTES,
-    /** Characters of UTF-8, each the same only as itself. */
+    /** UTF-8 code points, compared exactly. */
     RUNES,
-    /** Characters of UTF-8 that {@link #fold} compares. */
+    /** UTF-8 code points, compared by {@link #fold}. */
     WEIGHED
   }
 
@@ -28,8 +28,8 @@ public abstract class Collation {
   }
 
   /**
-   * The collation with this number on the wire. TiDB negates the number when it uses the collations
-   * properly; any other positive number means the bytes' order.
+   * Returns the collation with this wire ID. TiDB negates the ID when its new collation framework
+   * is enabled; a positive ID means byte order.
    */
   public static Collation of(int id) {
     return switch (id) {
@@ -53,54 +53,53 @@ public abstract class Collation {
     };
   }
 
-  /** Whether this is the number of {@code binary}. */
+  /** Whether this ID denotes {@code binary}. */
   public static boolean isBinary(int id) {
     return id == 63 || id == -63 || id == 47;
   }
 
-  /** Orders {@code left[leftFrom, leftTo)} and {@code right[rightFrom, rightTo)}. */
+  /** Compares {@code left[leftFrom, leftTo)} with {@code right[rightFrom, rightTo)}. */
   public abstract int compare(
       byte[] left, int leftFrom, int leftTo, byte[] right, int rightFrom, int rightTo);
 
-  /** Equal for texts that {@link #compare} finds equal. */
+  /** A hash that is consistent with {@link #compare}. */
   public abstract int hash(byte[] text, int from, int to);
 
-  /** Bytes whose unsigned order is the order of the texts. */
+  /** Returns a key whose unsigned byte order matches this collation. */
   public abstract byte[] sortKey(byte[] text, int from, int to);
 
   public Characters characters() {
     return characters;
   }
 
-  /** Equal for two characters when a pattern of LIKE may have the one for the other. */
+  /** Returns the same value for characters that LIKE treats as equal. */
   public int fold(int character) {
     return character;
   }
 
-  /** Whether upper and lower case are equal. */
   public boolean isCaseInsensitive() {
     return characters == Characters.WEIGHED;
   }
 
-  /** Whether any bytes are text of this collation. */
+  /** Whether every byte sequence is valid in this collation. */
   boolean takesAnyBytes() {
     return false;
   }
 
-  /** Bytes of the character at {@code at}; 1 where none begins. */
+  /** The length in bytes of the character at {@code at}, or 1 if it is invalid. */
   public final int width(byte[] text, int at, int end) {
     int character = takesAnyBytes() ? 0 : Utf8.codePoint(text, at, end);
     return character == Utf8.INVALID ? 1 : Utf8.width(character);
   }
 
-  /** Fails when the bytes are no text of this collation's character set. */
+  /** Throws if the bytes are invalid in this collation's character set. */
   public final void validate(byte[] text, int from, int to) {
     if (!takesAnyBytes()) {
       Utf8.require(text, from, to);
     }
   }
 
-  /** Where the text ends without the spaces at its end. */
+  /** The end of the string, excluding trailing spaces. */
   static int withoutPadding(byte[] text, int from, int to) {
     int end = to;
     while (end > from && text[end - 1] == ' ') {

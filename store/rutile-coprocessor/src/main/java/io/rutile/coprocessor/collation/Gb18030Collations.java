@@ -3,16 +3,17 @@ package io.rutile.coprocessor.collation;
 import io.rutile.coprocessor.collation.CharacterCollation.Malformed;
 
 /**
- * {@code gb18030_bin}, which orders by the codes, and {@code gb18030_chinese_ci}: first all that is
- * not Chinese, in upper case and with the short codes before the long ones, then Chinese by sound.
+ * {@code gb18030_bin}, which orders by code, and {@code gb18030_chinese_ci}. The latter orders
+ * non-Chinese characters first, by upper-case code with short codes before long ones, and then
+ * Chinese characters by pinyin.
  */
 final class Gb18030Collations {
-  /** Weights of characters whose codes have four bytes begin here. */
+  /** The base weight of characters with four-byte codes. */
   private static final int LONG_CODES = 0xFF000000;
 
   private static final int CHINESE = 0xFFA00000;
 
-  /** Behind the last Chinese character that has a place. */
+  /** An exclusive upper bound for the characters in the pinyin table. */
   private static final int END = 0x2B800;
 
   private Gb18030Collations() {}
@@ -32,7 +33,7 @@ final class Gb18030Collations {
   }
 
   private static final class Chinese {
-    /** 0 for all other characters. */
+    /** The pinyin rank of each character, or 0 if it has none. */
     private static final char[] PLACES = new char[END];
 
     static final Collation COLLATION;

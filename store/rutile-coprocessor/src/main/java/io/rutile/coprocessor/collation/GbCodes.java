@@ -3,16 +3,15 @@ package io.rutile.coprocessor.collation;
 import java.nio.charset.Charset;
 
 /**
- * The codes of GB18030 and GBK, calculated from the platform's GB18030 (of 2022). GBK is what Go's
- * libraries, and so TiDB, understand by it: the codes of two bytes, without those for private use
- * and without what later editions added.
+ * GB18030 and GBK code tables, derived from the JDK's GB18030-2022 charset. GBK is defined as in
+ * Go's libraries, and so in TiDB: the two-byte codes, excluding private use and later additions.
  */
 final class GbCodes {
   static final Charset GB18030 = Charset.forName("GB18030");
 
   private static final int FIRST_PLANE = 0x10000;
 
-  /** The code of U+10000; all later ones follow it. */
+  /** The lead byte of U+10000. Later code points follow consecutively. */
   private static final int SECOND_PLANE_LEAD = 0x90;
 
   private static final char EURO = '€';
@@ -22,7 +21,7 @@ final class GbCodes {
 
   private GbCodes() {}
 
-  /** Unsigned: the bytes of the code, the first one highest. */
+  /** The bytes of the character's code, as an unsigned big-endian integer. */
   static int gb18030(int character) {
     if (character < FIRST_PLANE) {
       return CODES[character];
@@ -34,7 +33,7 @@ final class GbCodes {
         | 0x30 + index % 10;
   }
 
-  /** How many codes of four bytes are before this one. */
+  /** The linear index of a four-byte code. */
   static int index(int code) {
     return ((code >>> 24) - 0x81) * 12600
         + ((code >>> 16 & 0xFF) - 0x30) * 1260
@@ -51,7 +50,7 @@ final class GbCodes {
     return character < FIRST_PLANE ? Gbk.CODES[character] : 0;
   }
 
-  /** The character of a code of two bytes in GBK, or 0. */
+  /** The character for a two-byte GBK code, or 0. */
   static char fromGbk(int code) {
     return Gbk.CHARACTERS[code];
   }

@@ -4,8 +4,8 @@ import io.rutile.coprocessor.collation.CharacterCollation.Malformed;
 import java.util.Arrays;
 
 /**
- * {@code gbk_bin}, which orders by GBK's codes, and {@code gbk_chinese_ci}, which orders Chinese by
- * sound. A character that GBK lacks counts as a question mark.
+ * {@code gbk_bin}, which orders by GBK code, and {@code gbk_chinese_ci}, which orders Chinese
+ * characters by pinyin. A character that GBK lacks counts as a question mark.
  */
 final class GbkCollations {
   private GbkCollations() {}
@@ -47,7 +47,7 @@ final class GbkCollations {
           1);
     }
 
-    /** Some signs have odd places in MySQL's table. */
+    /** MySQL's table puts some punctuation out of ASCII order. */
     private static int asciiWeight(int character) {
       return switch (character) {
         case '[' -> '\\';

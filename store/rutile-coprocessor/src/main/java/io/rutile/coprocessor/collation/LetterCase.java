@@ -7,22 +7,24 @@ import java.util.Arrays;
 import java.util.function.IntUnaryOperator;
 
 /**
- * Upper and lower case as TiDB and TiKV have them: one character for one, by Unicode 15, save for a
- * few letters of GBK and GB18030, where MySQL goes its own way.
+ * Case conversion as in TiDB and TiKV: Unicode 15's one-to-one mappings, with MySQL's exceptions
+ * for a few letters in GBK and GB18030.
  */
 public enum LetterCase {
   UPPER(Character::toUpperCase),
   LOWER(Character::toLowerCase);
 
-  /** Letters with marks that GBK has in lower case only. */
+  /** Accented letters that GBK has only in lower case. */
   private static final String GBK_LOWER_ONLY = "àáèéêìíòóùúüāēěīńňōūǎǐǒǔǖǘǚǜ";
 
   private static final String GBK_UPPER_ONLY = "ⅪⅫ";
 
-  /** Variants of letters that GB18030 leaves so in upper case, and gives up in lower case. */
+  /**
+   * Letter variants that GB18030 leaves unchanged in UPPER, and maps to the base letter in LOWER.
+   */
   private static final String GB18030_VARIANTS = "µǅǈǋǲςϐϑϕϖϰϱϵẛι";
 
-  /** First and last letters of ranges that have no case in GB18030: what came after Unicode 5. */
+  /** Inclusive ranges of letters without case in GB18030, because they postdate Unicode 5. */
   private static final int[] GB18030_WITHOUT_CASE = {
     0x25C, 0x25C, 0x261, 0x261, 0x265, 0x266, 0x26A, 0x26A, 0x26C, 0x26C, 0x282, 0x282, 0x287,
     0x287, 0x29D, 0x29E, 0x37F, 0x37F, 0x3F3, 0x3F3, 0x526, 0x52F, 0x10C7, 0x10C7, 0x10CD, 0x10CD,
@@ -40,7 +42,7 @@ public enum LetterCase {
     this.unicode = unicode;
   }
 
-  /** The text in this case. Fails where it is no UTF-8. */
+  /** Converts the text to this case. Throws if it is not valid UTF-8. */
   public byte[] convert(CharacterSet set, byte[] text, int from, int to) {
     byte[] converted = Arrays.copyOfRange(text, from, to);
     for (int i = 0; i < converted.length; i++) {
@@ -94,11 +96,11 @@ public enum LetterCase {
 
   private static boolean isWithoutCase(int character) {
     int place = Arrays.binarySearch(GB18030_WITHOUT_CASE, character);
-    // Between the first and the last of a range is an odd place.
+    // An odd insertion point is inside a range.
     return place >= 0 || (-place - 1) % 2 == 1;
   }
 
-  /** Letters whose case Unicode 16 brought, and which TiDB does not know yet. */
+  /** Letters whose case mappings were added in Unicode 16, which TiDB does not support yet. */
   private static boolean isNew(int character) {
     return character == 0x19B
         || character == 0x264

@@ -5,19 +5,19 @@ import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 
 /**
- * Collations by Unicode's algorithm, primary weights only: neither case nor accents count. Texts
- * are ordered by the weights of all their characters, one after the other; a character may have
- * none or several, so that {@code ß} equals {@code ss}.
+ * Collations based on the Unicode Collation Algorithm. They use primary weights only, so they
+ * ignore case and accents. Strings are compared by their sequences of weights. A character may have
+ * no weight or several, so {@code ß} equals {@code ss}.
  */
 final class UnicodeCollation extends Collation {
   private static final int ASCII = 128;
   private static final int END = -1;
   private static final int INVALID = -2;
 
-  /** What {@code utf8mb4_unicode_ci} gives every character outside the first plane. */
+  /** The weight of every supplementary character in {@code utf8mb4_unicode_ci}. */
   private static final int OTHER_PLANES = 0xFFFD;
 
-  /** More weights than that and LIKE takes the character only for itself. */
+  /** In LIKE, a character with more extra weights than this matches only itself. */
   private static final int MOST_FURTHER_IN_LIKE = 3;
 
   private final UnicodeWeights weights;
@@ -35,12 +35,12 @@ final class UnicodeCollation extends Collation {
     }
   }
 
-  /** utf8mb4_unicode_ci: version 4.0.0 of the weights, with padding. */
+  /** {@code utf8mb4_unicode_ci}: UCA 4.0.0, PAD SPACE. */
   static Collation version4() {
     return Version4.COLLATION;
   }
 
-  /** utf8mb4_0900_ai_ci: version 9.0.0, without padding. */
+  /** {@code utf8mb4_0900_ai_ci}: UCA 9.0.0, NO PAD. */
   static Collation version9() {
     return Version9.COLLATION;
   }
@@ -78,7 +78,7 @@ final class UnicodeCollation extends Collation {
     return compare(new Cursor(left, leftAt, leftEnd), new Cursor(right, rightAt, rightEnd));
   }
 
-  /** Text that turns out to be no UTF-8 before a difference was found equals any. */
+  /** Returns 0 if either string has invalid UTF-8 before the first difference. */
   private static int compare(Cursor left, Cursor right) {
     while (true) {
       int one = left.next();
@@ -142,7 +142,7 @@ final class UnicodeCollation extends Collation {
     return firstPlaneOnly ? withoutPadding(text, from, to) : to;
   }
 
-  /** The weights of a text, one after the other. */
+  /** Iterates over the weights of a string. */
   private final class Cursor {
     private final byte[] text;
     private final int end;

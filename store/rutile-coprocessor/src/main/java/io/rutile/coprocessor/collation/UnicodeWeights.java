@@ -8,29 +8,29 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Primary weights of Unicode's collation algorithm: none, one or several for a character.
+ * The primary weights of the Unicode Collation Algorithm. A character has zero or more.
  *
- * <p>A table of pages gives each listed character one number: its first weight in the low half, and
- * in the high half where the further ones are in {@link #tails}, 0 when there are none. Characters
- * that are not listed have two weights, which are calculated. Immutable.
+ * <p>A paged table holds one int per listed character: its first weight in the low half, and in the
+ * high half the offset of its other weights in {@link #tails}, or 0 if there are none. An unlisted
+ * character has two implicit weights, which are computed. Immutable.
  */
 final class UnicodeWeights {
   private static final int PAGE = 256;
   private static final int NO_OFFSET = 0;
 
-  /** No listed character has tails without a first weight. */
+  /** A safe marker, because no listed character has a tail without a first weight. */
   private static final int UNLISTED = 0xFFFF0000;
 
   private static final int USUAL_BASE = 0xFBC0;
   private static final int LEAST_BASE = 0xFB00;
 
-  /** Characters whose calculated weights do not begin at {@link #USUAL_BASE}. */
+  /** A range of characters whose implicit weights do not start at {@link #USUAL_BASE}. */
   private record Based(int first, int last, int base) {}
 
   private final int[][] pages;
   private final List<Based> based = new ArrayList<>();
 
-  /** How many weights follow, and these; again and again. */
+  /** The concatenated tails, each a count followed by that many weights. */
   private final char[] tails;
 
   private UnicodeWeights(String file, int characters) {
@@ -56,7 +56,7 @@ final class UnicodeWeights {
     tails = builder.toString().toCharArray();
   }
 
-  /** Of the first plane; others have no weights of their own. */
+  /** Covers only the Basic Multilingual Plane. */
   static UnicodeWeights version4() {
     return new UnicodeWeights("unicode-4.0.0.txt", 0x10000);
   }
@@ -101,8 +101,8 @@ final class UnicodeWeights {
   }
 
   /**
-   * A number for the character's weights; two characters have the same one when their weights are
-   * the same. Its high half tells {@link #moreThanOne}.
+   * Returns an int that encodes the character's weights, so characters with equal weights get equal
+   * values. Its high half determines {@link #moreThanOne}.
    */
   int of(int character) {
     int page = character / PAGE;
@@ -112,7 +112,7 @@ final class UnicodeWeights {
       return calculated(character);
     }
     int tail = entry >>> 16;
-    // Some characters are listed with the weights of another that is not.
+    // Some characters are listed with the implicit weights of an unlisted one.
     return tail != NO_OFFSET && (entry & 0xFFFF) >= LEAST_BASE && tails[tail] == 1
         ? entry << 16 | tails[tail + 1]
         : entry;
@@ -132,12 +132,12 @@ final class UnicodeWeights {
     return isCalculated(weights) ? 1 : tails[weights >>> 16];
   }
 
-  /** One of the weights after the first, from 1 on. */
+  /** The weight at {@code index} in the tail, counting from 1. */
   int further(int weights, int index) {
     return isCalculated(weights) ? weights & 0xFFFF : tails[(weights >>> 16) + index];
   }
 
-  /** Both weights themselves: the first is larger than any offset of a tail. */
+  /** Implicit weights are stored inline. The first is larger than any tail offset. */
   private static boolean isCalculated(int weights) {
     return weights >>> 16 >= LEAST_BASE;
   }

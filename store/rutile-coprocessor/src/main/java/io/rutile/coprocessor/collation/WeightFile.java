@@ -10,9 +10,11 @@ import java.io.UncheckedIOException;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Reads the tables of weights that lie beside this class; each says in its head what it holds. */
+/**
+ * Reads the weight tables in this package's resources. Each file's header describes its content.
+ */
 final class WeightFile {
-  /** Takes one line: characters, and the text after them. */
+  /** Receives one line: a range of characters and its rule. */
   @FunctionalInterface
   interface Lines {
     void accept(int first, int last, String rule);
@@ -34,7 +36,7 @@ final class WeightFile {
     }
   }
 
-  /** Takes a character and its weight. */
+  /** Receives a character and its weight. */
   @FunctionalInterface
   interface Weighed {
     void accept(int character, int weight);

@@ -1,4 +1,4 @@
-/** Order and equality of text under MySQL's collations, and its character sets. */
+/** MySQL's collations and character sets. */
 @NullMarked
 package io.rutile.coprocessor.collation;
 

@@ -7,8 +7,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a request says about the evaluation of its expressions, and the warnings that it collects.
- * Owned by the thread that runs the request.
+ * A request's evaluation settings, and the warnings that its expressions have raised.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 public final class EvalContext {
   public static final long IGNORE_TRUNCATE = 1;
@@ -31,7 +32,7 @@ public final class EvalContext {
   /** Warnings quote whole values, so beyond this total length they are only counted. */
   private static final int WARNING_CHARS_MAX = 1 << 20;
 
-  /** A warning as TiDB gets it. */
+  /** A warning to return to TiDB. */
   public record Warning(int code, String message) {}
 
   private final long flags;
@@ -87,13 +88,15 @@ public final class EvalContext {
     return zone;
   }
 
-  /** For functions that give the present time. */
+  /** The current time. Makes the result nondeterministic. */
   public Instant now() {
     markNondeterministic();
     return clock.instant();
   }
 
-  /** Records that a value came from the clock or from chance, so that no result is cached. */
+  /**
+   * Records that a value depends on the clock or on randomness, so the result must not be cached.
+   */
   public void markNondeterministic() {
     nondeterministic = true;
   }
@@ -102,7 +105,7 @@ public final class EvalContext {
     return nondeterministic;
   }
 
-  /** Takes the present time from another clock. */
+  /** Replaces the clock. */
   public EvalContext withClock(InstantSource other) {
     clock = other;
     return this;
@@ -124,17 +127,17 @@ public final class EvalContext {
     }
   }
 
-  /** Counts warnings once more that were given before. */
+  /** Adds earlier warnings to the count again, without listing them. */
   public void countAgain(long given) {
     warningCount += given;
   }
 
-  /** An error that the request takes as a warning. */
+  /** Records an error as a warning. */
   public void warn(EvalException error) {
     warn(error.mysqlCode(), "evaluation failed: " + error.getMessage());
   }
 
-  /** At most as many as the request allows; {@link #warningCount} counts all. */
+  /** The listed warnings, up to the request's limit. {@link #warningCount} counts all of them. */
   public List<Warning> warnings() {
     return List.copyOf(warnings);
   }
@@ -143,7 +146,7 @@ public final class EvalContext {
     return warningCount;
   }
 
-  /** A value lost digits or text: passed over, a warning or an error, as the flags say. */
+  /** Handles a truncated value: ignores it, warns or throws, depending on the flags. */
   public void truncated(EvalException error) {
     if (has(IGNORE_TRUNCATE)) {
       return;
@@ -154,7 +157,7 @@ public final class EvalContext {
     warn(error);
   }
 
-  /** A value does not fit its type: a warning or an error. */
+  /** Handles an overflow: warns or throws, depending on the flags. */
   public void overflowed(EvalException error) {
     if (!has(OVERFLOW_AS_WARNING)) {
       throw error;
@@ -163,7 +166,8 @@ public final class EvalContext {
   }
 
   /**
-   * A time that cannot be: an error when a strict mode writes, else a warning; the result is NULL.
+   * Handles an invalid time: throws for a write in strict mode, and otherwise warns. The caller
+   * returns NULL.
    */
   public void invalidTime(EvalException error) {
     if (isStrict() && has(IN_INSERT | IN_UPDATE_OR_DELETE)) {
@@ -172,7 +176,7 @@ public final class EvalContext {
     warn(error);
   }
 
-  /** A division by zero, whose result is NULL: passed over, a warning or an error. */
+  /** Handles a division by zero: ignores it, warns or throws. The caller returns NULL. */
   public void dividedByZero() {
     EvalException error = new EvalException(EvalException.DIVISION_BY_ZERO, "Division by 0");
     if (has(IN_INSERT | IN_UPDATE_OR_DELETE)) {

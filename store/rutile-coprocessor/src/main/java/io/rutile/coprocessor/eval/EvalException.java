@@ -4,7 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
-/** The evaluation of an expression failed: TiDB gets MySQL's code and message. */
+/** An error in evaluating an expression, returned to TiDB with MySQL's code and message. */
 public final class EvalException extends RutileException {
   /** MySQL's codes, as TiKV sends them. */
   public static final int UNKNOWN = 10000;
@@ -28,7 +28,7 @@ public final class EvalException extends RutileException {
     return new EvalException(DATA_TRUNCATED, "Data Truncated");
   }
 
-  /** A text that is not, or not wholly, a value of the type. */
+  /** A string that is not entirely a valid value of the type. */
   public static EvalException truncated(String type, Object value) {
     return new EvalException(
         TRUNCATED_WRONG_VALUE, "Truncated incorrect " + type + " value: '" + value + "'");
@@ -47,12 +47,12 @@ public final class EvalException extends RutileException {
     return new EvalException(DATETIME_FUNCTION_OVERFLOW, "Datetime function field overflow");
   }
 
-  /** A number of fraction digits that no time has. */
+  /** An invalid fractional seconds precision. */
   public static EvalException invalidFsp(int fsp) {
     return new EvalException(UNKNOWN, "Invalid fsp " + fsp);
   }
 
-  /** None: most are warnings, one a row, and tell of the data instead of this program. */
+  /** Skips the stack trace: most instances are per-row warnings about the data, not bugs. */
   @Override
   @SuppressWarnings("UnsynchronizedOverridesSynchronized")
   public Throwable fillInStackTrace() {

@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.eval;
 
-/** How values are kept and calculated with; several MySQL types share one. */
+/** The in-memory representation of a value during evaluation. Several MySQL types share each. */
 public enum EvalType {
-  /** Signed or unsigned 64 bits, as the field type says. */
+  /** A 64-bit integer, signed or unsigned according to the field type. */
   INT,
   REAL,
   DECIMAL,
@@ -18,7 +18,7 @@ public enum EvalType {
   VECTOR,
   /** The element's number, and its name as bytes. */
   ENUM,
-  /** The bits of the chosen elements, and their names as bytes. */
+  /** A bitmap of the selected elements, and their names as bytes. */
   SET;
 
   public boolean hasLongs() {

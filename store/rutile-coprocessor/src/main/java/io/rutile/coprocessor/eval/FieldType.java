@@ -3,18 +3,17 @@ package io.rutile.coprocessor.eval;
 import java.util.List;
 
 /**
- * A column's or an expression's MySQL type.
+ * The MySQL type of a column or an expression.
  *
- * @param tp the type's number in MySQL's protocol, see {@link MysqlType}
- * @param flag bits of {@link MysqlType}
- * @param flen length for display, -1 when unknown
- * @param decimal digits of the fraction, -1 when unknown
- * @param collate the collation's number; negative ones pad and compare as TiDB's new collations
- * @param elems names of an ENUM's or a SET's elements
+ * @param tp the type code, see {@link MysqlType}
+ * @param flag the flags, see {@link MysqlType}
+ * @param flen the display length, or -1 if unspecified
+ * @param decimal the number of fractional digits, or -1 if unspecified
+ * @param collate the collation ID; negative for TiDB's new collation framework
+ * @param elems the element names of an ENUM or a SET
  */
 public record FieldType(
     int tp, int flag, int flen, int decimal, int collate, String charset, List<String> elems) {
-  /** As a request states it. */
   public static FieldType of(io.rutile.proto.tipb.FieldType type) {
     return new FieldType(
         type.getTp(),
@@ -26,7 +25,7 @@ public record FieldType(
         List.copyOf(type.getElemsList()));
   }
 
-  /** The same in another character set, if one is named. */
+  /** Returns this type with the given character set, unless {@code name} is empty. */
   public FieldType withCharset(String name) {
     return name.isEmpty() || name.equals(charset)
         ? this
@@ -37,12 +36,12 @@ public record FieldType(
     return (flag & MysqlType.UNSIGNED_FLAG) != 0;
   }
 
-  /** Whether its values can be calculated with, and not only be passed on. */
+  /** Whether its values can be evaluated, rather than only passed through. */
   public boolean hasEvalType() {
     return MysqlType.hasEvalType(tp);
   }
 
-  /** Fails with {@link PlanException} for a type that has no values here. */
+  /** Throws {@link PlanException} if the type cannot be evaluated. */
   public EvalType evalType() {
     return MysqlType.evalType(tp);
   }

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.eval;
 
-/** Numbers of MySQL's protocol for types and their flags. */
+/** The type codes and column flags of MySQL's protocol. */
 public final class MysqlType {
   public static final int DECIMAL = 0;
   public static final int TINY = 1;
@@ -76,7 +76,7 @@ public final class MysqlType {
     };
   }
 
-  /** Whether {@link #evalType} knows it. */
+  /** Whether {@link #evalType} supports the type. */
   public static boolean hasEvalType(int tp) {
     return switch (tp) {
       case DECIMAL, NEW_DATE, SET, GEOMETRY -> false;
@@ -85,7 +85,7 @@ public final class MysqlType {
     };
   }
 
-  /** Fails with {@link PlanException} for a type that has no values here. */
+  /** Throws {@link PlanException} if the type cannot be evaluated. */
   public static EvalType evalType(int tp) {
     return switch (tp) {
       case TINY, SHORT, INT24, LONG, LONG_LONG, YEAR, BIT -> EvalType.INT;

@@ -3,7 +3,9 @@ package io.rutile.coprocessor.eval;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** A plan that cannot be run: refused before any row is read, as {@code other_error}. */
+/**
+ * An invalid or unsupported plan. It is rejected with {@code other_error} before any row is read.
+ */
 public final class PlanException extends RutileException {
   private static final long serialVersionUID = 1;
 

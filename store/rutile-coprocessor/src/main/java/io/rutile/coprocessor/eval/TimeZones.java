@@ -5,11 +5,11 @@ import java.time.zone.ZoneRulesProvider;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** The time zone that a request names. */
+/** Resolves a request's time zone. */
 public final class TimeZones {
   private static final int DAY_SECONDS = 24 * 3600;
 
-  /** Names in TiKV's copy of the tz database that Java leaves out, and the zones that they mean. */
+  /** Zone names that TiKV's tz database has and Java's lacks, with their equivalents. */
   private static final Map<String, String> ALIASES =
       Map.of(
           "EST", "Etc/GMT+5",
@@ -26,8 +26,8 @@ public final class TimeZones {
   private TimeZones() {}
 
   /**
-   * @param name of the tz database, in its exact spelling; "System" is this process's zone; empty
-   *     for the offset
+   * @param name a case-sensitive tz database name, "System" for this process's zone, or empty to
+   *     use the offset
    */
   public static Zone of(String name, long offsetSeconds) {
     if (name.isEmpty()) {

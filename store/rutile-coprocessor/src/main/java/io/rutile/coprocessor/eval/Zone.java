@@ -13,11 +13,11 @@ import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A time zone as a table of its offsets, so that a column of times is converted without an object a
- * row. As in TiKV the table ends with the year 2099: from then on the last offset stays. Immutable.
+ * A time zone as a table of offsets, so that a column of times can be converted without allocating
+ * per row. As in TiKV, the table ends with 2099, after which the last offset applies. Immutable.
  */
 public final class Zone {
-  /** What {@link #toEpochSecond} gives for a time that the clocks skipped. */
+  /** Returned by {@link #toEpochSecond} for a local time in a gap, such as the start of DST. */
   public static final long SKIPPED = Long.MIN_VALUE;
 
   public static final Zone UTC = ofOffset(0);
@@ -27,7 +27,7 @@ public final class Zone {
   private static final int LAST_YEAR = 2099;
   private static final long MAX_OFFSET = 24 * 3600;
 
-  /** The second from which on the offset of the same place is in force; the first is all time. */
+  /** The epoch second at which each offset takes effect. The first is {@code Long.MIN_VALUE}. */
   private final long[] starts;
 
   private final int[] offsets;
@@ -37,7 +37,7 @@ public final class Zone {
     this.offsets = offsets;
   }
 
-  /** Seconds east of UTC; any number of less than a day. */
+  /** A fixed offset, in seconds east of UTC. Any offset of less than a day is allowed. */
   public static Zone ofOffset(int seconds) {
     return new Zone(new long[] {Long.MIN_VALUE}, new int[] {seconds});
   }
@@ -73,12 +73,12 @@ public final class Zone {
     return new Zone(starts, offsets);
   }
 
-  /** Seconds east of UTC at this second since 1970. */
+  /** The offset at this epoch second, in seconds east of UTC. */
   public int offsetAt(long epochSecond) {
     return offsets[spanAt(epochSecond)];
   }
 
-  /** The second since 1970 at which clocks here first show {@code localSecond}, or SKIPPED. */
+  /** The earliest epoch second whose local time is {@code localSecond}, or {@link #SKIPPED}. */
   public long toEpochSecond(long localSecond) {
     for (int i = spanAt(localSecond - MAX_OFFSET); i < starts.length; i++) {
       long second = localSecond - offsets[i];
@@ -92,7 +92,7 @@ public final class Zone {
     return SKIPPED;
   }
 
-  /** The second at which the clocks skipped {@code localSecond}. */
+  /** The epoch second of the transition that skipped {@code localSecond}. */
   public long skippedAt(long localSecond) {
     int i = spanAt(localSecond - MAX_OFFSET);
     while (i + 1 < starts.length && localSecond - offsets[i] >= starts[i + 1]) {

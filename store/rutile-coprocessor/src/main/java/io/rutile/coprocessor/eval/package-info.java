@@ -1,7 +1,4 @@
-/**
- * What an evaluation knows of its request: types, flags, time zone, and the errors and warnings it
- * gives.
- */
+/** The context of expression evaluation: types, flags, time zones, errors and warnings. */
 @NullMarked
 package io.rutile.coprocessor.eval;
 

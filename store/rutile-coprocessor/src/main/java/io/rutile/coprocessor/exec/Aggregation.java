@@ -11,11 +11,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * What GROUP BY in any order and in the order of the groups have in common. The result has the
- * functions' columns first, then those of the groups.
+ * The base of hash and stream aggregation. The output has the aggregate functions' columns,
+ * followed by the GROUP BY columns.
  */
 abstract class Aggregation extends Executor {
-  /** What a function keeps for a group, on average, with the slack of its arrays. */
+  /** The average size of a function's state per group, including spare array capacity. */
   private static final int STATE_BYTES = 48;
 
   final Executor source;
@@ -28,7 +28,7 @@ abstract class Aggregation extends Executor {
   private int reservedGroups;
   int[] groups = {};
 
-  /** The parts of an aggregation, made ready before its schema is known. */
+  /** The compiled keys and functions, which the constructor needs first for the output schema. */
   record Parts(Term[] keys, AggregateCall[] calls, List<FieldType> schema) {
     static Parts of(
         Execution execution, Executor source, List<Expr> groupBy, List<Expr> functions) {
@@ -64,7 +64,7 @@ abstract class Aggregation extends Executor {
     Arrays.setAll(results, i -> Column.of(schema().get(i).evalType()));
   }
 
-  /** Makes room for the groups of so many rows. */
+  /** Grows {@link #groups} to hold this many rows. */
   final void reserve(int rows) {
     if (groups.length < rows) {
       groups = new int[rows];
@@ -104,7 +104,7 @@ abstract class Aggregation extends Executor {
     }
   }
 
-  /** The results of the first {@code count} groups; the batch shares the columns of the keys. */
+  /** Outputs the results of the first {@code count} groups. The batch shares the key columns. */
   final Batch write(int count, Column[] keyColumns, Batch.End end) {
     output.open(count, end);
     for (int i = 0; i < results.length; i++) {

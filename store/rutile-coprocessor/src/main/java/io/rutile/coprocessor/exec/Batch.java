@@ -11,21 +11,21 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows on their way from one executor to the next. Columns of a scan are decoded when somebody asks
- * for them, and then only for the rows that are left, so a filter goes before the columns that it
- * does not look at.
+ * A batch of rows passed between executors. Scanned columns are decoded lazily, and only for the
+ * remaining rows, so a filter saves decoding the columns that it does not use.
  *
- * <p>Valid until the executor that made it is asked for the next one. Owned by the thread that runs
- * the request.
+ * <p>Valid until the next call to the executor that produced it.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 public final class Batch {
-  /** What comes after a batch. */
+  /** Whether more rows follow a batch. */
   public enum End {
-    /** More rows, perhaps. */
+    /** More rows may follow. */
     MORE,
-    /** Nothing: the source has no more rows. */
+    /** The source is exhausted. */
     LAST,
-    /** Nothing in this page, though the source has more rows. */
+    /** The page is complete, but the source has more rows. */
     PAGE
   }
 
@@ -36,7 +36,7 @@ public final class Batch {
   private @Nullable RowReader reader;
   private int[] storedRows = {};
 
-  /** For each column its place among the reader's. */
+  /** The reader's column index for each column. */
   private final int[] storedColumns;
 
   private End end = End.MORE;
@@ -49,7 +49,7 @@ public final class Batch {
     this.storedColumns = new int[schema.size()];
   }
 
-  /** Begins anew with columns that are set one by one. */
+  /** Resets the batch, for columns to be set one by one. */
   void open(int rows, End next) {
     Arrays.fill(columns, null);
     size = rows;
@@ -58,7 +58,7 @@ public final class Batch {
     failure = null;
   }
 
-  /** Begins anew with the first {@code rows} rows of a scan. */
+  /** Resets the batch to the first {@code rows} rows of a scan. */
   void open(RowReader source, int rows, End next) {
     open(rows, next);
     reader = source;
@@ -73,7 +73,7 @@ public final class Batch {
     }
   }
 
-  /** Begins anew with other rows of a reader, in any order. */
+  /** Resets the batch to the given rows of a reader, in any order. */
   void open(RowReader source, int[] rows, int[] columnsOfReader, int count, End next) {
     open(count, next);
     reader = source;
@@ -81,7 +81,7 @@ public final class Batch {
     System.arraycopy(columnsOfReader, 0, storedColumns, 0, storedColumns.length);
   }
 
-  /** Begins anew with some columns of another batch, none twice, decoded or not. */
+  /** Resets the batch to distinct columns of another batch, decoded or not. */
   void open(Batch source, int[] places) {
     open(source.size, source.end);
     failure = source.failure;
@@ -109,7 +109,7 @@ public final class Batch {
     end = next;
   }
 
-  /** Why there are no rows after these; the rows themselves are good. */
+  /** The error that ended the batch, if any. The rows before it are valid. */
   @Nullable RuntimeException failure() {
     return failure;
   }
@@ -118,7 +118,7 @@ public final class Batch {
     failure = cause;
   }
 
-  /** Throws the failure, if there is one: for those who need all rows. */
+  /** Throws the failure, if any. For consumers that need all rows. */
   public void check() {
     if (failure != null) {
       throw failure;
@@ -129,7 +129,7 @@ public final class Batch {
     return columns[column] == null;
   }
 
-  /** Whose rows these are, if some columns are stored. */
+  /** The reader of the undecoded columns, if there are any. */
   @Nullable RowReader reader() {
     return reader;
   }
@@ -138,7 +138,7 @@ public final class Batch {
     return storedColumns;
   }
 
-  /** The row's place among the stored ones. */
+  /** The row's index in the reader's block. */
   int storedRow(int row) {
     return storedRows[row];
   }
@@ -164,7 +164,7 @@ public final class Batch {
     return values;
   }
 
-  /** All columns by their place, of which those named are there. */
+  /** Decodes the wanted columns, and returns all columns by index. Others may be null. */
   Column[] columns(EvalContext context, int[] wanted) {
     for (int column : wanted) {
       column(context, column);
@@ -172,7 +172,7 @@ public final class Batch {
     return columns;
   }
 
-  /** Writes a value as a datum; what is stored as one is copied. */
+  /** Writes a value as a datum. A value that is stored as a datum is copied. */
   public void write(EvalContext context, int column, int row, ByteWriter out) {
     Column values = columns[column];
     if (values == null && reader != null) {
@@ -183,9 +183,9 @@ public final class Batch {
   }
 
   /**
-   * Keeps only some rows.
+   * Filters the batch.
    *
-   * @param rows which ones, ascending; the first {@code count} count
+   * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
    */
   void keep(int[] rows, int count) {
     if (count == size) {
@@ -205,7 +205,7 @@ public final class Batch {
     size = count;
   }
 
-  /** Whether an earlier column is the same, as when a query asks for one twice. */
+  /** Whether an earlier column is the same object, as when a query selects a column twice. */
   private boolean isShared(int column) {
     for (int i = 0; i < column; i++) {
       if (columns[i] == columns[column]) {

@@ -16,7 +16,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Which rows the entries of an index name, and where these are. */
+/** Maps index entries to their row keys, and locates those rows. */
 final class EntryKeys {
   private final Execution execution;
   private final RowStore store;
@@ -29,8 +29,8 @@ final class EntryKeys {
   private record Entry(byte[] key, int row) {}
 
   /**
-   * @param source gives the entries
-   * @param keyspace what all keys begin with; see {@link RowStore#keyPrefix}
+   * @param source produces the index entries
+   * @param keyspace the prefix of all keys; see {@link RowStore#keyPrefix}
    */
   EntryKeys(
       Execution execution,
@@ -68,7 +68,7 @@ final class EntryKeys {
     return plan.getIndexHandleOffsets(0);
   }
 
-  /** Finds the rows that can be read here; the entries of the others stay in the batch. */
+  /** Returns the keys of the rows that can be read locally. The other entries stay in the batch. */
   List<RowsByKey.Group> take(Batch entries) {
     List<Entry> order = inOrder(entries);
     List<RowsByKey.Group> groups = new ArrayList<>();
@@ -96,7 +96,8 @@ final class EntryKeys {
   }
 
   /**
-   * By the keys of their rows; none if these cannot be told, as after a step that makes columns.
+   * Sorts the entries by row key. Empty if a key is unavailable, as after an executor that computes
+   * new columns.
    */
   private List<Entry> inOrder(Batch entries) {
     List<Entry> order = new ArrayList<>(entries.size());

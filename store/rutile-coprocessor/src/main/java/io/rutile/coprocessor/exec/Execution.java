@@ -12,18 +12,18 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What the executors of one request share. Owned by the thread that runs the request.
+ * The state shared by the executors of one request. Owned by the thread that runs the request.
  *
- * @param context of its expressions
+ * @param context for evaluating expressions
  * @param clock times the executors
- * @param page rows that the answer is to have at most, roughly; 0 for no such limit
+ * @param page the approximate maximum number of rows in the response; 0 for no limit
  * @param paged whether the client continues a response that ends early
  * @param keyLimit keys after which the scan ends the page; 0 for no limit
  */
 public record Execution(EvalContext context, Clock clock, long page, boolean paged, long keyLimit) {
   private static final ExpressionCompiler COMPILER = new ExpressionCompiler(Functions.all());
 
-  /** Makes the compiler, and with it all functions, if it is not made yet. */
+  /** Initializes the compiler and the function table ahead of the first query. */
   public static void loadFunctions() {
     compiler();
   }

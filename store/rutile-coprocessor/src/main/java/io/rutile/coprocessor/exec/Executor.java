@@ -5,12 +5,12 @@ import io.rutile.coprocessor.eval.FieldType;
 import java.util.List;
 
 /**
- * One step of a query: gives batches of rows, for which it pulls batches from the step below.
+ * A query executor, which pulls batches of rows from its child and produces batches of its own.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public abstract class Executor {
-  /** Rows that a batch has at most, but for those that are gathered before they are given. */
+  /** The maximum rows per batch, except from executors that buffer their output. */
   public static final int ROWS_MAX = Threshold.of(1024);
 
   private final Execution execution;
@@ -28,16 +28,16 @@ public abstract class Executor {
     return execution;
   }
 
-  /** Types of the columns that it gives. */
+  /** The types of the output columns. */
   public final List<FieldType> schema() {
     return schema;
   }
 
   /**
-   * The next rows, perhaps none. Not to be called again after a batch whose end is not {@link
-   * Batch.End#MORE}, or that has a failure.
+   * Returns the next batch, which may be empty. Must not be called again after a batch that has a
+   * failure, or whose end is not {@link Batch.End#MORE}.
    *
-   * @param rows to read at most, for executors that pass on what they read
+   * @param rows the maximum number of rows to read, for streaming executors
    */
   public final Batch next(int rows) {
     long start = execution.clock().monotonicNanos();
@@ -55,12 +55,12 @@ public abstract class Executor {
     return nanos;
   }
 
-  /** Rows given so far. */
+  /** Rows produced so far. */
   public final long produced() {
     return produced;
   }
 
-  /** Batches given so far. */
+  /** Batches produced so far. */
   public final long iterations() {
     return iterations;
   }

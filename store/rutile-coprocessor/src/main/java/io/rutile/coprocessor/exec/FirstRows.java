@@ -10,11 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The first rows of an order, out of all that are offered: a heap with the last of them on top.
- * Rows that were pushed out stay in memory until they are as many, or as large, as those that
- * count.
+ * A max-heap that keeps the first N of the rows offered to it. Evicted rows stay in memory until
+ * they match the live rows in number or size.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 final class FirstRows {
   private static final int GARBAGE_MIN = Threshold.of(1024);
@@ -29,7 +28,7 @@ final class FirstRows {
   private final Column[] offered;
   private final Column[] values;
 
-  /** Numbers of the kept rows; none of the first {@code done} is in the heap any more. */
+  /** Indexes of the kept rows. The first {@code done} are finished and no longer in the heap. */
   private int[] places = new int[32];
 
   private int done;
@@ -55,14 +54,14 @@ final class FirstRows {
             .toArray(Column[]::new);
   }
 
-  /** Evaluates what the batch's rows are ordered by. */
+  /** Evaluates the sort keys of the batch. */
   void open(EvalContext context, Batch batch) {
     for (int i = 0; i < terms.length; i++) {
       offered[i] = terms[i].evaluate(context, batch);
     }
   }
 
-  /** Takes the row if it is one of the first. */
+  /** Keeps the row if it is among the first N so far. */
   void offer(Batch batch, int row) {
     if (count - done < limit) {
       if (count == places.length) {
@@ -98,7 +97,7 @@ final class FirstRows {
     }
   }
 
-  /** Puts the rows in the heap in order and begins with an empty one. */
+  /** Sorts the rows in the heap, marks them finished, and starts an empty heap. */
   void finish() {
     for (int left = count - done; left > 1; ) {
       left--;
@@ -117,7 +116,7 @@ final class FirstRows {
     return done;
   }
 
-  /** Gives the finished rows. The batch is good until {@link #dropFinished}. */
+  /** Outputs the finished rows. The batch is valid until {@link #dropFinished}. */
   void write(Batch output, Batch.End end) {
     rows.write(Arrays.copyOf(places, done), done, output, end);
   }
@@ -155,7 +154,7 @@ final class FirstRows {
     int at = from;
     while (2 * at + 1 < size) {
       int child = 2 * at + 1;
-      // Of equal children the right one, so that equal rows come out in TiKV's order.
+      // Prefer the right child on a tie, so that equal rows come out in TiKV's order.
       if (child + 1 < size && compareAt(child + 1, child) >= 0) {
         child++;
       }

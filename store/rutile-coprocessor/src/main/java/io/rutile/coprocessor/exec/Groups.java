@@ -11,8 +11,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The groups of a GROUP BY, numbered as they appear, found by an open hash table over the columns
- * of their keys. Owned by the thread that runs the request.
+ * An open-addressing hash table of GROUP BY keys. Groups are numbered in order of appearance.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class Groups {
   private static final int FIRST_SLOTS = 256;
@@ -21,13 +22,13 @@ final class Groups {
   private final Column[] keys;
   private int[] hashes = new int[FIRST_SLOTS / 2];
 
-  /** The group's number and 1, 0 for an empty slot. */
+  /** The group number plus 1, or 0 for an empty slot. */
   private int[] slots = new int[FIRST_SLOTS];
 
   private int[] rowHashes = {};
   private int count;
 
-  /** In place of hashes and slots when the key is one number, as most are. */
+  /** Replaces hashes and slots in the common case of a single integer key. */
   private final @Nullable NumberTable numbers;
 
   Groups(List<FieldType> types) {
@@ -46,15 +47,15 @@ final class Groups {
     return count;
   }
 
-  /** The groups' keys, a column each. Text is that of the group's first row. */
+  /** The key columns, with one row per group. A string key is taken from the group's first row. */
   Column[] keys() {
     return keys;
   }
 
   /**
-   * Finds the group of each row, and makes those that are new.
+   * Finds or creates the group of each row.
    *
-   * @param groups gets the numbers
+   * @param groups receives the group numbers
    */
   void find(Column[] values, int rows, int[] groups) {
     if (numbers != null) {
@@ -65,7 +66,7 @@ final class Groups {
       rowHashes = new int[rows];
     }
     Arrays.fill(rowHashes, 0, rows, 0);
-    // TiKV refuses malformed text only as the single key of a group.
+    // TiKV rejects an invalid string only if it is the sole GROUP BY key.
     if (values.length == 1) {
       for (int row = 0; row < rows; row++) {
         orders[0].check(values[0], row);

@@ -5,8 +5,8 @@ import io.rutile.proto.tipb.Expr;
 import java.util.List;
 
 /**
- * Aggregate functions over all rows, or over groups that appear in any order. Without groups and
- * without rows there is no result: this is the first of two stages, and the second one makes it.
+ * Aggregates all rows, or groups whose rows arrive in any order. Empty input yields no row, even
+ * without GROUP BY: this is the partial stage, and the final stage supplies that row.
  */
 final class HashAggregation extends Aggregation {
   private static final Column[] NO_KEYS = {};
@@ -21,7 +21,7 @@ final class HashAggregation extends Aggregation {
 
   @Override
   Batch produce(int rows) {
-    // All rows are needed, so there is no use in small batches.
+    // All rows are needed, so small batches would not help.
     Batch batch = source.next(ROWS_MAX);
     batch.check();
     if (batch.size() > 0) {

@@ -5,8 +5,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of a table by the entries of an index. The rows of each batch of entries come in the order
- * of their keys. Those that cannot be read here are the client's to look up: it gets their entries.
+ * Looks up the table rows of index entries. The rows of each batch of entries are output in key
+ * order. Entries whose rows cannot be read locally are returned for the client to look up.
  */
 final class IndexLookUp extends Executor {
   private final Executor source;
@@ -17,8 +17,8 @@ final class IndexLookUp extends Executor {
   private @Nullable RuntimeException failure;
 
   /**
-   * @param keys of the rows that entries name
-   * @param rows reads them
+   * @param keys maps entries to row keys
+   * @param rows reads those rows
    */
   IndexLookUp(
       Execution execution,
@@ -39,7 +39,9 @@ final class IndexLookUp extends Executor {
     return source;
   }
 
-  /** Who takes the entries whose rows are not read here; a batch is valid during the call. */
+  /**
+   * Sets the consumer of the entries that are not looked up. A batch is valid only during the call.
+   */
   void giveLeftTo(Consumer<Batch> taker) {
     if (left != null) {
       throw new PlanException(

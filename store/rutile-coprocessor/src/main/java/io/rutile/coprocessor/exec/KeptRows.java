@@ -10,10 +10,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Copies of rows that outlive their batches, numbered as they were added. Columns that nobody has
- * decoded yet stay so: of those the stored row is kept.
+ * Copies of rows that outlive their batches, numbered in insertion order. Undecoded columns stay
+ * undecoded: the stored row is kept instead.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 final class KeptRows {
   private final EvalContext context;
@@ -34,7 +34,7 @@ final class KeptRows {
     return size;
   }
 
-  /** The total length of their stored rows and of their values that have bytes. */
+  /** The total size of the stored rows and of the variable-length values. */
   long valueBytes() {
     return block.usedBytes() + valueBytes(columns);
   }
@@ -47,7 +47,7 @@ final class KeptRows {
     return bytes;
   }
 
-  /** Adds a row and gives its number. */
+  /** Adds a row and returns its index. */
   int add(Batch batch, int row) {
     if (columns.length == 0 && !schema.isEmpty()) {
       open(batch);
@@ -65,7 +65,7 @@ final class KeptRows {
     return size++;
   }
 
-  /** The first batch decides which columns are kept as they are stored. */
+  /** The first batch decides which columns stay undecoded. */
   private void open(Batch batch) {
     columns = new Column[schema.size()];
     ordered = new Column[schema.size()];
@@ -81,7 +81,7 @@ final class KeptRows {
     storedColumns = batch.storedColumns().clone();
   }
 
-  /** Drops all rows but these, which get the numbers 0, 1 and so on. */
+  /** Keeps only these rows, and renumbers them from 0. */
   void keep(int[] rows, int count) {
     for (int i = 0; i < columns.length; i++) {
       Column old = columns[i];
@@ -100,7 +100,7 @@ final class KeptRows {
     size = count;
   }
 
-  /** Makes a batch of these rows, in this order. It is good until rows are added or dropped. */
+  /** Outputs these rows, in this order. The batch is valid until rows are added or dropped. */
   void write(int[] rows, int count, Batch output, Batch.End end) {
     if (reader == null) {
       output.open(count, end);

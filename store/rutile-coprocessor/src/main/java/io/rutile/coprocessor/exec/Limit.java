@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.exec;
 
-/** The first rows. */
+/** The LIMIT executor. */
 final class Limit extends Executor {
   private final Executor source;
   private long left;
@@ -13,7 +13,7 @@ final class Limit extends Executor {
 
   @Override
   Batch produce(int rows) {
-    // A scan need not read more than that; a limit of 0 reads one row and drops it.
+    // A scan need not read beyond the limit. A limit of 0 reads one row and drops it.
     int wanted = source instanceof Scan ? Math.clamp(left, 1, rows) : rows;
     Batch batch = source.next(wanted);
     if (batch.size() < left) {

@@ -4,26 +4,28 @@ import io.rutile.base.memory.MemoryAccount;
 import io.rutile.coprocessor.memory.QueryMemory;
 
 /**
- * The groups of numbers: an open hash table with the numbers themselves in it, so that finding a
- * group among many touches one place in memory. Owned by the thread that runs the request.
+ * An open-addressing hash table from integer keys to groups. Keys are stored inline, so a lookup
+ * usually touches one cache line.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class NumberTable {
   private static final int FIRST_SLOTS = 256;
 
-  /** 2^64 divided by the golden ratio: spreads numbers that follow one another. */
+  /** 2^64 divided by the golden ratio, for Fibonacci hashing of consecutive keys. */
   private static final long SPREAD = 0x9E3779B97F4A7C15L;
 
-  /** For each slot a number, and its group and 1, or 0 if the slot is empty. */
+  /** Two longs per slot: the key, and its group plus 1, or 0 if the slot is empty. */
   private long[] slots = new long[2 * FIRST_SLOTS];
 
   private int used;
   private int nullGroup = -1;
 
   /**
-   * Looks for the groups of many numbers where each should be, and nowhere else. The loop has no
-   * branches, so the processor waits for several places in memory at once.
+   * Probes only the home slot of each key. The loop has no branches, so the CPU can overlap the
+   * cache misses.
    *
-   * @param groups gets a group each, or -1: then {@link #find} knows more
+   * @param groups receives each key's group, or -1 if the caller must use {@link #find}
    */
   void look(long[] numbers, int count, int[] groups) {
     long[] table = slots;
@@ -36,9 +38,9 @@ final class NumberTable {
   }
 
   /**
-   * The number's group.
+   * Returns the key's group.
    *
-   * @param next becomes its group if it has none
+   * @param next the group to assign to a new key
    */
   int find(long number, int next) {
     long[] table = slots;

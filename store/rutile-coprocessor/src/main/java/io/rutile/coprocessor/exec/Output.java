@@ -13,9 +13,11 @@ import io.rutile.proto.tipb.Chunk;
 import io.rutile.proto.tipb.EncodeType;
 import java.util.List;
 
-/** Writes the columns that an answer is to have: row by row as datums, or column by column. */
+/**
+ * Encodes the output columns of a response, either row by row as datums or in the chunk encoding.
+ */
 final class Output {
-  /** A chunk takes the buffer instead of a copy from this size on, or if it fills the buffer. */
+  /** A chunk takes over the buffer, rather than copying it, if it is this large or fills it. */
   private static final int HAND_OVER_BYTES = Threshold.of(2 << 20);
 
   private final QueryMemory memory = QueryMemory.current();
@@ -26,8 +28,8 @@ final class Output {
   private ByteWriter out = new ByteWriter(memory.batch());
 
   /**
-   * @param wanted places of the columns
-   * @param chunks whether columns are written as a whole, if all their types can be
+   * @param wanted the offsets of the output columns
+   * @param chunks whether to use the chunk encoding, provided that it supports all their types
    */
   Output(EvalContext context, List<FieldType> schema, List<Integer> wanted, boolean chunks) {
     this.context = context;

@@ -3,19 +3,19 @@ package io.rutile.coprocessor.exec;
 import io.rutile.coprocessor.eval.EvalContext;
 
 /**
- * Counts the warnings of one executor as TiKV does: those of its earlier batches count once more
- * with each batch that follows, though they are not listed again.
+ * Counts an executor's warnings as TiKV does: those of earlier batches are counted again with every
+ * later batch, but not listed again.
  */
 final class OwnWarnings {
   private long given;
   private long before;
 
-  /** The executor begins to evaluate a batch. */
+  /** Call before evaluating a batch. */
   void begin(EvalContext context) {
     before = context.warningCount();
   }
 
-  /** The executor is done with the batch. */
+  /** Call after evaluating a batch. */
   void end(EvalContext context) {
     long added = context.warningCount() - before;
     context.countAgain(given);

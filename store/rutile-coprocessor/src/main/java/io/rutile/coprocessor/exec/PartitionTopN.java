@@ -7,7 +7,10 @@ import io.rutile.proto.tipb.ByItem;
 import java.util.Arrays;
 import java.util.List;
 
-/** The first rows of each partition, in an order or in any. Rows come partition by partition. */
+/**
+ * Outputs the first N rows of each partition, with or without an ordering. The input is grouped by
+ * partition.
+ */
 final class PartitionTopN extends Executor {
   private final Executor source;
   private final long limit;

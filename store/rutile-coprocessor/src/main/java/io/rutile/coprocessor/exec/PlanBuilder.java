@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Puts the executors of a request together, from the scan up. Refuses what it does not know. */
+/** Builds a request's executors, from the scan upward, and rejects unsupported plans. */
 final class PlanBuilder {
-  /** The arrays that an executor starts with, and those for each of its columns. */
+  /** The initial memory of an executor, and of each of its columns. */
   private static final long EXECUTOR_BYTES = 16 << 10;
 
   private static final long COLUMN_BYTES = 512;
@@ -34,8 +34,8 @@ final class PlanBuilder {
   private @Nullable Executor root;
 
   /**
-   * @param paged whether the answer may end before its time
-   * @param chunks whether the answer has columns as a whole, not datums as they are stored
+   * @param paged whether the response may end early
+   * @param chunks whether the response uses the chunk encoding rather than datums
    */
   PlanBuilder(
       Execution execution, RowStore store, List<KeyRange> ranges, boolean paged, boolean chunks) {
@@ -47,8 +47,8 @@ final class PlanBuilder {
   }
 
   /**
-   * Builds all executors, the scan first. An executor's parent is the next one, unless it names
-   * another; those between them belong to that one.
+   * Builds all executors, starting with the scan. An executor's parent is the next one, unless it
+   * names another; the executors in between are further children of that parent.
    */
   void build(List<io.rutile.proto.tipb.Executor> plan) {
     if (plan.isEmpty()) {
@@ -84,12 +84,12 @@ final class PlanBuilder {
     return parent;
   }
 
-  /** The executors by their places in the plan; null for those that another one makes use of. */
+  /** The executors by plan index; null for those that another executor has absorbed. */
   List<@Nullable Executor> executors() {
     return executors;
   }
 
-  /** Where the rows come from. */
+  /** The scan at the bottom of the plan. */
   RangeScan scan() {
     return ((Scan) Objects.requireNonNull(executors.getFirst())).source();
   }
@@ -112,7 +112,7 @@ final class PlanBuilder {
         ranges.isEmpty()
             ? Bytes.EMPTY
             : Arrays.copyOf(ranges.getFirst().start(), store.keyPrefix());
-    // Pages end by the number of entries, which says nothing of the rows: these stay the client's.
+    // A page is limited by its index entries, not their rows, so the client looks those up.
     RowStore rowStore = paged ? store::open : store;
     RowsByKey rows = new RowsByKey(execution, new TableRows(scan, store.keyPrefix()));
     executors.set(index - 1, rows);
@@ -135,7 +135,7 @@ final class PlanBuilder {
   private Scan tableScan(TableScan scan) {
     TableRows rows = new TableRows(scan, store.keyPrefix());
     ranges.forEach(range -> TableRanges.check(range, store.keyPrefix()));
-    // Keys with a number as their handle have one length.
+    // Keys with an integer handle all have the same length.
     boolean oneLength = scan.getPrimaryColumnIdsCount() == 0;
     return new Scan(
         execution,
@@ -192,7 +192,7 @@ final class PlanBuilder {
         : new Limit(execution, source, rows(limit.getLimit()));
   }
 
-  /** A number of rows is unsigned; the largest ones stand for no limit. */
+  /** A limit is unsigned. Values of 2^63 and above mean no limit. */
   private static long rows(long unsigned) {
     return unsigned < 0 ? Long.MAX_VALUE : unsigned;
   }

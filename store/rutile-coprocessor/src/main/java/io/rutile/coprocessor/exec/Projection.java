@@ -7,7 +7,7 @@ import io.rutile.proto.tipb.Expr;
 import java.util.BitSet;
 import java.util.List;
 
-/** Expressions in place of the source's columns. */
+/** The projection executor, which evaluates a list of expressions over its source. */
 final class Projection extends Executor {
   private final Executor source;
   private final Term[] terms;
@@ -15,7 +15,9 @@ final class Projection extends Executor {
 
   private final OwnWarnings warnings = new OwnWarnings();
 
-  /** The source's columns, if it gives nothing but these and none twice; else empty. */
+  /**
+   * The source's column offsets if the expressions are all distinct column references; else empty.
+   */
   private final int[] columns;
 
   private Projection(Execution execution, Executor source, Term[] terms, List<FieldType> schema) {

@@ -24,10 +24,10 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs one pushed-down query over the rows of a region, and puts its answer together batch by
- * batch. Batches are small at first, so that a query that needs few rows reads few.
+ * Runs one pushed-down query over the rows of a region, and builds its response batch by batch.
+ * Batches start small, so that a query that needs few rows reads few.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public final class Query {
   private static final int FIRST_ROWS = Threshold.of(32);
@@ -36,11 +36,11 @@ public final class Query {
   private static final long MAX_ALLOWED_PACKET = 64L << 20;
 
   /**
-   * Where an answer may end before its time, to be gone on with by another request.
+   * The limits at which a response ends early, for another request to continue. 0 means no limit.
    *
-   * @param rows of the answer; 0 for no limit, as for the others
-   * @param bytes of the rows that were read
-   * @param keys that were read
+   * @param rows returned
+   * @param bytes scanned
+   * @param keys scanned
    */
   public record Page(long rows, long bytes, long keys) {
     public static final Page ALL = new Page(0, 0, 0);
@@ -55,17 +55,17 @@ public final class Query {
     }
   }
 
-  /** Is asked between batches whether the request is still wanted; throws when it is not. */
+  /** Called between batches. Throws to abort the request. */
   @FunctionalInterface
   public interface Checkpoint {
     void pass();
   }
 
   /**
-   * What came of it.
+   * The outcome of a query.
    *
-   * @param scanned the keys that are done with, when the answer ended before its time
-   * @param cacheable whether the answer holds for all later reads until something is written
+   * @param scanned the range that was scanned, if the response ended early
+   * @param cacheable whether the response is valid for all later reads until the next write
    * @param scanNanos time spent in the table or index scan
    */
   public record Result(
@@ -80,7 +80,7 @@ public final class Query {
   private final Output output;
   private final List<Channel> channels = new ArrayList<>();
 
-  /** Index entries whose rows were not looked up: they leave the plan below its top. */
+  /** An intermediate output, for the index entries whose rows were not looked up. */
   private static final class Channel {
     private final Output output;
     private final IntermediateOutput.Builder response;
@@ -97,7 +97,7 @@ public final class Query {
     }
   }
 
-  /** Fails with {@link PlanException} for a query that cannot be run. */
+  /** Throws {@link PlanException} if the plan is invalid or unsupported. */
   public Query(DAGRequest request, List<KeyRange> ranges, RowStore store, Page page, Clock clock) {
     this.request = request;
     this.page = resumes(request) ? page : new Page(page.rows(), 0, page.keys());
@@ -131,8 +131,8 @@ public final class Query {
   }
 
   /**
-   * Whether another request can go on after any row that was read. Executors that gather rows would
-   * lose some; the other limits they know of.
+   * Whether another request can resume after any scanned row, as the byte limit requires. Executors
+   * that buffer rows would lose some. They handle the other limits themselves.
    */
   private static boolean resumes(DAGRequest request) {
     for (int i = 1; i < request.getExecutorsCount(); i++) {
@@ -174,7 +174,9 @@ public final class Query {
             : WARNINGS_MAX);
   }
 
-  /** Runs it to its end, or to the page's. What fails in its expressions is in the response. */
+  /**
+   * Runs the query to its end or to the end of the page. Evaluation errors go into the response.
+   */
   public Result run(Checkpoint checkpoint) {
     try {
       return answer(checkpoint);

@@ -8,8 +8,7 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The first rows, and those after them that have the last one's key. Rows come in the order of
- * their keys.
+ * A LIMIT that also returns the rows that tie with the last one. The input is sorted by the keys.
  */
 final class RankLimit extends Executor {
   private final Executor source;
@@ -72,7 +71,7 @@ final class RankLimit extends Executor {
     }
   }
 
-  /** With a limit of 0 there is no last row, and nothing is like it. */
+  /** With a limit of 0 there is no last row, so nothing ties with it. */
   private boolean isLast(int row) {
     for (int i = 0; i < last.length; i++) {
       if (last[i].size() == 0 || orders[i].compare(last[i], 0, values[i], row) != 0) {

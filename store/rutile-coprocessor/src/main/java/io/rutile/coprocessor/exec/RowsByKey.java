@@ -12,7 +12,7 @@ import java.util.Arrays;
 import java.util.Deque;
 import java.util.List;
 
-/** Rows of a table whose keys are known, wherever in this store they are. */
+/** Reads table rows by key, from any region on this store. */
 final class RowsByKey extends Executor {
   private final TableRows reader;
   private final Deque<RangeScan> scans = new ArrayDeque<>();
@@ -20,7 +20,7 @@ final class RowsByKey extends Executor {
   private final RowBlock block = new RowBlock(memory.batch());
   private final Batch output;
 
-  /** Rows that are read together: their keys, ascending. */
+  /** The ascending keys of rows that are read together. */
   record Group(RowStore.Place place, List<byte[]> keys) {}
 
   RowsByKey(Execution execution, TableRows reader) {
@@ -29,7 +29,7 @@ final class RowsByKey extends Executor {
     this.output = new Batch(reader.schema());
   }
 
-  /** Is going to give these rows. */
+  /** Queues these rows for reading. */
   void look(List<Group> groups) {
     for (Group group : groups) {
       scans.add(
@@ -41,7 +41,7 @@ final class RowsByKey extends Executor {
     }
   }
 
-  /** A range for each key, or for several that have no other between them. */
+  /** Returns one range per run of consecutive keys. */
   private static List<KeyRange> ranges(List<byte[]> keys) {
     List<KeyRange> ranges = new ArrayList<>();
     for (byte[] key : keys) {

@@ -9,7 +9,7 @@ import io.rutile.txn.mvcc.RowSink;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The lowest executor: stored rows, or index entries, of the request's ranges.
+ * The leaf executor, which scans the rows or index entries in the request's ranges.
  *
  * <p>It also ends a page that holds too much memory or reaches the key limit. Every executor above
  * then emits the rows that it has gathered, so the client can continue after the last key that was
@@ -29,8 +29,8 @@ public final class Scan extends Executor {
   }
 
   /**
-   * @param direct reads the same columns as {@code reader}, in its place; null if it cannot, or if
-   *     somebody asks for rows as they are stored
+   * @param direct decodes the same columns instead of {@code reader}; null if it cannot, or if the
+   *     rows are needed undecoded
    */
   Scan(Execution execution, RangeScan source, RowReader reader, @Nullable DirectColumns direct) {
     super(execution, reader.schema());
@@ -57,7 +57,7 @@ public final class Scan extends Executor {
     block.clear();
     RuntimeException failure = fill(block, rows);
     reader.locate(block);
-    // A scan of no column has no rows, as in TiKV.
+    // A scan without columns returns no rows, as in TiKV.
     output.open(reader, schema().isEmpty() ? 0 : block.size(), end);
     output.setFailure(failure);
     return output;
@@ -74,7 +74,7 @@ public final class Scan extends Executor {
     return output;
   }
 
-  /** Gives why there are no rows after these, if something is in the way. */
+  /** Returns the error that stopped the scan, if any. */
   private @Nullable RuntimeException fill(RowSink rows, int wanted) {
     end = Batch.End.MORE;
     try {

@@ -6,8 +6,8 @@ import io.rutile.proto.tipb.Expr;
 import java.util.List;
 
 /**
- * WHERE and HAVING: rows for which all conditions are true. A condition sees only the rows that
- * those before it left.
+ * The WHERE and HAVING executor, which keeps the rows that satisfy all conditions. Each condition
+ * is evaluated only on the rows that passed the earlier ones.
  */
 final class Selection extends Executor {
   private final Executor source;

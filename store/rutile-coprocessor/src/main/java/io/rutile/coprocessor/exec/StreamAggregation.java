@@ -6,10 +6,7 @@ import io.rutile.proto.tipb.Expr;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * Aggregate functions over groups whose rows come one group after the other, so that a group is
- * done when the next one begins.
- */
+/** Aggregates input that is sorted by group, so a group is complete when the next one starts. */
 final class StreamAggregation extends Aggregation {
   private final ValueOrder[] orders;
   private Column[] current;
@@ -59,7 +56,7 @@ final class StreamAggregation extends Aggregation {
     return results;
   }
 
-  /** Finds the rows' groups: the last one goes on until a row has another key. */
+  /** Assigns rows to groups, opening a new group whenever the key changes. */
   private void assign(Column[] values, int rows) {
     for (int row = 0; row < rows; row++) {
       if (count == 0 || !isLast(values, row)) {

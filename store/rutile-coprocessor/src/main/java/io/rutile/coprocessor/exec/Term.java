@@ -9,7 +9,7 @@ import java.util.Arrays;
 import java.util.BitSet;
 import java.util.List;
 
-/** An expression over the columns of batches, which are decoded as far as it needs them. */
+/** An expression evaluated over batches. It decodes only the columns that it references. */
 final class Term {
   private final Expression expression;
   private final int[] columns;
@@ -36,7 +36,7 @@ final class Term {
     return expression.type();
   }
 
-  /** A value for each row; good until the next batch. */
+  /** Returns a value for each row, valid until the next batch. */
   Column evaluate(EvalContext context, Batch batch) {
     return expression.evaluate(context, batch.columns(context, columns), batch.size());
   }

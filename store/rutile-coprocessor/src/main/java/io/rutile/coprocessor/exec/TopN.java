@@ -3,7 +3,7 @@ package io.rutile.coprocessor.exec;
 import io.rutile.proto.tipb.ByItem;
 import java.util.List;
 
-/** ORDER BY with LIMIT. Rows that are equal in the order come in any order. */
+/** The executor for ORDER BY with LIMIT. Ties come in any order. */
 final class TopN extends Executor {
   private final Executor source;
   private final long limit;
@@ -24,7 +24,7 @@ final class TopN extends Executor {
       output.open(0, Batch.End.LAST);
       return output;
     }
-    // A page that is smaller than the limit cannot hold the result: the client sorts then.
+    // A page smaller than the limit cannot hold the result, so leave the sorting to the client.
     long page = execution().page();
     if (page > 0 && limit > page) {
       return source.next(rows);

@@ -12,7 +12,7 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 
-/** Which values count as true where a condition is asked for: none that is NULL, zero or empty. */
+/** Evaluates values as conditions. NULL, zero and empty values are false. */
 final class Truth {
   private static final FieldType DOUBLE =
       new FieldType(MysqlType.DOUBLE, 0, -1, -1, 63, "binary", List.of());
@@ -21,7 +21,7 @@ final class Truth {
 
   private Truth() {}
 
-  /** Writes the numbers of the true rows into {@code into}, and gives how many they are. */
+  /** Writes the indexes of the true rows to {@code into}, and returns their count. */
   static int select(EvalContext context, FieldType type, Column values, int rows, int[] into) {
     if (values.type() == EvalType.INT && !values.isConstant()) {
       return selectLongs(values.longs(), values.nulls(), rows, into);
@@ -40,7 +40,7 @@ final class Truth {
     return count;
   }
 
-  /** Without a branch that the processor would have to guess. */
+  /** Branch-free, to avoid mispredictions. */
   private static int selectLongs(long[] longs, boolean[] nulls, int rows, int[] into) {
     int count = 0;
     for (int row = 0; row < rows; row++) {
@@ -66,7 +66,7 @@ final class Truth {
     };
   }
 
-  /** Text counts as the number that it begins with. Empty text is false without a warning. */
+  /** A string counts as its numeric prefix. An empty string is false, without a warning. */
   private static Column numbers(EvalContext context, FieldType type, Column text, int rows) {
     Expression cast =
         Execution.compiler()

@@ -1,6 +1,6 @@
 /**
- * Executors of a pushed-down query. Each pulls batches of rows from the one below it: the lowest
- * scans, the highest gives the answer's rows.
+ * The executors of a pushed-down query. Each pulls batches of rows from its child, from the scan at
+ * the bottom to the root, which produces the response's rows.
  */
 @NullMarked
 package io.rutile.coprocessor.exec;

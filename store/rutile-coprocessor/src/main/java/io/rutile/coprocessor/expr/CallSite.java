@@ -6,11 +6,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One call of a function as the request states it.
+ * A function call in a request's expression.
  *
- * @param type of the result
- * @param arguments the types of the arguments
- * @param constants for each argument its value when it is a constant, else null
+ * @param type the result type
+ * @param arguments the argument types
+ * @param constants the value of each constant argument; null for the others
  * @param metadata the call's {@code val}, for example {@code InUnionMetadata}
  */
 public record CallSite(

@@ -9,8 +9,8 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * Which cast a request means. As in TiKV the types decide and not the name: TiDB casts a BIT
- * column, which is a number here, by the name of a cast from a string.
+ * Selects a cast by its argument and result types rather than by its signature, as TiKV does. For
+ * example, TiDB sends a string cast for a BIT column, which is an integer here.
  */
 final class CastChoice {
   private static final Map<String, ScalarFuncSig> CASTS =
@@ -29,7 +29,7 @@ final class CastChoice {
     return CASTS.getOrDefault("Cast" + from + "As" + to, name);
   }
 
-  /** How names of casts call the type; the casts themselves see to elements of ENUM and SET. */
+  /** The type's name in cast signatures. Empty for ENUM and SET, which the stated cast handles. */
   private static String word(EvalType type) {
     return switch (type) {
       case INT -> "Int";

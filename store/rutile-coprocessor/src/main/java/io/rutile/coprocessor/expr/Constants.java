@@ -18,7 +18,7 @@ import io.rutile.proto.tipb.Expr;
 final class Constants {
   private Constants() {}
 
-  /** The constant as a column that stands for every row. */
+  /** Returns the value as a constant column. */
   static Column decode(EvalContext context, Expr tree, FieldType type) {
     Column column = Column.constant(type.evalType());
     try {
@@ -101,7 +101,7 @@ final class Constants {
     return value;
   }
 
-  /** A signed number whose bytes are ordered as the numbers are. */
+  /** Decodes a memcomparable signed integer. */
   static long comparableLong(byte[] value) {
     return Numbers.getLong(value, 0) ^ Long.MIN_VALUE;
   }

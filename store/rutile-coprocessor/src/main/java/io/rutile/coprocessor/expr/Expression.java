@@ -9,10 +9,10 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.BitSet;
 
 /**
- * An expression that is ready to be evaluated over columns, many rows at once.
+ * A compiled expression, evaluated over columns of many rows at once.
  *
- * <p>A call keeps the column of its results for the next batch, so an expression belongs to the
- * thread that runs the request, and its value is valid until it is evaluated again.
+ * <p>A call reuses its result column for the next batch, so an expression belongs to the thread
+ * that runs the request, and its value is valid until it is evaluated again.
  */
 public abstract sealed class Expression {
   private final FieldType type;
@@ -26,16 +26,16 @@ public abstract sealed class Expression {
   }
 
   /**
-   * The values for the first {@code rows} rows.
+   * Evaluates the first {@code rows} rows.
    *
-   * @param input the columns that references name by their place
+   * @param input the input columns, by offset
    */
   public abstract Column evaluate(EvalContext context, Column[] input, int rows);
 
-  /** Adds the places of the columns that it reads. */
+  /** Adds the offsets of the columns that it reads. */
   public abstract void references(BitSet columns);
 
-  /** One value for all rows. */
+  /** A constant. */
   public static final class Constant extends Expression {
     private final Column value;
 
@@ -50,7 +50,7 @@ public abstract sealed class Expression {
 
     @Override
     public void references(BitSet columns) {
-      // It reads none.
+      // A constant reads no columns.
     }
 
     @Override
@@ -59,7 +59,7 @@ public abstract sealed class Expression {
     }
   }
 
-  /** A column of the input. */
+  /** A reference to an input column. */
   public static final class Reference extends Expression {
     private final int offset;
 
@@ -83,7 +83,7 @@ public abstract sealed class Expression {
     }
   }
 
-  /** A function of other expressions. */
+  /** A function call. */
   public static final class Call extends Expression {
     private static final int LARGE_BYTES = Threshold.of(256 << 10);
     private static final int COPIES = 2;

@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Makes expressions of a request ready: finds the functions, checks the types of their arguments,
- * and decodes constants. Everything that it refuses is a {@link PlanException}.
+ * Compiles a request's expressions: resolves functions, checks argument types and decodes
+ * constants. Throws {@link PlanException} for an invalid expression.
  */
 public final class ExpressionCompiler {
   /** The objects of one node of an expression, with the first arrays of its column. */
@@ -59,12 +59,12 @@ public final class ExpressionCompiler {
               + offset
               + ")");
     }
-    // The character set is named here, and not where columns are scanned.
+    // The request names the character set in column references, not in the scan.
     String charset = tree.getFieldType().getCharset();
     return new Expression.Reference(schema.get((int) offset).withCharset(charset), (int) offset);
   }
 
-  /** A call of a function, whose number and types of arguments are checked. */
+  /** Compiles a function call, checking the number and types of its arguments. */
   public Expression.Call call(
       ScalarFuncSig stated, FieldType type, List<Expression> arguments, byte[] metadata) {
     ScalarFuncSig name = CastChoice.of(stated, type, arguments);

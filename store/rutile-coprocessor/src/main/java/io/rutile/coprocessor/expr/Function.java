@@ -3,13 +3,13 @@ package io.rutile.coprocessor.expr;
 import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.vector.Column;
 
-/** One call in an expression, ready to be evaluated for many rows at once. */
+/** A prepared function call, evaluated for many rows at once. */
 @FunctionalInterface
 public interface Function {
   /**
    * Appends {@code rows} values to {@code result}, which is empty.
    *
-   * @param arguments a column for each; constants among them stand for every row
+   * @param arguments one column per argument. A constant column has one value for all rows
    */
   void evaluate(EvalContext context, Column[] arguments, int rows, Column result);
 }

@@ -5,7 +5,7 @@ import java.util.EnumMap;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** All functions that this coprocessor has. Filled once by the families; read by any thread. */
+/** The registry of scalar functions. Filled once, then read by any thread. */
 public final class FunctionTable {
   private final Map<ScalarFuncSig, Signature> signatures = new EnumMap<>(ScalarFuncSig.class);
 

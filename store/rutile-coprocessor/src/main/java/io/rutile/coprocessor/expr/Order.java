@@ -10,14 +10,14 @@ import io.rutile.coprocessor.type.Vectors;
 import io.rutile.coprocessor.vector.Column;
 
 /**
- * The order of a type's values, none of which is NULL. It is what comparisons, IN, GREATEST, LEAST,
- * ORDER BY and GROUP BY have in common for all types.
+ * Compares non-NULL values of one type. Shared by comparisons, IN, GREATEST, LEAST, ORDER BY and
+ * GROUP BY.
  */
 @FunctionalInterface
 public interface Order {
   int compare(Column left, int leftRow, Column right, int rightRow);
 
-  /** Equal for values that are equal; one number for all where nothing better is known. */
+  /** A hash that is consistent with {@link #compare}. Constant by default. */
   default long hash(Column column, int row) {
     return 0;
   }
@@ -57,7 +57,7 @@ public interface Order {
 
         @Override
         public long hash(Column column, int row) {
-          // The sum is 0.0 for -0.0 too.
+          // Adding 0.0 turns -0.0 into 0.0.
           return Double.doubleToLongBits(column.doubleAt(row) + 0.0);
         }
       };
@@ -75,7 +75,7 @@ public interface Order {
         }
       };
 
-  /** The order of a type's values; {@code collate} counts for text only. */
+  /** The order of a type's values. {@code collate} applies only to strings. */
   static Order of(EvalType type, int collate) {
     return switch (type) {
       case INT, ENUM, SET -> OfLongs.SIGNED;
@@ -89,7 +89,7 @@ public interface Order {
     };
   }
 
-  /** The order of integers, each of which is signed or not. */
+  /** The order of two integer types, each signed or unsigned. */
   static Order ofIntegers(FieldType left, FieldType right) {
     if (left.isUnsigned()) {
       return right.isUnsigned() ? OfLongs.UNSIGNED : UNSIGNED_AND_SIGNED;
@@ -102,19 +102,19 @@ public interface Order {
   }
 
   /**
-   * Values that are one long, ordered as their keys are.
+   * Orders values that are stored in a long, by their {@link #key}.
    *
-   * @param flip bits that are inverted, to order unsigned numbers as signed ones
-   * @param shift how many of the last bits don't count
+   * @param flip the bits to invert, so that unsigned values compare as signed ones
+   * @param shift the number of low bits to ignore
    */
   record OfLongs(long flip, int shift) implements Order {
     public static final OfLongs SIGNED = new OfLongs(0, 0);
     public static final OfLongs UNSIGNED = new OfLongs(Long.MIN_VALUE, 0);
 
-    /** Like {@link Times#compare}: the last four bits have no part in it. */
+    /** Like {@link Times#compare}, ignores the low four bits. */
     public static final OfLongs TIME = new OfLongs(Long.MIN_VALUE, 4);
 
-    /** Like {@link Durations#compare}: the last three bits have no part in it. */
+    /** Like {@link Durations#compare}, ignores the low three bits. */
     public static final OfLongs DURATION = new OfLongs(0, 3);
 
     public long key(long value) {
@@ -132,7 +132,7 @@ public interface Order {
     }
   }
 
-  /** Text in a collation. */
+  /** Orders strings by a collation. */
   record OfText(Collation collation) implements Order {
     @Override
     public int compare(Column left, int leftRow, Column right, int rightRow) {

@@ -8,32 +8,30 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.List;
 
 /**
- * What the table of functions knows of a {@code ScalarFuncSig}: the types that it takes and gives,
- * and how a call of it is made ready.
+ * The definition of a {@code ScalarFuncSig}: its argument and result types, and a factory for its
+ * calls.
  *
- * @param result the type of its values
- * @param arguments the types of its arguments in order
- * @param repeated how many of the last arguments repeat, in a group, any number of times; 0 for a
+ * @param repeated how many of the last arguments repeat as a group, any number of times; 0 for a
  *     fixed number of arguments, -1 if the factory checks them itself
- * @param minimum least number of arguments
- * @param factory makes a call ready; looks at constants once instead of at each row
+ * @param minimum the minimum number of arguments
+ * @param factory prepares a call, processing constants once instead of for each row
  */
 public record Signature(
     EvalType result, List<EvalType> arguments, int repeated, int minimum, Factory factory) {
 
-  /** Makes calls ready. Fails with {@link PlanException} where the request cannot be meant so. */
+  /** Prepares a call. Throws {@link PlanException} if it is invalid. */
   @FunctionalInterface
   public interface Factory {
     Function prepare(CallSite site);
   }
 
-  /** Appends the value of one row, of whose arguments none is NULL. */
+  /** Appends the result for one row, whose arguments are all non-NULL. */
   @FunctionalInterface
   public interface RowFunction {
     void evaluate(EvalContext context, Column[] arguments, int row, Column result);
   }
 
-  /** A function of fixed arguments that looks at its call. */
+  /** A function with fixed arguments that is prepared for each call site. */
   public static Signature of(EvalType result, List<EvalType> arguments, Factory factory) {
     return new Signature(result, arguments, 0, arguments.size(), factory);
   }
@@ -48,12 +46,12 @@ public record Signature(
     return new Signature(result, List.of(), -1, minimum, factory);
   }
 
-  /** A function whose result is NULL as soon as one argument is; {@code row} sees the others. */
+  /** A function that returns NULL if any argument is NULL. {@code row} evaluates the other rows. */
   public static Signature strict(EvalType result, List<EvalType> arguments, RowFunction row) {
     return of(result, arguments, site -> strict(row));
   }
 
-  /** The same for factories that need the call site. */
+  /** Wraps a row function to return NULL if any argument is NULL. For use in factories. */
   public static Function strict(RowFunction function) {
     return (context, arguments, rows, result) -> {
       for (int row = 0; row < rows; row++) {
@@ -66,7 +64,7 @@ public record Signature(
     };
   }
 
-  /** Fails with {@link PlanException} if a call has other types, or too few or many arguments. */
+  /** Throws {@link PlanException} if a call has the wrong types or number of arguments. */
   void check(FieldType type, List<FieldType> given) {
     checkType(result, type);
     if (repeated == 0 && given.size() != arguments.size()) {
@@ -87,7 +85,7 @@ public record Signature(
     }
   }
 
-  /** Fails with {@link PlanException} unless values of {@code type} can be read as expected. */
+  /** Throws {@link PlanException} unless values of {@code type} can be read as {@code expected}. */
   public static void checkType(EvalType expected, FieldType type) {
     EvalType received = type.evalType();
     boolean named =

@@ -7,8 +7,8 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.Arrays;
 
 /**
- * How ORDER BY and GROUP BY see the values of a type: text by its collation, an ENUM by its number,
- * NULL before all others. Immutable.
+ * The order and equality of values in ORDER BY and GROUP BY: strings by collation, ENUMs by number,
+ * and NULL first. Immutable.
  */
 public final class ValueOrder {
   private static final long MIX = 0x9E37_79B9_7F4A_7C15L;
@@ -28,7 +28,7 @@ public final class ValueOrder {
     this.collation = Collation.of(type == EvalType.BYTES ? field.collate() : 0);
   }
 
-  /** Fails if the value is text that its collation cannot read. */
+  /** Throws if the value is a string that is invalid in its collation. */
   public void check(Column column, int row) {
     if (type == EvalType.BYTES && !column.isNull(row)) {
       collation.validate(column.bytes(), column.startAt(row), column.endAt(row));
@@ -43,7 +43,7 @@ public final class ValueOrder {
     return order.compare(left, leftRow, right, rightRow);
   }
 
-  /** Whether both values belong to one group. NULL is the same as NULL. */
+  /** Whether both values belong to one group. NULL equals NULL. */
   public boolean same(Column left, int leftRow, Column right, int rightRow) {
     if (type != EvalType.JSON || left.isNull(leftRow) || right.isNull(rightRow)) {
       return compare(left, leftRow, right, rightRow) == 0;
@@ -58,8 +58,8 @@ public final class ValueOrder {
   }
 
   /**
-   * Mixes the values of the first {@code rows} rows into their hashes; those that are the {@link
-   * #same} mix alike.
+   * Mixes the values of the first {@code rows} rows into their hashes, consistently with {@link
+   * #same}.
    */
   public void hash(Column column, int rows, int[] hashes) {
     for (int row = 0; row < rows; row++) {

@@ -1,5 +1,5 @@
 /**
- * Expressions of pushed-down queries: the table of functions, and their evaluation over columns.
+ * Expressions of pushed-down queries: the function table, compilation and vectorized evaluation.
  */
 @NullMarked
 package io.rutile.coprocessor.expr;

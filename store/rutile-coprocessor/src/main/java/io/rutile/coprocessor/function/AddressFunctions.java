@@ -18,7 +18,7 @@ import java.util.List;
 import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
-/** Internet addresses and UUIDs. */
+/** IP address and UUID functions. */
 public final class AddressFunctions {
   private static final long LARGEST_V4 = 0xFFFF_FFFFL;
 
@@ -75,7 +75,7 @@ public final class AddressFunctions {
     }
   }
 
-  /** 0 for NULL. */
+  /** A predicate that returns 0 for NULL. */
   private static Signature test(Predicate<byte[]> test) {
     return Signature.of(
         INT,
@@ -125,7 +125,7 @@ public final class AddressFunctions {
     append(String.valueOf(IpAddress.print(address)).getBytes(ISO_8859_1), result);
   }
 
-  /** Seconds since 1970, with six digits of a fraction. */
+  /** Unix time in seconds, with six fractional digits. */
   private static void timestamp(byte[] text, int from, int to, Column result) {
     Uuids uuid = Uuids.parse(text, from, to);
     Long micros = uuid == null ? null : uuid.micros();

@@ -19,9 +19,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Plus, minus, times, division and remainder. Integers are signed or unsigned as the types of the
- * arguments say, so each operation has up to four forms; the one for two signed integers and those
- * for reals and decimals run over whole columns, see {@link ArithmeticLoops}.
+ * Addition, subtraction, multiplication, division and modulo. Each integer operation has up to four
+ * variants, for signed and unsigned arguments. The common cases (signed integers, reals and
+ * decimals) are vectorized in {@link ArithmeticLoops}.
  */
 public final class ArithmeticFunctions {
   private static final String SIGNED = "BIGINT";
@@ -29,7 +29,7 @@ public final class ArithmeticFunctions {
 
   private ArithmeticFunctions() {}
 
-  /** Appends the result of two integers. */
+  /** Appends the result for two integers. */
   @FunctionalInterface
   private interface IntOperation {
     void apply(long left, long right, Column result);
@@ -126,7 +126,7 @@ public final class ArithmeticFunctions {
     return Signature.of(INT, List.of(INT, INT), factory);
   }
 
-  /** Chooses by which of the two arguments are unsigned. */
+  /** Selects a variant by the signedness of the two arguments. */
   private static Signature.Factory bySigns(
       Signature.Factory signed,
       Signature.Factory unsignedRight,
@@ -254,7 +254,7 @@ public final class ArithmeticFunctions {
     }
   }
 
-  /** The result of two decimals; null for NULL. */
+  /** An operation on two decimals. Returns null for NULL. */
   @FunctionalInterface
   private interface DecimalOperation {
     @Nullable Decimal apply(EvalContext context, Decimal left, Decimal right);
@@ -298,7 +298,7 @@ public final class ArithmeticFunctions {
     };
   }
 
-  /** DIV: the result is unsigned as soon as one argument is. */
+  /** DIV. The result is unsigned if either argument is. */
   private static Function intDivideDecimal(CallSite site) {
     boolean unsigned = site.arguments().get(0).isUnsigned() || site.arguments().get(1).isUnsigned();
     return Signature.strict((context, arguments, row, result) -> {

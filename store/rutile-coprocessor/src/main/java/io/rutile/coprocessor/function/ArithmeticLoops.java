@@ -8,14 +8,14 @@ import io.rutile.coprocessor.vector.Column;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The operations that queries spend their time in, as loops over the columns' arrays without a call
- * or a branch a row. Each writes all results, those of NULL rows too, and only notes whether a
- * result was out of range; then a second pass looks for the row, which may prove to be NULL.
+ * The hottest arithmetic operations, as loops over the columns' arrays with no call or branch per
+ * row. Each computes all results, even for NULL rows, and only notes whether any overflowed. If so,
+ * a second pass finds the row, which may turn out to be NULL.
  */
 final class ArithmeticLoops {
   private ArithmeticLoops() {}
 
-  /** Fails if a row that is not NULL has a result out of range. */
+  /** Throws if the result for a non-NULL row is out of range. */
   @FunctionalInterface
   private interface Check {
     void row(Column left, Column right, int row);
@@ -210,10 +210,7 @@ final class ArithmeticLoops {
     }
   }
 
-  /**
-   * Makes the two arguments' arrays ready to be read by row, and the result as long as it will be,
-   * NULL where one of the arguments is.
-   */
+  /** Expands constant arguments, sizes the result, and sets it to NULL where either argument is. */
   static void nulls(Column[] arguments, int rows, Column result) {
     arguments[0].spread(rows);
     arguments[1].spread(rows);

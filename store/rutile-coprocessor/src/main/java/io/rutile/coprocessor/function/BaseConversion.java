@@ -8,8 +8,8 @@ import java.nio.charset.StandardCharsets;
 import java.util.Locale;
 
 /**
- * CONV: a number's digits in another base from 2 to 36. A negative base to read from means a signed
- * number, one to write in keeps the sign.
+ * CONV, which converts a number between bases 2 to 36. A negative source base reads the number as
+ * signed, and a negative target base keeps its sign.
  */
 final class BaseConversion {
   private BaseConversion() {}

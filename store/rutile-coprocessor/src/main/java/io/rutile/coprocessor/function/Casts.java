@@ -11,7 +11,7 @@ import io.rutile.proto.tipb.InUnionMetadata;
 import java.util.List;
 import java.util.function.Function;
 
-/** What the casts to numbers have in common. */
+/** Helpers shared by the numeric casts. */
 final class Casts {
   private static final int BINARY_COLLATION = 63;
   private static final int ASCII_BINARY_COLLATION = 47;
@@ -23,7 +23,7 @@ final class Casts {
     return Signature.of(to, List.of(from), site -> Signature.strict(factory.apply(site)));
   }
 
-  /** Whether the cast makes the columns of a UNION alike. */
+  /** Whether the cast unifies the column types of a UNION. */
   static boolean inUnion(CallSite site) {
     try {
       return InUnionMetadata.parseFrom(site.metadata()).getInUnion();
@@ -32,12 +32,14 @@ final class Casts {
     }
   }
 
-  /** Whether the argument is an element of an ENUM, of which casts to numbers take the number. */
+  /** Whether the argument is an ENUM, which a numeric cast converts to its element number. */
   static boolean isEnum(CallSite site) {
     return site.arguments().getFirst().evalType() == EvalType.ENUM;
   }
 
-  /** Whether the argument is like {@code x'0102'}, whose bytes are the digits of a number. */
+  /**
+   * Whether the argument is a binary literal such as {@code x'0102'}, which is read as a number.
+   */
   static boolean isBinaryLiteral(CallSite site) {
     FieldType type = site.arguments().getFirst();
     return site.constants().getFirst() != null
@@ -51,11 +53,11 @@ final class Casts {
     if (unsigned >= 0) {
       return unsigned;
     }
-    // Half of it, with the lost bit kept for the rounding.
+    // Halve it, keeping the lowest bit so that it rounds correctly.
     return 2 * (double) (unsigned >>> 1 | unsigned & 1);
   }
 
-  /** The unsigned integer nearest to a whole number that is not below 0. */
+  /** Converts a non-negative integral double to an unsigned long, saturating on overflow. */
   static long toUnsigned(double value) {
     if (value < 0x1p63) {
       return (long) value;

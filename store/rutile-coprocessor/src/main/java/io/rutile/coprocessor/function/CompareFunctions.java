@@ -13,16 +13,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The seven comparisons of all types. Each is the {@link Order} of a type and a set of answers of
- * it that are true, so one loop does for all; reals and what is kept as longs have loops over the
- * columns' arrays.
+ * The seven comparison operators, for all types. Each is an {@link Order} plus a bit mask of the
+ * outcomes that make it true, so they share one loop. Reals and types stored as longs have
+ * vectorized loops.
  */
 public final class CompareFunctions {
   private static final int LESS = 1;
   private static final int EQUAL = 2;
   private static final int GREATER = 4;
 
-  /** For each comparison the answers that make it true. */
+  /** The outcomes that make each comparison true. */
   private static final Map<String, Integer> COMPARISONS =
       Map.of(
           "LT",
@@ -38,7 +38,7 @@ public final class CompareFunctions {
           "NE",
           LESS | GREATER);
 
-  /** The types as they end the comparisons' names. */
+  /** The types, by their suffix in the signature names. */
   private static final Map<String, EvalType> TYPES =
       Map.of(
           "Int", EvalType.INT,
@@ -52,7 +52,7 @@ public final class CompareFunctions {
 
   private CompareFunctions() {}
 
-  /** Defines {@code LTInt}, {@code LTReal} and so on to {@code NullEQVectorFloat32}. */
+  /** Defines the signatures from {@code LTInt} to {@code NullEQVectorFloat32}. */
   public static void define(FunctionTable table) {
     TYPES.forEach((name, type) -> {
       COMPARISONS.forEach((comparison, answers) ->

@@ -17,7 +17,7 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 
-/** IF, IFNULL, CASE, COALESCE and ANY_VALUE: they choose one of their arguments. */
+/** Control flow functions: IF, IFNULL, CASE, COALESCE and ANY_VALUE. */
 final class ControlFunctions {
   private ControlFunctions() {}
 
@@ -118,7 +118,7 @@ final class ControlFunctions {
             });
   }
 
-  /** Pairs of a condition and a value, and at the end the value of ELSE if there is one. */
+  /** The arguments are condition-value pairs, optionally followed by the ELSE value. */
   private static Signature caseWhen(EvalType type) {
     return Signature.unchecked(
         type,

@@ -22,7 +22,10 @@ import java.util.List;
 import java.util.function.LongBinaryOperator;
 import java.util.function.LongUnaryOperator;
 
-/** Parts of times and durations, and what the calendar knows of days: names, weeks, distances. */
+/**
+ * Functions that extract fields from times and durations, and compute day names, week numbers and
+ * differences.
+ */
 public final class DateFunctions {
   private DateFunctions() {}
 
@@ -46,7 +49,7 @@ public final class DateFunctions {
     partOfDate(table, ScalarFuncSig.DayOfMonth, Times::day);
   }
 
-  /** For parts that any bits have, so that NULL need not be asked about. */
+  /** For fields that can be extracted from any bit pattern, so NULL rows need no check. */
   private static void part(
       FunctionTable table, ScalarFuncSig name, EvalType type, LongUnaryOperator part) {
     table.define(
@@ -67,7 +70,7 @@ public final class DateFunctions {
                 }));
   }
 
-  /** 0 for the zero date, unless the SQL mode forbids that. */
+  /** Returns 0 for the zero date, unless the SQL mode forbids it. */
   private static void partOfDate(FunctionTable table, ScalarFuncSig name, LongUnaryOperator part) {
     table.define(
         name,
@@ -119,7 +122,7 @@ public final class DateFunctions {
     table.define(name, Signature.strict(INT, List.of(DATETIME), ofDay(function)));
   }
 
-  /** NULL and a warning where month or day is 0. */
+  /** Returns NULL with a warning if the month or day is 0. */
   private static Signature.RowFunction ofDay(LongUnaryOperator function) {
     return (context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
@@ -131,7 +134,7 @@ public final class DateFunctions {
     };
   }
 
-  /** What has a text for a day. */
+  /** Returns a date's day or month name. */
   private interface Name {
     String of(long time);
   }
@@ -148,7 +151,7 @@ public final class DateFunctions {
             })));
   }
 
-  /** Whether the time names no day, which is then told to the request. */
+  /** Reports an invalid time and returns true if the month or day is 0. */
   static boolean refuses(EvalContext context, long time) {
     boolean refuses = Times.hasNoDay(time);
     if (refuses) {

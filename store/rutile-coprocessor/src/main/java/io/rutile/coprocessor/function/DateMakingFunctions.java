@@ -19,7 +19,10 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 
-/** Dates and times from numbers: day numbers, parts, and periods, which are months as YYYYMM. */
+/**
+ * Functions that build dates and times from day numbers or fields, and arithmetic on periods
+ * (months written as YYYYMM).
+ */
 public final class DateMakingFunctions {
   private static final double NANOS = 1e9;
 

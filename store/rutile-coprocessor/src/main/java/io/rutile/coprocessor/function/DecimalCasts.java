@@ -27,9 +27,9 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import org.jspecify.annotations.Nullable;
 
-/** Casts of all types to decimals, which end as the result's type {@code decimal(M, D)} says. */
+/** Casts from all types to the result's {@code decimal(M, D)}. */
 public final class DecimalCasts {
-  /** Escapes make a quoted value four times as long, so a message shows only its beginning. */
+  /** Escapes can quadruple a quoted value's length, so messages quote only a prefix. */
   private static final int QUOTED_CHARS_MAX = 16 << 10;
 
   private static final int M_BIGGER_THAN_D = 1427;
@@ -37,7 +37,7 @@ public final class DecimalCasts {
 
   private DecimalCasts() {}
 
-  /** A row's value as a decimal, before it is made to fit. */
+  /** Converts a row's value to a decimal, before it is fitted to the result type. */
   @FunctionalInterface
   private interface ToDecimal {
     Decimal convert(EvalContext context, Column column, int row);
@@ -114,7 +114,7 @@ public final class DecimalCasts {
             }));
   }
 
-  /** In a UNION a negative number becomes 0 where the result is unsigned. */
+  /** In a UNION with an unsigned result, a negative number becomes 0. */
   private static ToDecimal clipped(CallSite site, ToDecimal conversion) {
     if (!site.type().isUnsigned() || !Casts.inUnion(site)) {
       return conversion;
@@ -202,7 +202,7 @@ public final class DecimalCasts {
     return shown.append(empty ? "\" is empty" : "\" is invalid number").toString();
   }
 
-  /** The value with the type's digits; the nearest one that the type has if it is out of range. */
+  /** Rounds the value to the type's scale, and clamps it to the type's range. */
   static Decimal fit(EvalContext context, Decimal value, FieldType type) {
     Decimal fitting =
         type.flen() >= 0 && type.decimal() >= 0

@@ -5,11 +5,11 @@ import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.type.Decimal;
 import io.rutile.coprocessor.type.Decimal.Outcome;
 
-/** What becomes of decimal results that lost digits: an error, a warning or nothing. */
+/** Handles decimal results that were truncated or overflowed. */
 final class Decimals {
   private Decimals() {}
 
-  /** Fails if anything was lost. */
+  /** Throws if any digits were lost. */
   static Decimal exact(Decimal value) {
     if (value.outcome() == Outcome.TRUNCATED) {
       throw EvalException.truncated();
@@ -17,7 +17,7 @@ final class Decimals {
     return inRange(value);
   }
 
-  /** Fails if integer digits were lost; those of the fraction may be. */
+  /** Throws on overflow, but allows truncation of the fraction. */
   static Decimal inRange(Decimal value) {
     if (value.outcome() == Outcome.OVERFLOWED) {
       throw EvalException.outOfRange("", "");
@@ -25,12 +25,12 @@ final class Decimals {
     return value;
   }
 
-  /** Lets the request's flags decide; {@code what} names the value for a message. */
+  /** Ignores, warns or throws according to the request's flags. {@code what} is for the message. */
   static Decimal settle(EvalContext context, Decimal value, String what) {
     return settle(context, value, EvalException.outOfRange("DECIMAL", what));
   }
 
-  /** The same with another error for a value that is out of range. */
+  /** A variant with a custom error for overflow. */
   static Decimal settle(EvalContext context, Decimal value, EvalException outOfRange) {
     switch (value.outcome()) {
       case EXACT -> {}

@@ -58,7 +58,7 @@ public final class DurationCasts {
     define(table, ScalarFuncSig.CastJsonAsDuration, JSON, DurationCasts::ofJson);
   }
 
-  /** Gives INVALID for NULL, after it told the request why. */
+  /** Returns INVALID for NULL, after reporting the reason to the context. */
   private interface Cast {
     long apply(EvalContext context, Column values, int row, int fsp);
   }

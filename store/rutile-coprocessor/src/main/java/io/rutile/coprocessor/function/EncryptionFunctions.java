@@ -23,7 +23,7 @@ import java.util.zip.DataFormatException;
 import java.util.zip.Deflater;
 import java.util.zip.Inflater;
 
-/** Digests, compression and random bytes. */
+/** Hash, compression and random-byte functions. */
 public final class EncryptionFunctions {
   private static final int LENGTH_CORRUPTED = 1258;
   private static final int DATA_CORRUPTED = 1259;
@@ -31,7 +31,7 @@ public final class EncryptionFunctions {
   private static final int UNKNOWN_WARNING = 1105;
   private static final int MOST_RANDOM_BYTES = 1024;
 
-  /** Compressed text begins with its length before. */
+  /** Compressed data starts with its uncompressed length. */
   private static final int HEAD = 4;
 
   private static final int PIECE = 8192;
@@ -77,7 +77,7 @@ public final class EncryptionFunctions {
         BYTES, (text, from, to, result) -> result.appendBytes(digest(algorithm, text, from, to)));
   }
 
-  /** In hexadecimal digits. */
+  /** Returns the digest in hex. */
   private static byte[] digest(String algorithm, byte[] text, int from, int to) {
     try {
       MessageDigest digest = MessageDigest.getInstance(algorithm);
@@ -103,7 +103,7 @@ public final class EncryptionFunctions {
             "SHA-" + (bits == 0 ? 256 : bits), text.bytes(), text.startAt(row), text.endAt(row)));
   }
 
-  /** As TiKV makes it, of the digits of the first digest, which is not what MySQL does. */
+  /** As in TiKV, but unlike MySQL, the second round hashes the hex digits of the first digest. */
   private static void password(EvalContext context, Column[] arguments, int rows, Column result) {
     Column texts = arguments[0];
     for (int row = 0; row < rows; row++) {
@@ -138,7 +138,7 @@ public final class EncryptionFunctions {
         last = length > 0 ? piece[length - 1] : last;
       }
       if (last == ' ') {
-        // A column might lose the space.
+        // A CHAR column would strip a trailing space.
         compressed.write('.');
       }
     }
@@ -182,7 +182,10 @@ public final class EncryptionFunctions {
     result.appendNull();
   }
 
-  /** How long the text is, of which no more than {@code most} is kept; 0 if it cannot be read. */
+  /**
+   * Inflates the data, keeping at most {@code most} bytes. Returns its length, or 0 if it is
+   * corrupt.
+   */
   private static long inflate(byte[] text, int from, int to, long most, ByteWriter all) {
     try (Inflater inflater = new Inflater()) {
       inflater.setInput(text, from, to - from);
@@ -194,7 +197,7 @@ public final class EncryptionFunctions {
           return 0;
         }
         if (length == 0 && inflater.needsInput()) {
-          // What is there of a text whose end is missing is as good as the whole.
+          // Truncated input is accepted as far as it goes.
           return total;
         }
         total += length;

@@ -4,11 +4,11 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.type.Times;
 
-/** How many digits of the fraction the times of a type have. */
+/** Reads a time type's fractional seconds precision (fsp). */
 final class Fsp {
   private Fsp() {}
 
-  /** 0 if the type doesn't say. Fails with {@link PlanException} for more than 6. */
+  /** Returns 0 if unspecified. Throws {@link PlanException} if it exceeds 6. */
   static int of(FieldType type) {
     if (type.decimal() < -1 || type.decimal() > Times.MAX_FSP) {
       throw new PlanException("Invalid fsp " + type.decimal());
@@ -16,7 +16,7 @@ final class Fsp {
     return Math.max(type.decimal(), 0);
   }
 
-  /** 6 if the type doesn't say, or says more. */
+  /** Returns 6 if unspecified or larger. */
   static int ofAtMost(FieldType type) {
     boolean known = type.decimal() >= 0 && type.decimal() <= Times.MAX_FSP;
     return known ? type.decimal() : Times.MAX_FSP;

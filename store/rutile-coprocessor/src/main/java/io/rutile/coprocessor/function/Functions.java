@@ -2,13 +2,12 @@ package io.rutile.coprocessor.function;
 
 import io.rutile.coprocessor.expr.FunctionTable;
 
-/** The table of all functions, put together from the families. */
+/** Assembles the table of all scalar functions. */
 public final class Functions {
   private static final FunctionTable ALL = assemble();
 
   private Functions() {}
 
-  /** Every function that a query can call here. */
   public static FunctionTable all() {
     return ALL;
   }
@@ -52,7 +51,7 @@ public final class Functions {
     JsonCasts.define(table);
     VectorFunctions.define(table);
 
-    // Logic, control and whatever takes values of any type.
+    // Control flow, for values of any type.
     ControlFunctions.define(table);
 
     return table;

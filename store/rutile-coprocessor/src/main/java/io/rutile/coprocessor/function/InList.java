@@ -10,11 +10,11 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * IN: 1 if the first argument equals one of the others, else NULL if one of them is NULL, else 0.
+ * IN: returns 1 if the first argument equals another, else NULL if any is NULL, else 0.
  *
- * <p>Constants are put into a hash table once, whatever their type. Of integers only those below
- * 2^63 are equal as soon as their bits are; others must be both signed or both unsigned. Where two
- * constants have equal bits, the first one's sign counts.
+ * <p>Constants of any type go into a hash table once. Integers with equal bits are equal if they
+ * are below 2^63, or else if both are signed or both unsigned. If two constants have equal bits,
+ * the first one's signedness applies.
  */
 final class InList implements Function {
   private static final int EMPTY = -1;
@@ -25,7 +25,7 @@ final class InList implements Function {
   /** Whether each argument is unsigned; all false for other types. */
   private final boolean[] unsigned;
 
-  /** The constants that are not NULL; their places in the arguments beside them. */
+  /** The non-NULL constants, and their argument indexes. */
   private final Column[] constants;
 
   private final int[] places;
@@ -33,10 +33,10 @@ final class InList implements Function {
   /** Open addressing: indexes into {@link #constants}. */
   private final int[] table;
 
-  /** Beside the table the keys of values that are longs; empty for others. */
+  /** Each slot's key, for types stored as longs; otherwise empty. */
   private final long[] keys;
 
-  /** Places of the arguments that are looked at row by row. */
+  /** The indexes of the non-constant arguments. */
   private final int[] others;
 
   private final boolean hasNull;
@@ -82,7 +82,7 @@ final class InList implements Function {
     }
   }
 
-  /** Where the equal constant is, or where it would be. */
+  /** Returns the slot of the equal constant, or the empty slot where it would go. */
   private int find(Column column, int row) {
     if (order instanceof Order.OfLongs longs) {
       long key = longs.key(column.longAt(row));

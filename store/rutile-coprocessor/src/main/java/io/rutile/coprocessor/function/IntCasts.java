@@ -21,7 +21,7 @@ import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 
-/** Casts of all types to signed and unsigned integers. */
+/** Casts from all types to signed and unsigned integers. */
 public final class IntCasts {
   /** 2^63 and 2^64. */
   private static final double SIGNED_LIMIT = 0x1p63;
@@ -32,7 +32,7 @@ public final class IntCasts {
 
   private IntCasts() {}
 
-  /** A row's value as an integer, unsigned if the result's type is. */
+  /** Converts a row's value to an integer, unsigned if the result type is. */
   @FunctionalInterface
   private interface ToLong {
     long convert(EvalContext context, Column column, int row);
@@ -95,7 +95,7 @@ public final class IntCasts {
             }));
   }
 
-  /** In a UNION a negative number becomes 0 where the result is unsigned. */
+  /** In a UNION with an unsigned result, a negative number becomes 0. */
   private static ToLong ofInt(CallSite site, boolean unsigned) {
     boolean clips = unsigned && !site.arguments().getFirst().isUnsigned() && Casts.inUnion(site);
     return (context, column, row) -> {
@@ -115,7 +115,7 @@ public final class IntCasts {
     };
   }
 
-  /** A half goes to the even neighbour. */
+  /** Rounds half to even. */
   private static long ofReal(EvalContext context, double value) {
     double rounded = Math.rint(value);
     if (rounded < -SIGNED_LIMIT || rounded > SIGNED_LIMIT) {
@@ -124,7 +124,7 @@ public final class IntCasts {
     return (long) rounded;
   }
 
-  /** A half goes away from zero. */
+  /** Rounds half away from zero. */
   private static long unsignedOfReal(EvalContext context, double value) {
     double rounded = Reals.round(value);
     if (rounded < 0) {
@@ -141,7 +141,7 @@ public final class IntCasts {
     return Casts.overflows(Reals.toText(value), "LongLong");
   }
 
-  /** Whether an unsigned column gets 0 for a value below it. */
+  /** Whether a negative value becomes 0 in an unsigned column. */
   private static boolean clipsToZero(EvalContext context) {
     return context.has(EvalContext.IN_INSERT | EvalContext.IN_LOAD_DATA);
   }
@@ -177,7 +177,7 @@ public final class IntCasts {
     };
   }
 
-  /** Only the digits count: {@code 1e3} is 1. */
+  /** Parses only the leading digits: {@code 1e3} is 1. */
   private static long ofText(EvalContext context, String text, boolean unsigned) {
     boolean negative = text.startsWith("-");
     String digits = NumberText.integerPrefix(context, text);

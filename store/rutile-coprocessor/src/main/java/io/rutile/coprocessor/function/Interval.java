@@ -13,11 +13,12 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The value in {@code INTERVAL value unit}, read anew for each row. Owned by the thread that
- * evaluates the call.
+ * The value in {@code INTERVAL value unit}, parsed again for each row.
  *
- * <p>A value that is no number is told to the request and counts as 0, one that is too large as
- * NULL. For a TIME both are NULL.
+ * <p>A non-numeric value is reported and counts as 0, and one that is too large makes the result
+ * NULL. In arithmetic on a TIME, both make it NULL.
+ *
+ * <p>Owned by: the thread that evaluates the call.
  */
 final class Interval {
   private static final Pattern DIGITS = Pattern.compile("[0-9]+");
@@ -48,19 +49,19 @@ final class Interval {
     return micros;
   }
 
-  /** Reads a whole number. False for NULL. */
+  /** Reads an integer. Returns false if the result is NULL. */
   boolean read(EvalContext context, long value) {
     return unit.isRange() || value == Long.MIN_VALUE
         ? read(context, Long.toString(value))
         : keep(context, value, value, 0, 0);
   }
 
-  /** False for NULL. */
+  /** Returns false if the result is NULL. */
   boolean read(EvalContext context, String text) {
     return unit.isRange() ? readRange(context, text) : readOne(context, text);
   }
 
-  /** A number with a fraction, which only seconds keep. */
+  /** Reads a number for a simple unit. Only SECOND keeps a fraction. */
   private boolean readOne(EvalContext context, String text) {
     int point = text.indexOf('.');
     int end = point < 0 ? text.length() : point;
@@ -125,7 +126,7 @@ final class Interval {
     return unit == IntervalUnit.MONTH ? 1 : -1;
   }
 
-  /** Groups of digits with anything between them; the last is the unit's last part. */
+  /** Reads digit groups with any separators for a compound unit, aligned to its last field. */
   private boolean readRange(EvalContext context, String text) {
     List<String> groups = new ArrayList<>();
     for (Matcher matcher = DIGITS.matcher(text); groups.size() <= unit.parts && matcher.find(); ) {
@@ -151,7 +152,7 @@ final class Interval {
     return sum(parts, Whitespace.trim(text).startsWith("-")) || overflow(context);
   }
 
-  /** False if it is too large. */
+  /** Returns false on overflow. */
   private boolean sum(long[] parts, boolean negative) {
     int sign = negative ? -1 : 1;
     try {
@@ -180,7 +181,7 @@ final class Interval {
     return duration;
   }
 
-  /** False if the value is NULL then. */
+  /** Reports an invalid value. Returns false if that makes the result NULL. */
   private boolean passOver(EvalContext context, String text) {
     context.invalidTime(EvalException.incorrectTime(text));
     return !forTime;
@@ -191,7 +192,7 @@ final class Interval {
     return false;
   }
 
-  /** The number of these ASCII digits, after a plus at most; -1 if they are none or too many. */
+  /** Parses ASCII digits with an optional plus sign. Returns -1 if they are invalid or overflow. */
   private static long parse(String digits) {
     if (digits.startsWith("-") || digits.chars().anyMatch(digit -> digit > '9')) {
       return -1;
@@ -203,7 +204,7 @@ final class Interval {
     }
   }
 
-  /** Six digits behind a point; more of them are a larger number. */
+  /** Pads a fraction to six digits. A longer one is read as a larger number. */
   private static long microseconds(String digits) {
     return parse(digits + "0".repeat(Math.max(0, Times.MAX_FSP - digits.length())));
   }

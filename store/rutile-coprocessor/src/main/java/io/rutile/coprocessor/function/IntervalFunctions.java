@@ -21,8 +21,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code DATE_ADD} and {@code DATE_SUB}: one rule for the many signatures, which only name the
- * types of the time and of the interval's value. A time that is no DATETIME or TIME gives a text.
+ * {@code DATE_ADD} and {@code DATE_SUB}. Their many signatures differ only in the types of the time
+ * and the interval, and share one implementation. The result is a string unless the time is a
+ * DATETIME or a TIME.
  */
 public final class IntervalFunctions {
   private static final Map<String, EvalType> VALUES =
@@ -67,7 +68,7 @@ public final class IntervalFunctions {
         });
   }
 
-  /** One call, with the interval of the row at hand. Owned by the thread that runs the request. */
+  /** One call, with the current row's interval. Owned by the thread that runs the request. */
   private static final class Call {
     private final IntervalUnit unit;
     private final int sign;
@@ -75,7 +76,7 @@ public final class IntervalFunctions {
     private final EvalType valueType;
     private final IntervalText texts;
 
-    /** Of the result; a text's type may name more than there can be, which is passed over. */
+    /** The result's fsp. A string type may give more than the maximum, which is ignored. */
     private final int fsp;
 
     private final Interval interval;
@@ -177,7 +178,7 @@ public final class IntervalFunctions {
     }
   }
 
-  /** The integer part is the time; the fraction, if there is a clock, its microseconds. */
+  /** The integer part is the time. The fraction gives its microseconds, unless it is a DATE. */
   private static long ofReal(EvalContext context, double number) {
     long time = Times.fromNumber(context, (long) number);
     if (time == Times.INVALID || Times.isDate(time)) {

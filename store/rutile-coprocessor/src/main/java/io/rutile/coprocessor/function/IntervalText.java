@@ -11,13 +11,12 @@ import java.math.BigDecimal;
 import java.math.RoundingMode;
 
 /**
- * Values of an interval that are not whole numbers, as the texts that {@link Interval} reads.
+ * Converts non-integer interval values to the strings that {@link Interval} parses.
  *
- * @param unit of the interval
- * @param type of the values
+ * @param type the type of the values
  */
 record IntervalText(IntervalUnit unit, FieldType type) {
-  /** A real number with as many digits of the fraction as its type says. */
+  /** Formats a real with its type's number of fractional digits. */
   String of(double value) {
     if (type.decimal() < 0) {
       return Reals.toText(value);
@@ -27,7 +26,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
     return value < 0 && !text.startsWith("-") ? "-" + text : text;
   }
 
-  /** 1.5 stands for {@code '1:5'} in a range of minutes and seconds. */
+  /** For a compound unit, the point separates fields: 1.5 MINUTE_SECOND is {@code '1:5'}. */
   String of(EvalContext context, Decimal value) {
     if (unit == IntervalUnit.SECOND) {
       return value.toString();
@@ -60,7 +59,9 @@ record IntervalText(IntervalUnit unit, FieldType type) {
     return rounded.toLong();
   }
 
-  /** The number that a text begins with; the rest is reported. */
+  /**
+   * For a simple unit, returns the string's numeric prefix and reports any remainder as truncated.
+   */
   String at(EvalContext context, Column texts, int row) {
     String text = TimeColumns.textAt(texts, row);
     if (unit.isRange()) {

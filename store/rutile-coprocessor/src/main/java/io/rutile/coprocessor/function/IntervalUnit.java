@@ -5,7 +5,7 @@ import io.rutile.coprocessor.vector.Column;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** The unit in {@code date + INTERVAL 1 DAY}: one part of a time, or a range of them. */
+/** The unit in {@code date + INTERVAL 1 DAY}: a simple unit, or a compound one such as DAY_HOUR. */
 enum IntervalUnit {
   MICROSECOND(0, 0),
   SECOND(1, 0),
@@ -28,7 +28,7 @@ enum IntervalUnit {
   DAY_HOUR(Part.HOUR, 2),
   YEAR_MONTH(Part.MONTH, 2);
 
-  /** Places of the parts in a time, from the year on. */
+  /** The fields of a time, most significant first. */
   enum Part {
     YEAR,
     MONTH,
@@ -44,10 +44,10 @@ enum IntervalUnit {
 
   final long months;
 
-  /** The last part of a range; for one part, the year. */
+  /** The last field of a compound unit; YEAR for a simple unit. */
   final Part last;
 
-  /** How many parts a range has; 0 for one part. */
+  /** The number of fields in a compound unit; 0 for a simple unit. */
   final int parts;
 
   IntervalUnit(long seconds, long months) {
@@ -65,7 +65,7 @@ enum IntervalUnit {
     this.parts = parts;
   }
 
-  /** Fails with {@link PlanException} for anything but a constant text that names a unit. */
+  /** Throws {@link PlanException} unless the argument is a constant string that names a unit. */
   static IntervalUnit of(@Nullable Column constant) {
     if (constant == null || constant.isNull(0)) {
       throw new PlanException("unknown unit type");
@@ -82,7 +82,7 @@ enum IntervalUnit {
     return parts > 0;
   }
 
-  /** Whether a time gets a clock from it, even if it was a DATE. */
+  /** Whether the unit has a time-of-day field, which turns a DATE into a DATETIME. */
   boolean hasClock() {
     return isRange() ? last.compareTo(Part.HOUR) >= 0 : this.compareTo(DAY) < 0;
   }

@@ -3,7 +3,9 @@ package io.rutile.coprocessor.function;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
-/** Internet addresses as text, read as strictly as TiKV does: no leading zeros, no zones. */
+/**
+ * Parses and formats IP addresses. Parsing is as strict as TiKV's: no leading zeros or zone IDs.
+ */
 final class IpAddress {
   static final int V4_LENGTH = 4;
   static final int V6_LENGTH = 16;
@@ -21,14 +23,14 @@ final class IpAddress {
     this.end = to;
   }
 
-  /** The four bytes of {@code 1.2.3.4}, or null. */
+  /** Returns the four bytes of an IPv4 address, or null if it is invalid. */
   static byte @Nullable [] parseV4(byte[] text, int from, int to) {
     IpAddress reader = new IpAddress(text, from, to);
     byte[] address = reader.v4();
     return reader.at == to ? address : null;
   }
 
-  /** The 16 bytes, or null. */
+  /** Returns the 16 bytes of an IPv6 address, or null if it is invalid. */
   static byte @Nullable [] parseV6(byte[] text, int from, int to) {
     IpAddress reader = new IpAddress(text, from, to);
     byte[] address = new byte[V6_LENGTH];
@@ -37,7 +39,7 @@ final class IpAddress {
       if (reader.endsInV4 || !reader.take(':') || !reader.take(':')) {
         return null;
       }
-      // The colons stand for one group at least.
+      // "::" stands for at least one group.
       byte[] rest = new byte[V6_LENGTH];
       int more = reader.groups(rest, GROUPS - groups - 1);
       System.arraycopy(rest, 0, address, V6_LENGTH - more * 2, more * 2);
@@ -53,7 +55,7 @@ final class IpAddress {
     return true;
   }
 
-  /** A number of at most so many digits, or -1. */
+  /** Reads a number of at most {@code digits} digits, or returns -1. */
   private int number(int radix, int digits) {
     int start = at;
     int value = 0;
@@ -80,9 +82,7 @@ final class IpAddress {
     return address;
   }
 
-  /**
-   * Reads groups with colons between, the last two perhaps as an old address; gives their number.
-   */
+  /** Reads colon-separated groups and returns their count. The last two may be in IPv4 notation. */
   private int groups(byte[] address, int most) {
     for (int i = 0; i < most; i++) {
       int start = at;
@@ -106,7 +106,7 @@ final class IpAddress {
     return most;
   }
 
-  /** Of 4 or 16 bytes; null for any other number. */
+  /** Formats an address of 4 or 16 bytes. Returns null for any other length. */
   static @Nullable String print(byte[] bytes) {
     if (bytes.length == V4_LENGTH) {
       return (bytes[0] & 0xFF)
@@ -152,12 +152,12 @@ final class IpAddress {
     return (bytes[number * 2] & 0xFF) << 8 | bytes[number * 2 + 1] & 0xFF;
   }
 
-  /** Whether it stands for an old address: {@code ::ffff:1.2.3.4}. */
+  /** Whether it is IPv4-mapped: {@code ::ffff:1.2.3.4}. */
   static boolean isMapped(byte[] bytes) {
     return startsWithZeros(bytes, 10) && bytes[10] == -1 && bytes[11] == -1;
   }
 
-  /** Whether it has the form {@code ::1.2.3.4}. */
+  /** Whether it is IPv4-compatible: {@code ::1.2.3.4}. */
   static boolean isCompatible(byte[] bytes) {
     return startsWithZeros(bytes, 12);
   }

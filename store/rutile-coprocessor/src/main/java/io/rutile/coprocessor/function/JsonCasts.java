@@ -24,14 +24,14 @@ import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.Arrays;
 import java.util.List;
 
-/** Casts of all types to JSON. */
+/** Casts from all types to JSON. */
 public final class JsonCasts {
   /** MySQL's usual limit for a value. */
   private static final int MAX_BINARY_BYTES = 64 << 20;
 
   private JsonCasts() {}
 
-  /** A row's value as JSON. */
+  /** Converts a row's value to JSON. */
   @FunctionalInterface
   private interface Conversion {
     Json convert(Column column, int row);
@@ -60,7 +60,7 @@ public final class JsonCasts {
             (context, arguments, row, result) -> result.appendFrom(arguments[0], row)));
   }
 
-  /** Makes the conversion of one call ready. */
+  /** Prepares the conversion for a call site. */
   @FunctionalInterface
   private interface Factory {
     Conversion prepare(CallSite site);
@@ -89,8 +89,8 @@ public final class JsonCasts {
   }
 
   /**
-   * Binary strings stay bytes with their type, those of BINARY(n) with all n of them. Text is read
-   * as JSON if the call says so, and is a JSON string if not.
+   * A binary string becomes an opaque value, padded to n bytes for BINARY(n). Other strings are
+   * parsed as JSON if the result type asks for it, and otherwise become JSON strings.
    */
   private static Conversion ofText(CallSite site) {
     FieldType type = site.arguments().getFirst();

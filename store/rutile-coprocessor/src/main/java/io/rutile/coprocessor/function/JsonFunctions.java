@@ -31,9 +31,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * MySQL's functions over JSON, with TiKV's ways where they differ: JSON_ARRAY_APPEND adds an
- * array's elements instead of the array, JSON_SET of SQL's NULL begins with JSON's null, and an
- * error in a path behind one that is NULL is not seen.
+ * MySQL's JSON functions, following TiKV where the two differ: JSON_ARRAY_APPEND adds an array's
+ * elements instead of the array, JSON_SET treats an SQL NULL document as JSON null, and an invalid
+ * path after a NULL one goes unreported.
  */
 public final class JsonFunctions {
   private JsonFunctions() {}
@@ -82,15 +82,15 @@ public final class JsonFunctions {
 
   private static final int ANY = Integer.MAX_VALUE;
 
-  /** Appends one row's value. The paths are those of the call that the function is in. */
+  /** Appends one row's result, using the call's path cache. */
   @FunctionalInterface
   private interface RowCall {
     void evaluate(Paths paths, Column[] arguments, int row, Column result);
   }
 
-  /** The paths of one call: the last one of each argument is kept, since most are constants. */
+  /** Caches the last compiled path of each argument of a call, since most paths are constants. */
   private static final class Paths {
-    /** What a compiled path takes for each byte of its text. */
+    /** The memory of a compiled path per byte of its text. */
     private static final int COMPILED_BYTES = 32;
 
     private final byte[][] texts;
@@ -103,7 +103,7 @@ public final class JsonFunctions {
       compiled = new JsonPath[arguments];
     }
 
-    /** Null for SQL's NULL. */
+    /** Returns null for SQL NULL. */
     @Nullable JsonPath at(Column[] arguments, int index, int row) {
       Column column = arguments[index];
       if (column.isNull(row)) {
@@ -151,13 +151,13 @@ public final class JsonFunctions {
     return Signature.strict(result, List.of(first, second), function);
   }
 
-  /** A document, then paths. */
+  /** The signature {@code (document, path...)}. */
   private static Signature withPaths(EvalType result, int minimum, int maximum, RowCall function) {
     return new Signature(
         result, List.of(JSON, BYTES), 1, minimum, site -> call(site, maximum, function));
   }
 
-  /** A document, then pairs of a path and a value. */
+  /** The signature {@code (document, path, value, path, value...)}. */
   private static Signature withChanges(RowCall function) {
     return new Signature(
         JSON,
@@ -193,12 +193,12 @@ public final class JsonFunctions {
     };
   }
 
-  /** The row's document, in place. */
+  /** A view of the row's document, without a copy. */
   static Json json(Column column, int row) {
     return Json.of(column.bytes(), column.startAt(row), column.endAt(row));
   }
 
-  /** The same with JSON's null for SQL's NULL. */
+  /** Like {@link #json}, but maps SQL NULL to JSON null. */
   private static Json jsonOrNull(Column column, int row) {
     return column.isNull(row) ? Json.NULL : json(column, row);
   }
@@ -261,7 +261,7 @@ public final class JsonFunctions {
     result.appendBoolean(JsonSearch.isMemberOf(json(arguments[0], row), json(arguments[1], row)));
   }
 
-  /** JSON is valid, text may be, and values of other types are not. */
+  /** A JSON argument is always valid, a string is parsed, and any other type is invalid. */
   private static Function valid(CallSite site) {
     if (site.arguments().size() > 1) {
       throw new PlanException("Expect at most 1 arguments");
@@ -335,7 +335,9 @@ public final class JsonFunctions {
     }
   }
 
-  /** The document, or what the one path leads to; null for nothing, or for a path with *. */
+  /**
+   * The value at the path, or the document if there is no path. Null for no match or a wildcard.
+   */
   private static @Nullable Json part(Json json, List<JsonPath> paths) {
     if (paths.isEmpty()) {
       return json;
@@ -419,7 +421,7 @@ public final class JsonFunctions {
     append(result, none ? null : JsonEdits.merge(values(arguments, 0, row)));
   }
 
-  /** Begins with the last value that is no object, since that replaces all before it. */
+  /** Starts from the last argument that is not an object, since it replaces all before it. */
   private static void mergePatch(Paths calls, Column[] arguments, int row, Column result) {
     int first = arguments.length - 1;
     while (first > 0

@@ -15,9 +15,9 @@ import java.util.List;
 import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
-/** {@code text LIKE pattern ESCAPE character}. */
+/** The LIKE operator: {@code text LIKE pattern ESCAPE character}. */
 public final class LikeFunction {
-  /** UTF-8 whose characters equal only themselves. */
+  /** UTF-8, compared by code point. */
   private static final int PLAIN_COLLATION = 46;
 
   private LikeFunction() {}
@@ -29,7 +29,7 @@ public final class LikeFunction {
   }
 
   private static Function prepare(CallSite site) {
-    // TiDB without its new collations sends numbers from 0 on, and looks at no collation here.
+    // Without its new collations, TiDB sends non-negative IDs and ignores the collation in LIKE.
     int id = site.type().collate();
     Collation collation = Collation.of(id >= 0 ? PLAIN_COLLATION : id);
     LikePattern constant = constant(site, collation);

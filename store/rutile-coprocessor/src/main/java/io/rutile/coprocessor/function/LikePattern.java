@@ -10,18 +10,17 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A pattern of LIKE, made ready for many texts. It is split where a {@code %} stands: its first
- * part has to begin the text and its last part to end it, and each part between is taken where it
- * comes first.
+ * A compiled LIKE pattern. It is split at each {@code %}: the first part must be a prefix of the
+ * text, the last a suffix, and each part in between is matched at its first occurrence.
  *
- * <p>A pattern without {@code _} whose characters equal only themselves is compared as bytes. Else
- * text and pattern become numbers, one a character, which are equal for equal characters. Time is
- * linear in the text, save for parts with a {@code _}, which are tried at each place.
+ * <p>A pattern without {@code _} whose characters equal only themselves is compared as bytes.
+ * Otherwise each character of the text and the pattern is folded to an int. Matching is linear in
+ * the text, except for parts with a {@code _}, which are tried at every position.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 final class LikePattern {
-  /** Stands for any character; no character has this number. */
+  /** The {@code _} wildcard. No character folds to this value. */
   private static final int ANY = Integer.MIN_VALUE;
 
   private static final int REPLACEMENT = 0xFFFD;
@@ -32,13 +31,13 @@ final class LikePattern {
   private final Collation collation;
   private final boolean bytewise;
 
-  /** One more than there are {@code %}. */
+  /** The parts between the {@code %} wildcards. */
   private final int[][] parts;
 
-  /** For each part that has no {@code _}: how much of each beginning's end is a beginning too. */
+  /** The Knuth-Morris-Pratt failure function of each part without a {@code _}. */
   private final int[][] borders;
 
-  /** The parts as bytes, if the pattern can be compared so. */
+  /** The parts as bytes, or empty if the pattern cannot be compared bytewise. */
   private final byte[][] literals;
 
   private final int leastCharacters;
@@ -55,7 +54,7 @@ final class LikePattern {
     while (at < to) {
       int character = next(pattern, at, to);
       int end = at + width(pattern, at, to);
-      // The last character escapes nothing, and stands for itself.
+      // A trailing escape character is a literal.
       boolean escapes = character == escape && end < to;
       if (escapes) {
         at = end;
@@ -189,7 +188,7 @@ final class LikePattern {
     return true;
   }
 
-  /** Where the part ends whose first place is looked for in {@code [from, to)}, or -1. */
+  /** Returns the end of the part's first occurrence in {@code [from, to)}, or -1. */
   private int end(int number, int from, int to) {
     int[] part = parts[number];
     int same = 0;
@@ -219,7 +218,7 @@ final class LikePattern {
     return -1;
   }
 
-  /** Nothing for a part with {@code _}, for which this does not hold. */
+  /** Empty for a part with {@code _}, to which Knuth-Morris-Pratt does not apply. */
   private static int[] borders(int[] part) {
     int[] borders = new int[part.length];
     int same = 0;
@@ -241,7 +240,7 @@ final class LikePattern {
     return borders;
   }
 
-  /** Fills {@link #characters} and gives their number. */
+  /** Fills {@link #characters} and returns their count. */
   private int read(byte[] text, int from, int to) {
     if (characters.length < to - from) {
       characters = QueryMemory.scratchInts(to - from);

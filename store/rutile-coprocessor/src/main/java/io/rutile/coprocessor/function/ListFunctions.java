@@ -21,7 +21,7 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.nio.charset.StandardCharsets;
 
-/** Functions of many arguments that compare them: IN, GREATEST, LEAST and INTERVAL. */
+/** Variadic comparison functions: IN, GREATEST, LEAST and INTERVAL. */
 public final class ListFunctions {
   private static final int BINARY_COLLATION = 63;
 
@@ -71,7 +71,9 @@ public final class ListFunctions {
         });
   }
 
-  /** NULL as soon as one argument is. Text is compared by its bytes, whatever its collation. */
+  /**
+   * GREATEST and LEAST. NULL if any argument is. Strings compare as bytes, ignoring the collation.
+   */
   private static Signature extreme(EvalType type, boolean greatest) {
     Order order = Order.of(type, BINARY_COLLATION);
     return Signature.many(
@@ -91,7 +93,7 @@ public final class ListFunctions {
             }));
   }
 
-  /** Texts that are compared as times; the result is the time as text. */
+  /** Compares strings as times, and returns the result as a string. */
   private static Signature extremeTime(int type, boolean greatest) {
     Function function =
         (context, arguments, rows, result) -> {
@@ -135,7 +137,9 @@ public final class ListFunctions {
     return point < 0 ? 0 : Math.min(text.length() - point - 1, Times.MAX_FSP);
   }
 
-  /** How many of the sorted arguments after the first are not above it; -1 for NULL. */
+  /**
+   * INTERVAL: the number of sorted arguments after the first that do not exceed it; -1 for NULL.
+   */
   private static Signature interval(EvalType type) {
     Order order = Order.of(type, BINARY_COLLATION);
     Function function =
@@ -147,7 +151,7 @@ public final class ListFunctions {
     return Signature.many(INT, type, 2, site -> function);
   }
 
-  /** The halving that TiKV does, since arguments that are not sorted have an answer too. */
+  /** Uses the same binary search as TiKV, so that unsorted arguments give the same result. */
   private static int interval(Order order, Column[] arguments, int row) {
     int base = 1;
     for (int size = arguments.length - 1; size > 1; size -= size / 2) {
@@ -158,7 +162,7 @@ public final class ListFunctions {
     return isAtMost(order, arguments, row, base) ? base : base - 1;
   }
 
-  /** NULL is below all values. */
+  /** NULL sorts before all values. */
   private static boolean isAtMost(Order order, Column[] arguments, int row, int index) {
     return arguments[index].isNull(row)
         || order.compare(arguments[index], row, arguments[0], row) <= 0;

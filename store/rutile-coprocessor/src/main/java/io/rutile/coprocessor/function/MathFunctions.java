@@ -15,7 +15,7 @@ import java.util.function.DoubleBinaryOperator;
 import java.util.function.DoubleUnaryOperator;
 import java.util.zip.CRC32;
 
-/** Logarithms, powers, angles, random numbers and checksums. */
+/** Logarithms, powers, trigonometry, random numbers and checksums. */
 public final class MathFunctions {
   private MathFunctions() {}
 
@@ -94,7 +94,7 @@ public final class MathFunctions {
                 }));
   }
 
-  /** A result that is no number is NULL. */
+  /** A function that returns NULL instead of NaN. */
   private static Signature real(DoubleUnaryOperator function) {
     return Signature.strict(
         REAL,
@@ -109,7 +109,7 @@ public final class MathFunctions {
         });
   }
 
-  /** The same for an infinite result. */
+  /** A function that returns NULL instead of NaN or infinity. */
   private static Signature finite(DoubleUnaryOperator function) {
     return real(value -> {
       double result = function.applyAsDouble(value);
@@ -117,7 +117,7 @@ public final class MathFunctions {
     });
   }
 
-  /** An infinite result is an error. */
+  /** A function that throws if its result is infinite. */
   private static Signature checked(String name, DoubleUnaryOperator function) {
     return real(value -> {
       double result = function.applyAsDouble(value);
@@ -144,7 +144,7 @@ public final class MathFunctions {
   }
 
   private static double power(double base, double exponent) {
-    // Where Java has no number, C and MySQL have 1.
+    // Java returns NaN here, but C and MySQL return 1.
     if (base == 1 || (base == -1 && Double.isInfinite(exponent))) {
       return 1;
     }
@@ -156,7 +156,7 @@ public final class MathFunctions {
     return power;
   }
 
-  /** MySQL's generator of random numbers. */
+  /** MySQL's random number generator. */
   private static final class RandomNumbers {
     private static final long LIMIT = 0x3FFFFFFF;
 

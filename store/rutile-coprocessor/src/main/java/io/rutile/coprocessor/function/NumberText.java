@@ -9,18 +9,18 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Numbers at the beginning of a text. What is left over makes a warning or an error, and a text
- * without a number is 0.
+ * Parses the numeric prefix of a string. Trailing characters cause a warning or an error, and a
+ * string without a number is 0.
  */
 final class NumberText {
   private static final String INTEGER = "INTEGER";
 
-  /** More digits, with the sign, than any integer has. */
+  /** Longer than any integer, including its sign. */
   private static final int MAX_INTEGER_LENGTH = 21;
 
   private NumberText() {}
 
-  /** The text without white space around it, up to the first byte that is not UTF-8. */
+  /** Returns the string up to its first invalid UTF-8 byte, trimmed. */
   static String read(EvalContext context, byte[] bytes, int from, int to) {
     int end = from;
     while (end < to) {
@@ -42,7 +42,7 @@ final class NumberText {
     return c == '+' || c == '-';
   }
 
-  /** The digits that the text begins with, after a sign. */
+  /** The leading digits, with an optional sign. */
   static String integerPrefix(EvalContext context, String text) {
     int end = !text.isEmpty() && isSign(text.charAt(0)) ? 1 : 0;
     int start = end;
@@ -55,7 +55,7 @@ final class NumberText {
     return end == start ? "0" : text.substring(0, end);
   }
 
-  /** The number that the text begins with, with point and exponent. */
+  /** The leading number, with an optional fraction and exponent. */
   static String realPrefix(EvalContext context, String text) {
     boolean point = false;
     boolean digits = false;
@@ -88,7 +88,7 @@ final class NumberText {
     return end == 0 ? "0" : text.substring(0, end);
   }
 
-  /** The nearest double, and the largest one for a number that is larger. */
+  /** Parses a double, clamping it to the finite range. */
   static double toDouble(EvalContext context, byte[] bytes, int from, int to) {
     String number = realPrefix(context, read(context, bytes, from, to));
     double value = Double.parseDouble(number);
@@ -99,7 +99,7 @@ final class NumberText {
     return value;
   }
 
-  /** A number that is rounded to a signed integer. */
+  /** Parses a number and rounds it to a signed integer. */
   static long toLong(EvalContext context, byte[] text) {
     String number = rounded(context, realPrefix(context, read(context, text, 0, text.length)));
     try {
@@ -110,21 +110,21 @@ final class NumberText {
     }
   }
 
-  /** A number that is rounded to an unsigned integer. */
+  /** Parses a number and rounds it to an unsigned integer. */
   static long toUnsignedLong(EvalContext context, byte[] text) {
     String number = rounded(context, realPrefix(context, read(context, text, 0, text.length)));
     if (!number.startsWith("-")) {
       try {
         return Long.parseUnsignedLong(number);
       } catch (NumberFormatException e) {
-        // Too large: below.
+        // Reported as an overflow below.
       }
     }
     context.overflowed(EvalException.outOfRange("BIGINT UNSIGNED", number));
     return number.startsWith("-") ? 0 : -1;
   }
 
-  /** The digits of the nearest integer; the number itself if it is far too large for one. */
+  /** Rounds a number to an integer string. Returns it unchanged if it is far too large. */
   private static String rounded(EvalContext context, String number) {
     int exponentAt = Math.max(number.indexOf('e'), number.indexOf('E'));
     int point = number.indexOf('.');
@@ -151,7 +151,7 @@ final class NumberText {
     return new BigDecimal(number).setScale(0, RoundingMode.HALF_UP).toPlainString();
   }
 
-  /** The bytes of a binary literal as one number, most significant first. */
+  /** Reads a binary literal as a big-endian integer. */
   static long ofBinary(EvalContext context, byte[] bytes, int from, int to) {
     int start = from;
     while (start < to && bytes[start] == 0) {

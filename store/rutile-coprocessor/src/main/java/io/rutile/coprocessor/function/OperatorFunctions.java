@@ -21,7 +21,7 @@ import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 import java.util.function.LongBinaryOperator;
 
-/** AND, OR, XOR, NOT, IS NULL, IS TRUE, IS FALSE, the unary minus, and operators on bits. */
+/** AND, OR, XOR, NOT, IS NULL, IS TRUE, IS FALSE, unary minus, and the bitwise operators. */
 public final class OperatorFunctions {
   private static final Json JSON_ZERO = Json.of(0L);
 
@@ -69,18 +69,18 @@ public final class OperatorFunctions {
     table.define(ScalarFuncSig.LogicalXor, bits((a, b) -> (a == 0) == (b == 0) ? 0 : 1));
   }
 
-  /** False as soon as one side is, even if the other is NULL. */
+  /** False if either side is false, even if the other is NULL. */
   private static void and(EvalContext context, Column[] arguments, int rows, Column result) {
     connect(arguments, rows, result, false);
   }
 
-  /** True as soon as one side is, even if the other is NULL. */
+  /** True if either side is true, even if the other is NULL. */
   private static void or(EvalContext context, Column[] arguments, int rows, Column result) {
     connect(arguments, rows, result, true);
   }
 
   /**
-   * @param deciding the value of one side that decides about the result
+   * @param deciding the operand value that determines the result on its own
    */
   private static void connect(Column[] arguments, int rows, Column result, boolean deciding) {
     arguments[0].spread(rows);

@@ -22,11 +22,11 @@ import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 
-/** Casts of all types to reals. */
+/** Casts from all types to reals. */
 public final class RealCasts {
   private RealCasts() {}
 
-  /** A row's value as a double. */
+  /** Converts a row's value to a double. */
   @FunctionalInterface
   private interface ToDouble {
     double convert(EvalContext context, Column column, int row);
@@ -86,7 +86,7 @@ public final class RealCasts {
             }));
   }
 
-  /** In a UNION a negative number becomes 0 where the result is unsigned. */
+  /** In a UNION with an unsigned result, a negative number becomes 0. */
   private static ToDouble clipped(CallSite site, ToDouble conversion) {
     if (!site.type().isUnsigned() || !Casts.inUnion(site)) {
       return conversion;
@@ -147,7 +147,7 @@ public final class RealCasts {
     };
   }
 
-  /** A value as a column {@code double(M, D)} has it. */
+  /** Rounds and clamps a value to {@code double(M, D)}. */
   private static double fit(EvalContext context, FieldType type, double value) {
     double fitting = value;
     if (type.flen() >= 0 && type.decimal() >= 0) {

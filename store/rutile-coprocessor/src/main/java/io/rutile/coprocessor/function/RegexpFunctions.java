@@ -23,14 +23,14 @@ import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** REGEXP and its family. The last argument, when it is there, says how to compare. */
+/** REGEXP and the REGEXP_* functions. The optional last argument is the match type. */
 public final class RegexpFunctions {
   private static final int REGEXP_ERROR = 1139;
 
-  /** What a replacement can name: the match and nine groups. */
+  /** The groups that a replacement can reference: the whole match and nine captures. */
   private static final int GROUPS = 10;
 
-  /** What the syntax tree of a pattern takes for each of its characters. */
+  /** The memory of a pattern's syntax tree per character. */
   private static final int PARSED_CHARACTER_BYTES = 128;
 
   private RegexpFunctions() {}
@@ -57,14 +57,14 @@ public final class RegexpFunctions {
             RegexpFunctions::replace));
   }
 
-  /** Appends the value of one row whose text and pattern are there. */
+  /** Appends the result for a row whose text and pattern are not NULL. */
   @FunctionalInterface
   private interface Search {
     void evaluate(Regexp regexp, Column[] arguments, int row, Column result);
   }
 
   /**
-   * @param positions how many the search needs to know of each match
+   * @param positions the number of capture offsets that the function needs per match
    */
   private static Signature signature(
       EvalType result, int minimum, List<EvalType> arguments, int positions, Search search) {
@@ -103,7 +103,7 @@ public final class RegexpFunctions {
     };
   }
 
-  /** The compiled patterns of a call: one for all rows if they are constant, else the last one. */
+  /** Caches a call's compiled pattern: the constant one, or else the most recent. */
   private static final class Patterns {
     private final boolean anyCase;
     private final int matchType;
@@ -129,7 +129,7 @@ public final class RegexpFunctions {
       }
     }
 
-    /** Null if the pattern or the way to compare is NULL. */
+    /** Returns null if the pattern or the match type is NULL. */
     @Nullable Regexp at(Column[] arguments, int row) {
       if (constant != null) {
         return constant;
@@ -194,7 +194,9 @@ public final class RegexpFunctions {
     result.appendBoolean(regexp.isIn(text.bytes(), text.startAt(row), text.endAt(row)));
   }
 
-  /** Where the search begins whose position is argument {@code number}, if it is there. */
+  /**
+   * The byte offset at which the search starts, from the optional position argument {@code number}.
+   */
   private static int start(Column[] arguments, int number, int row) {
     Column text = arguments[0];
     int from = text.startAt(row);
@@ -283,7 +285,9 @@ public final class RegexpFunctions {
     result.appendBytes(all.array(), 0, all.size());
   }
 
-  /** Digits after a backslash are groups, other characters after one stand for themselves. */
+  /**
+   * A backslash followed by a digit references a group. Any other escaped character is a literal.
+   */
   private static void replacement(
       Column pattern, int row, byte[] text, int[] found, ByteWriter all) {
     byte[] bytes = pattern.bytes();

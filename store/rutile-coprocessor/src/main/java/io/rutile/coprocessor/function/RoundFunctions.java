@@ -122,7 +122,9 @@ public final class RoundFunctions {
         });
   }
 
-  /** Appends a row's value with so many digits after the point; with fewer than 0 before it. */
+  /**
+   * Appends a row's value with this many fractional digits. A negative count zeroes integer digits.
+   */
   @FunctionalInterface
   private interface WithDigits {
     void append(Column values, int row, long digits, Column result);
@@ -197,7 +199,7 @@ public final class RoundFunctions {
             function.append(arguments[0], row, arguments[1].longAt(row), result));
   }
 
-  /** Other than ROUND, this looks whether the number of digits is unsigned. */
+  /** Unlike ROUND, TRUNCATE respects an unsigned digit count. */
   private static Signature truncate(EvalType type, WithDigits function) {
     return Signature.of(
         type,
@@ -212,7 +214,7 @@ public final class RoundFunctions {
         });
   }
 
-  /** What the last digit kept stands for: 1, 10 and so on, unsigned; 0 beyond 64 bits. */
+  /** The unsigned place value of the last digit kept (1, 10, ...), or 0 if it exceeds 64 bits. */
   private static long unit(long digits) {
     if (digits <= -MOST_DIGITS) {
       return 0;
@@ -238,7 +240,7 @@ public final class RoundFunctions {
     if (Double.isInfinite(scaled)) {
       return value;
     }
-    // Nothing is left of a value that is rounded to more digits than a double can have.
+    // Rounding to a place beyond the range of a double gives 0.
     return unit == 0 || Double.isNaN(scaled) ? 0 : Math.rint(scaled) / unit;
   }
 

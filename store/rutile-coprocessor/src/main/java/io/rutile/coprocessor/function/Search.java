@@ -3,35 +3,36 @@ package io.rutile.coprocessor.function;
 import io.rutile.base.threshold.Threshold;
 
 /**
- * Finds bytes in bytes, forwards or backwards, in time that is linear in both. It compares at each
- * place as long as that costs little, which is nearly always, and else goes on by Knuth, Morris and
- * Pratt's method.
+ * Substring search over bytes, forward or backward, in linear time. It uses naive search while that
+ * is cheap, which is nearly always, and otherwise switches to Knuth-Morris-Pratt.
  */
 final class Search {
   static final int NONE = -1;
 
-  /** Comparisons that are allowed for each place, on average. */
+  /** The average number of comparisons allowed per position. */
   private static final int COST = Threshold.of(4);
 
   private static final int FREE_COST = Threshold.of(64);
 
   private Search() {}
 
-  /** Where {@code part[partFrom, partTo)} first begins in {@code text[from, to)}. */
+  /** The start of the first {@code part[partFrom, partTo)} in {@code text[from, to)}, or NONE. */
   static int first(byte[] text, int from, int to, byte[] part, int partFrom, int partTo) {
     int length = partTo - partFrom;
     int found = find(text, from, to - from, part, partFrom, length, 1);
     return found == NONE ? NONE : from + found;
   }
 
-  /** Where it last begins. */
+  /** The start of the last occurrence, or NONE. */
   static int last(byte[] text, int from, int to, byte[] part, int partFrom, int partTo) {
     int length = partTo - partFrom;
     int found = find(text, to - 1, to - from, part, partTo - 1, length, -1);
     return found == NONE ? NONE : to - found - length;
   }
 
-  /** Both are read from their first place on in steps of 1 or -1; gives the number of steps. */
+  /**
+   * Reads both arrays in the direction of {@code step} (1 or -1). Returns the steps to the match.
+   */
   private static int find(
       byte[] text, int textAt, int textLength, byte[] part, int partAt, int length, int step) {
     if (length == 0) {
@@ -78,7 +79,7 @@ final class Search {
     return NONE;
   }
 
-  /** For each beginning of the part, how much of its end is a beginning too. */
+  /** The failure function: the length of the longest proper border of each prefix. */
   private static int[] borders(byte[] part, int partAt, int length, int step) {
     int[] borders = new int[length];
     int same = 0;

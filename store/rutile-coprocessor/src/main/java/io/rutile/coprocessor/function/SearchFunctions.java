@@ -22,7 +22,7 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.Locale;
 
-/** Finds text in text, and text in lists. Positions count from 1; 0 is what was not found. */
+/** Functions that search strings and lists. Positions start at 1, and 0 means not found. */
 public final class SearchFunctions {
   private SearchFunctions() {}
 
@@ -122,7 +122,7 @@ public final class SearchFunctions {
     result.appendLong(characterPosition(text, from, to, part, partFrom, partTo, true));
   }
 
-  /** Counted in characters; those of the text in lower case when case does not matter. */
+  /** Returns the position in characters, counted in the lower-cased text if {@code anyCase}. */
   private static long characterPosition(
       byte[] text, int from, int to, byte[] part, int partFrom, int partTo, boolean anyCase) {
     byte[] searched = text;
@@ -194,7 +194,7 @@ public final class SearchFunctions {
     }
   }
 
-  /** Whether two values, none of which is NULL, are the same. */
+  /** Tests two non-NULL values for equality. */
   @FunctionalInterface
   private interface Same {
     boolean test(Column left, Column right, int row);
@@ -278,7 +278,7 @@ public final class SearchFunctions {
         text.bytes(), from, text.endAt(row), part.bytes(), part.startAt(row), part.endAt(row));
   }
 
-  /** What is before the n-th separator, or after the n-th from the end. */
+  /** The text before the nth separator, or after the nth from the end if n is negative. */
   private static void substringIndex(
       EvalContext context, Column[] arguments, int row, Column result) {
     Column text = arguments[0];
@@ -292,7 +292,7 @@ public final class SearchFunctions {
       return;
     }
     if (number == Long.MIN_VALUE && length <= to - from) {
-      // TiKV finds that it has no absolute value, and takes it for done.
+      // In TiKV, the absolute value overflows and the search ends at once.
       result.appendBytes(text.bytes(), from + length, to);
       return;
     }

@@ -31,13 +31,13 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Casts to text and binary strings. What is longer than the type allows is cut, and BINARY is
- * filled with zeros.
+ * Casts to text and binary strings. Values longer than the type allows are truncated, and BINARY is
+ * padded with zeros.
  */
 public final class StringCasts {
   private static final int DATA_TOO_LONG = 1406;
 
-  /** Their lengths are in characters, whatever the bytes. */
+  /** The character sets whose lengths count characters rather than bytes. */
   private static final Set<String> CHARACTER_SETS = Set.of("utf8", "utf8mb4", "gbk", "gb18030");
 
   private static final int REPLACEMENT = 0xFFFD;
@@ -65,7 +65,7 @@ public final class StringCasts {
     table.define(
         ScalarFuncSig.CastStringAsString,
         Signature.of(BYTES, List.of(BYTES), site -> Signature.strict(ofText(site))));
-    // JSON is never cut.
+    // JSON is never truncated.
     table.define(
         ScalarFuncSig.CastJsonAsString,
         Signature.strict(
@@ -77,13 +77,13 @@ public final class StringCasts {
             }));
   }
 
-  /** A row's value as text. */
+  /** Converts a row's value to a string. */
   @FunctionalInterface
   private interface Text {
     String of(Column column, int row);
   }
 
-  /** Makes the conversion of one call ready. */
+  /** Prepares the conversion for a call site. */
   @FunctionalInterface
   private interface Factory {
     Text prepare(CallSite site);
@@ -140,7 +140,7 @@ public final class StringCasts {
     };
   }
 
-  /** The last bytes of the number, highest first. */
+  /** Returns the integer's low {@code length} bytes, big-endian. */
   private static Signature.RowFunction ofBits(int length) {
     return (context, arguments, row, result) -> {
       if (length <= 0 || length > Long.BYTES) {
@@ -154,7 +154,7 @@ public final class StringCasts {
     };
   }
 
-  /** The type that text is cast to. */
+  /** The result type of a cast. */
   private static final class Target {
     private final int length;
     private final boolean inCharacters;
@@ -189,7 +189,7 @@ public final class StringCasts {
           int width =
               character == Utf8.INVALID ? Utf8.malformedWidth(text, at, to) : Utf8.width(character);
           if (count++ < length) {
-            // TiKV takes one byte for what it shows as a replacement character.
+            // TiKV counts a replacement character as one byte.
             end += character == Utf8.INVALID || character == REPLACEMENT ? 1 : width;
           }
           at += width;

@@ -21,7 +21,7 @@ import java.util.Locale;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Text in other forms: numbers in other bases, Base64, quotes, character sets, and letter case. */
+/** String conversions: number bases, Base64, quoting, character sets and letter case. */
 public final class StringCodecFunctions {
   /** Characters on a line of Base64. */
   private static final int LINE = 76;
@@ -102,7 +102,7 @@ public final class StringCodecFunctions {
             result.appendBytes(form.apply(arguments[0].longAt(row)).getBytes(ISO_8859_1)));
   }
 
-  /** Of the decimal number at the text's beginning, which is unsigned and 2^64-1 at most. */
+  /** OCT of the string's leading decimal number, as an unsigned value that saturates at 2^64-1. */
   private static void octal(byte[] text, int from, int to, Column result) {
     if (from == to) {
       result.appendNull();
@@ -142,7 +142,7 @@ public final class StringCodecFunctions {
     result.appendBytes(digits);
   }
 
-  /** An odd number of digits has a 0 before them. */
+  /** An odd number of digits is padded with a leading 0. */
   private static void unhex(byte[] text, int from, int to, Column result) {
     int length = to - from;
     byte[] bytes = new byte[(length + 1) / 2];
@@ -167,7 +167,7 @@ public final class StringCodecFunctions {
         Base64.getMimeEncoder(LINE, LINE_END).encode(Arrays.copyOfRange(text, from, to)));
   }
 
-  /** Spaces count for nothing. Text of a wrong length gives an empty string, other faults NULL. */
+  /** Ignores whitespace. Returns an empty string for a wrong length, and NULL for other errors. */
   private static void fromBase64(byte[] text, int from, int to, Column result) {
     byte[] digits = new byte[to - from];
     int length = 0;
@@ -187,7 +187,7 @@ public final class StringCodecFunctions {
     } catch (IllegalArgumentException e) {
       bytes = null;
     }
-    // The decoder passes over bits that stand for nothing.
+    // Java's decoder ignores nonzero trailing bits, so check by encoding again.
     if (bytes != null && Arrays.equals(Base64.getEncoder().encode(bytes), digits)) {
       result.appendBytes(bytes);
     } else {

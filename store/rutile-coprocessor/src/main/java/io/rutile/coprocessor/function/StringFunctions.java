@@ -18,8 +18,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The length of text, pieces of it, and text put together from pieces. Functions whose names end in
- * UTF8 count characters, the others bytes.
+ * String length, substring and concatenation functions. Those whose names end in UTF8 count
+ * characters, and the others count bytes.
  */
 public final class StringFunctions {
   private StringFunctions() {}
@@ -249,7 +249,7 @@ public final class StringFunctions {
     }
   }
 
-  /** The arguments after the first whose bit is set and that are not NULL; the 65th has no bit. */
+  /** Joins the non-NULL arguments after the first whose bit is set. Only 64 of them have a bit. */
   private static byte[] join(Column[] arguments, int row, long bits, Column separator) {
     int between = separator.endAt(row) - separator.startAt(row);
     long length = 0;

@@ -11,11 +11,11 @@ import java.util.function.DoubleUnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Logarithms, powers and angles as the C library calculates them. TiKV asks it too, and the last
- * digit of Java's own results differs in up to a fifth of the cases: a query's answer would depend
- * on which store gave it. Where there is no such library, Java's functions do.
+ * Logarithms, powers and trigonometry from the C library, which TiKV also uses. Java's results
+ * differ in the last digit in up to a fifth of cases, which would make a query's result depend on
+ * the store. Falls back to Java's functions if the library is unavailable.
  *
- * <p>The library is looked up when a query first needs it, since that takes a while.
+ * <p>The lookup is slow, so it is deferred until a query needs the library.
  */
 final class SystemMath {
   private static final DoubleUnaryOperator LOG = unary("log", Math::log);
@@ -114,7 +114,7 @@ final class SystemMath {
     return new IllegalStateException("failed to call the C library function " + name, cause);
   }
 
-  @SuppressWarnings("restricted") // Numbers in, a number out.
+  @SuppressWarnings("restricted") // The functions only take and return doubles.
   private static @Nullable MethodHandle find(String name, int arguments) {
     MemoryLayout[] doubles = new MemoryLayout[arguments];
     Arrays.fill(doubles, ValueLayout.JAVA_DOUBLE);

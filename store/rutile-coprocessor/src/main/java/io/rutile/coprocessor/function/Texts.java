@@ -10,12 +10,12 @@ import io.rutile.coprocessor.memory.QueryMemory;
 import io.rutile.coprocessor.vector.Column;
 import java.util.List;
 
-/** What the families of functions over text have in common. */
+/** Helpers shared by the string functions. */
 final class Texts {
-  /** Bytes of the longest result that padding and repeated spaces give. */
+  /** The maximum result of padding and SPACE, in bytes. */
   static final int MAX_BLOB_WIDTH = 16_777_216;
 
-  /** Where TiKV sets no limit to a result, so that no call takes all memory. */
+  /** Caps the results that TiKV does not limit, so that no call can exhaust memory. */
   private static final long MOST_BYTES = 1L << 28;
 
   private Texts() {}
@@ -35,19 +35,19 @@ final class Texts {
     }
   }
 
-  /** Appends the value for one text. */
+  /** Appends the result for a string. */
   @FunctionalInterface
   interface OfText {
     void append(byte[] text, int from, int to, Column result);
   }
 
-  /** Appends the value for a text and a number. */
+  /** Appends the result for a string and an integer. */
   @FunctionalInterface
   interface OfTextAndNumber {
     void append(byte[] text, int from, int to, long number, Column result);
   }
 
-  /** Appends the value for two texts. */
+  /** Appends the result for two strings. */
   @FunctionalInterface
   interface OfTwoTexts {
     void append(
@@ -60,7 +60,7 @@ final class Texts {
         Column result);
   }
 
-  /** NULL for NULL. */
+  /** A function of one string that returns NULL for NULL. */
   static Signature ofText(EvalType type, OfText function) {
     return Signature.strict(
         type,

@@ -41,7 +41,7 @@ public final class TimeCasts {
     define(table, ScalarFuncSig.CastJsonAsTime, JSON, Target::ofJson);
   }
 
-  /** Gives INVALID for NULL, after it told the request why. */
+  /** Returns INVALID for NULL, after reporting the reason to the context. */
   private interface Cast {
     long apply(Target target, EvalContext context, Column values, int row);
   }
@@ -62,9 +62,9 @@ public final class TimeCasts {
   }
 
   /**
-   * What a call casts to.
+   * The result type of a cast.
    *
-   * @param ofYears whether the argument is a YEAR instead of a number
+   * @param ofYears whether the argument is a YEAR rather than a plain integer
    */
   private record Target(int type, int fsp, boolean ofYears) {
     static Target of(CallSite site) {

@@ -11,11 +11,13 @@ import java.nio.charset.CharacterCodingException;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** What the time functions take from columns and put into them. */
+/** Helpers with which the time functions read arguments and append results. */
 final class TimeColumns {
   private TimeColumns() {}
 
-  /** Gives a time or a duration; {@link Times#INVALID} and {@link Durations#INVALID} are NULL. */
+  /**
+   * Returns a time or a duration. {@link Times#INVALID} and {@link Durations#INVALID} mean NULL.
+   */
   interface Value {
     long of(EvalContext context, Column[] arguments, int row);
   }
@@ -24,7 +26,7 @@ final class TimeColumns {
     return (context, arguments, row, result) -> append(result, value.of(context, arguments, row));
   }
 
-  /** Gives a text or NULL. */
+  /** Returns a string, or null for NULL. */
   interface Text {
     @Nullable String of(EvalContext context, Column[] arguments, int row);
   }
@@ -49,7 +51,7 @@ final class TimeColumns {
     }
   }
 
-  /** Fails for bytes that are not UTF-8. */
+  /** Throws if the bytes are not valid UTF-8. */
   static String textAt(Column column, int row) {
     int start = column.startAt(row);
     ByteBuffer bytes = ByteBuffer.wrap(column.bytes(), start, column.endAt(row) - start);
@@ -60,7 +62,7 @@ final class TimeColumns {
     }
   }
 
-  /** Bytes that are not UTF-8 become characters that no time has. */
+  /** Invalid UTF-8 becomes replacement characters, which no valid time contains. */
   static String anyTextAt(Column column, int row) {
     int start = column.startAt(row);
     return new String(column.bytes(), start, column.endAt(row) - start, StandardCharsets.UTF_8);

@@ -5,7 +5,7 @@ import io.rutile.coprocessor.type.TimeMath;
 import io.rutile.coprocessor.type.Times;
 import java.util.List;
 
-/** Prints times as the patterns of {@code DATE_FORMAT} say. The times name a day. */
+/** Formats times with {@code DATE_FORMAT} patterns. The month and day must not be 0. */
 final class TimeFormat {
   static final List<String> MONTHS =
       List.of(

@@ -24,9 +24,9 @@ import java.math.BigDecimal;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Times to and from texts by a pattern, and to and from seconds since 1970. */
+/** Functions that format and parse times with a pattern, and convert to and from Unix time. */
 public final class TimeFormatFunctions {
-  /** The end of the year 3000, which MySQL's Unix times reach. */
+  /** MySQL's maximum Unix time, just after the year 3000. */
   private static final long LAST_SECOND = 32_536_771_199L;
 
   private TimeFormatFunctions() {}
@@ -63,7 +63,7 @@ public final class TimeFormatFunctions {
         }));
   }
 
-  /** The second argument: a text a row, or decoded once. */
+  /** The pattern argument, decoded only once if it is a constant. */
   private record Pattern(@Nullable String constant) {
     static Pattern of(CallSite site) {
       Column column = site.constants().get(1);
@@ -144,7 +144,7 @@ public final class TimeFormatFunctions {
     return TimeMath.ofUnixTime(context, second, nanos, fsp);
   }
 
-  /** 0 for times that MySQL's Unix times do not reach. */
+  /** Returns 0 for a time outside MySQL's Unix time range. */
   private static long unixMicros(EvalContext context, long time) {
     long micros = TimeMath.unixMicros(context, time);
     boolean known =
@@ -153,7 +153,7 @@ public final class TimeFormatFunctions {
     return known ? micros : 0;
   }
 
-  /** As in TiKV the fraction of a second may only begin with 0. */
+  /** As in TiKV, the first fractional digit must be 0. */
   private static void unixSeconds(EvalContext context, Column[] arguments, int row, Column result) {
     long micros = unixMicros(context, arguments[0].longAt(row));
     if (micros / (TimeMath.MICROS_PER_SECOND / 10) % 10 != 0) {

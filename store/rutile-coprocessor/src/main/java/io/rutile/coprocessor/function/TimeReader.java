@@ -7,10 +7,10 @@ import io.rutile.coprocessor.type.Whitespace;
 import java.util.List;
 
 /**
- * Reads a time as the patterns of {@code STR_TO_DATE} say. One for each text.
+ * Parses one string with a {@code STR_TO_DATE} pattern.
  *
- * <p>The text may end early: parts that are missing are 0. White space between parts is passed over
- * in text and pattern alike.
+ * <p>The string may end early, leaving the missing fields 0. Whitespace between fields is ignored
+ * in both the string and the pattern.
  */
 final class TimeReader {
   private static final int HOUR = 3;
@@ -18,7 +18,7 @@ final class TimeReader {
   private static final char ASCII_END = 0x80;
   private static final List<String> HALVES = List.of("AM", "PM");
 
-  /** A half of the day that the pattern names and the text leaves out. */
+  /** The pattern has {@code %p}, but the string ended before it. */
   private static final char NO_HALF = '-';
 
   private final String text;
@@ -30,24 +30,24 @@ final class TimeReader {
   private boolean hasHourOf24;
   private long hourOf12;
 
-  /** {@code A} or {@code P} once the text or the pattern names it. */
+  /** {@code A} or {@code P} once AM or PM has been read. */
   private char half;
 
   TimeReader(String text) {
     this.text = Whitespace.trim(text);
   }
 
-  /** A DATETIME of what was read, even if that failed half-way. */
+  /** The fields read so far as a DATETIME, even if parsing failed. */
   long time() {
     return Times.of(parts, MysqlType.DATETIME, 0);
   }
 
-  /** Whether text is left over that the pattern does not reach. */
+  /** Whether input remains after the end of the pattern. */
   boolean hasRest() {
     return at < text.length();
   }
 
-  /** False if the text does not fit the pattern. */
+  /** Returns false if the string does not match the pattern. */
   boolean read(String pattern) {
     String trimmed = Whitespace.trim(pattern);
     for (int i = 0; i < trimmed.length(); i++) {
@@ -58,7 +58,7 @@ final class TimeReader {
       skipSpace();
       boolean part = letter == '%';
       if (!part && letter < ASCII_END && i + 1 == trimmed.length()) {
-        // TiKV leaves a last letter of the pattern out.
+        // TiKV ignores a final literal character in the pattern.
         return finishHour();
       }
       if (part && ++i == trimmed.length()) {
@@ -78,7 +78,7 @@ final class TimeReader {
     return finishHour();
   }
 
-  /** The text ended where this part should come. */
+  /** Handles a specifier that comes after the end of the string. */
   private void miss(char letter) {
     if (letter == 'p') {
       half = NO_HALF;
@@ -89,7 +89,7 @@ final class TimeReader {
     }
   }
 
-  /** Brings the hour of 12 and the half of the day together. */
+  /** Combines a 12-hour value with AM or PM. */
   private boolean finishHour() {
     if (half == 0) {
       parts[HOUR] = hourOf12 == HALF_DAY ? 0 : parts[HOUR];
@@ -187,7 +187,7 @@ final class TimeReader {
     return false;
   }
 
-  /** Reads {@code hh:mm:ss}, and the half of the day behind an hour of 12; it may end early. */
+  /** Reads {@code hh:mm:ss}, followed by AM or PM on a 12-hour clock. The input may end early. */
   private boolean readClock(boolean of24) {
     if (!(of24 ? readNumber(HOUR, 0, 23) : readNumber(HOUR, 1, HALF_DAY))) {
       return false;
@@ -225,7 +225,7 @@ final class TimeReader {
     return true;
   }
 
-  /** The number of up to {@code most} digits; -1 if there is none. */
+  /** Reads a number of up to {@code most} digits, or returns -1 if there is none. */
   private long digits(int most) {
     int start = at;
     long number = 0;
@@ -241,7 +241,7 @@ final class TimeReader {
     }
   }
 
-  /** One kind of characters. */
+  /** A character class. */
   private interface Kind {
     boolean has(char c);
   }

@@ -19,8 +19,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@code ADDTIME}, {@code SUBTIME} and {@code TIMEDIFF}. A text may stand for a duration; one that
- * is none makes the result NULL.
+ * {@code ADDTIME}, {@code SUBTIME} and {@code TIMEDIFF}. A duration may be given as a string; an
+ * invalid one makes the result NULL.
  */
 public final class TimeSumFunctions {
   private TimeSumFunctions() {}
@@ -28,7 +28,7 @@ public final class TimeSumFunctions {
   public static void define(FunctionTable table) {
     toTime(table, ScalarFuncSig.AddDatetimeAndDuration, DURATION, MysqlType.DATETIME);
     toTime(table, ScalarFuncSig.SubDatetimeAndDuration, DURATION, MysqlType.DATETIME);
-    // TiKV leaves the sum with a text a TIMESTAMP.
+    // TiKV returns a TIMESTAMP when the duration is a string.
     toTime(table, ScalarFuncSig.AddDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
     toTime(table, ScalarFuncSig.SubDatetimeAndString, BYTES, MysqlType.TIMESTAMP);
     toTime(table, ScalarFuncSig.AddDateAndString, BYTES, MysqlType.DATE);
@@ -48,7 +48,7 @@ public final class TimeSumFunctions {
     none(table, ScalarFuncSig.AddTimeStringNull, BYTES, List.of(DATETIME, DATETIME));
   }
 
-  /** For arguments of types that have no sum. */
+  /** Defines a signature that always returns NULL, for argument types that cannot be combined. */
   private static void none(
       FunctionTable table, ScalarFuncSig name, EvalType result, List<EvalType> arguments) {
     table.define(
@@ -67,7 +67,7 @@ public final class TimeSumFunctions {
         : Durations.parse(context, TimeColumns.textAt(column, row), Times.MAX_FSP);
   }
 
-  /** A sum or difference as messages show it. */
+  /** Formats a sum or difference for an error message. */
   private static String shown(String left, long right, boolean add) {
     return left + (add ? " + " : " - ") + Durations.toText(right);
   }
@@ -80,7 +80,7 @@ public final class TimeSumFunctions {
     return add ? Durations.add(left, right) : Durations.subtract(left, right);
   }
 
-  /** A time and a duration make a time of this type. */
+  /** Defines a function from a time and a duration to a time of this type. */
   private static void toTime(FunctionTable table, ScalarFuncSig name, EvalType duration, int type) {
     boolean add = adds(name);
     String typeName = type == MysqlType.DATE ? "DATE" : "DATETIME";
@@ -128,7 +128,7 @@ public final class TimeSumFunctions {
             })));
   }
 
-  /** A text that is a duration or else a time, and a duration. */
+  /** Defines a function of a string, parsed as a duration or else a time, and a duration. */
   private static void toText(FunctionTable table, ScalarFuncSig name) {
     boolean add = adds(name);
     table.define(
@@ -169,7 +169,7 @@ public final class TimeSumFunctions {
     return null;
   }
 
-  /** Differences that are too long are cut to the longest duration. */
+  /** A difference that overflows is clamped to the maximum duration. */
   private static void difference(
       FunctionTable table, ScalarFuncSig name, EvalType left, EvalType right) {
     table.define(

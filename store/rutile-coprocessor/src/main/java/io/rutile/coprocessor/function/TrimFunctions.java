@@ -15,7 +15,7 @@ import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.Arrays;
 import java.util.List;
 
-/** Takes from the ends of text, or adds to them until it has a length. */
+/** String trimming and padding functions. */
 public final class TrimFunctions {
   /** The direction of TRIM on the wire. */
   private static final int BOTH = 1;
@@ -113,7 +113,8 @@ public final class TrimFunctions {
       }
     }
     if (length > 0 && direction != LEADING) {
-      // Counted over the whole text, so that "aaa" without "aa" leaves one letter, not none.
+      // As in TiKV, this scans the whole string, so trimming "aa" from both ends of "aaa" leaves
+      // nothing.
       while (end - from >= length
           && Arrays.equals(text, end - length, end, part, partFrom, partTo)) {
         end -= length;
@@ -126,7 +127,7 @@ public final class TrimFunctions {
     return (context, arguments, row, result) -> pad(arguments, row, result, left, characters);
   }
 
-  /** Lengths are in characters or in bytes, of which a character may have four. */
+  /** LPAD and RPAD. Lengths count bytes, or characters of up to four bytes. */
   private static void pad(
       Column[] arguments, int row, Column result, boolean left, boolean characters) {
     Column text = arguments[0];
@@ -156,7 +157,10 @@ public final class TrimFunctions {
         : text.endAt(row) - text.startAt(row);
   }
 
-  /** Adds {@code missing} characters or bytes, of which {@code pad} has {@code padLength}. */
+  /**
+   * Adds {@code missing} characters or bytes by repeating {@code pad}, whose length is {@code
+   * padLength}.
+   */
   private static byte[] padded(
       Column text, Column pad, int row, int missing, int padLength, boolean left) {
     int padStart = pad.startAt(row);

@@ -12,9 +12,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
-/** A UUID as two numbers, read from any of its four usual forms. */
+/** A UUID, parsed from its simple, hyphenated, braced or URN form. */
 record Uuids(long high, long low) {
-  /** Ticks of 100 nanoseconds from the beginning of the Gregorian calendar to 1970. */
+  /** 100-nanosecond ticks from the start of the Gregorian calendar to 1970. */
   private static final long TICKS_TO_1970 = 0x01B21DD213814000L;
 
   private static final int TICKS_PER_MICRO = 10;
@@ -25,7 +25,7 @@ record Uuids(long high, long low) {
   private static final long MULTICAST = 1L << 40;
   private static final long VARIANT = 1L << 63;
 
-  /** Only the digits of the four forms differ in nothing but what is around them. */
+  /** The braced and URN forms wrap the hyphenated one. */
   private static final Pattern HYPHENATED =
       Pattern.compile("[0-9a-fA-F]{8}(-[0-9a-fA-F]{4}){3}-[0-9a-fA-F]{12}");
 
@@ -33,7 +33,7 @@ record Uuids(long high, long low) {
 
   private static final AtomicLong LAST_TICKS = new AtomicLong();
 
-  /** Null where the text is no UUID. */
+  /** Returns null if the string is not a UUID. */
   static @Nullable Uuids parse(byte[] text, int from, int to) {
     int start = from;
     int end = to;
@@ -61,7 +61,7 @@ record Uuids(long high, long low) {
     return (int) (high >> 12 & 0xF);
   }
 
-  /** Microseconds since 1970, for the versions that begin with a time; else null. */
+  /** Unix time in microseconds for the time-based versions; otherwise null. */
   @Nullable Long micros() {
     return switch (version()) {
       case 1 -> micros(high >>> 32 | (high >> 16 & 0xFFFF) << 32 | (high & 0xFFF) << 48);
@@ -71,13 +71,13 @@ record Uuids(long high, long low) {
     };
   }
 
-  /** Earlier times count as very late ones. */
+  /** Times before 1970 wrap around to very large values. */
   private static long micros(long ticks) {
     long since = ticks - TICKS_TO_1970;
     return Long.divideUnsigned(since, TICKS_PER_MICRO);
   }
 
-  /** Of version 1: made of the time, which is never the same twice, and a random node. */
+  /** Generates version 1 UUIDs from a strictly increasing timestamp and a random node ID. */
   static void generate(EvalContext context, Column[] arguments, int rows, Column result) {
     context.markNondeterministic();
     for (int row = 0; row < rows; row++) {

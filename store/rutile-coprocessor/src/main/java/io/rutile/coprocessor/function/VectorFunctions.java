@@ -12,7 +12,7 @@ import io.rutile.coprocessor.vector.Column;
 import io.rutile.proto.tipb.ScalarFuncSig;
 import java.util.List;
 
-/** Functions over vectors of floats. A distance that is not a number is NULL. */
+/** Functions over float vectors. A NaN distance becomes NULL. */
 public final class VectorFunctions {
   private VectorFunctions() {}
 
@@ -63,7 +63,7 @@ public final class VectorFunctions {
             -Vectors.innerProduct(a, aStart, aEnd, b, bStart, bEnd)));
   }
 
-  /** A measure of two vectors, each in its part of an array. */
+  /** A distance between two encoded vectors. */
   @FunctionalInterface
   private interface Distance {
     double between(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd);

@@ -1,4 +1,4 @@
-/** The functions that queries call, one family a file. */
+/** The scalar functions, with one family per file. */
 @NullMarked
 package io.rutile.coprocessor.function;
 

@@ -25,7 +25,9 @@ import java.util.function.Supplier;
 public final class QueryMemory {
   private static final ScopedValue<QueryMemory> CURRENT = ScopedValue.newInstance();
 
-  /** Of the quota, so that all query threads together, and their responses, stay within it. */
+  /**
+   * Divisors of the quota, so that all query threads together, and their responses, stay within it.
+   */
   private static final int BATCH_SHARE = 8;
 
   private static final int PAGE_SHARE = 12;
@@ -77,7 +79,7 @@ public final class QueryMemory {
     }
   }
 
-  /** The memory of the running request; without limits outside of {@link #run}. */
+  /** The memory of the running request; unlimited outside {@link #run}. */
   public static QueryMemory current() {
     return CURRENT.isBound()
         ? CURRENT.get()
@@ -109,7 +111,7 @@ public final class QueryMemory {
     return batchRows;
   }
 
-  /** The scan found so many rows for its batch. */
+  /** Records how many rows the scan found for its batch. */
   public void batchHas(int rows) {
     batchRows = Math.min(batchRows, rows);
   }

@@ -14,21 +14,21 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells whether a pattern is anywhere in a text, but not where, with one look into a table for each
- * character. A state is the set of steps that all ways through the pattern have reached together;
- * states are made when a text first leads to them. Characters between which no step makes a
- * difference share a column of the table.
+ * A lazy DFA that decides whether a pattern matches anywhere in a text, but not where, with one
+ * table lookup per character. A state is a set of NFA instructions, and is built when a text first
+ * reaches it. Characters that no instruction distinguishes form an equivalence class, which has one
+ * column in the table.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 final class Automaton {
-  /** What is not known yet is 0; states are numbered from here. */
+  /** States are numbered from 1, because 0 marks a transition that is not computed yet. */
   private static final int START = 1;
 
   private static final int MATCHED = -1;
   private static final int FULL = -2;
 
-  /** Entries of the table, and bits of the states, so that no pattern takes much memory. */
+  /** Limits on table entries and state bits, which bound a pattern's memory. */
   private static final int MOST_ENTRIES = 1 << 18;
 
   private static final long MOST_BITS = 1L << 24;
@@ -40,14 +40,14 @@ final class Automaton {
 
   private final Program program;
 
-  /** Where another kind of characters begins, and which: ascending. */
+  /** The ascending start of each character range, and the range's equivalence class. */
   private final int[] bounds;
 
   private final int[] kindFrom;
   private final int[] asciiKinds = new int[128];
   private final int kinds;
 
-  /** A character of each kind. */
+  /** A representative character of each class. */
   private final int[] examples;
 
   private final Map<State, Integer> numbers = new HashMap<>();
@@ -55,8 +55,8 @@ final class Automaton {
   private int[] table;
 
   /**
-   * @param steps those that take a character
-   * @param atEnd whether the pattern is there if the text ends here
+   * @param steps the instructions that consume a character
+   * @param atEnd whether the pattern matches if the text ends here
    */
   private record State(BitSet steps, boolean atEnd) {}
 
@@ -75,7 +75,7 @@ final class Automaton {
     this.table = new int[kinds * 8];
   }
 
-  /** Null for patterns that ask what is around a place, or tell too many characters apart. */
+  /** Returns null if the pattern has line or word assertions, or too many equivalence classes. */
   static @Nullable Automaton of(Program program) {
     TreeSet<Integer> changes = new TreeSet<>(List.of(0));
     Map<IntBuffer, CharacterClass> sets = new HashMap<>();
@@ -115,7 +115,7 @@ final class Automaton {
     return kindFrom[found >= 0 ? found : -found - 2];
   }
 
-  /** Whether the pattern is in the text; null if that takes more states than there may be. */
+  /** Whether the pattern matches in the text, or null if the state limit is reached. */
   @Nullable Boolean isIn(byte[] text, int from, int to) {
     int state = START;
     if (states.isEmpty()) {
@@ -169,7 +169,7 @@ final class Automaton {
     return number(next, false);
   }
 
-  /** The state that these steps lead to. */
+  /** Returns the state for these instructions, creating it if necessary. */
   private int number(BitSet reached, boolean atStart) {
     BitSet steps = new BitSet();
     if (follow(reached, atStart, false, steps)) {
@@ -196,7 +196,7 @@ final class Automaton {
     return number;
   }
 
-  /** Goes on without taking a character; true if that ends the match. */
+  /** Computes the epsilon closure. Returns true if it reaches a match. */
   private boolean follow(BitSet reached, boolean atStart, boolean atEnd, BitSet takes) {
     BitSet seen = (BitSet) reached.clone();
     int[] pending = new int[program.length()];

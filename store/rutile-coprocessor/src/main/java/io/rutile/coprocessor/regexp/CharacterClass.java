@@ -5,8 +5,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A set of characters, as sorted ranges that neither touch nor overlap. Surrogates are in no set.
- * Immutable.
+ * A set of code points, as sorted ranges that neither touch nor overlap. Surrogates are always
+ * excluded. Immutable.
  */
 final class CharacterClass {
   static final int LAST = 0x10FFFF;
@@ -36,7 +36,7 @@ final class CharacterClass {
     highAscii = high;
   }
 
-  /** Of first and last characters, in any order of ranges. */
+  /** Creates a class from inclusive (first, last) pairs, in any order. */
   static CharacterClass of(int... ranges) {
     List<int[]> sorted = new ArrayList<>();
     for (int i = 0; i < ranges.length; i += 2) {

@@ -3,12 +3,13 @@ package io.rutile.coprocessor.regexp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads sets in brackets, with ranges, sets within sets, and {@code &&}, {@code --}, {@code ~~}.
+ * Parses bracketed character classes, including ranges, nested classes, and the operators {@code
+ * &&}, {@code --} and {@code ~~}.
  */
 class ClassParser extends Escapes {
   private static final String UNCLOSED = "unclosed character class";
 
-  /** How deep groups and sets may lie within each other. */
+  /** The maximum nesting depth of groups and classes. */
   static final int MOST_NESTED = 250;
 
   int depth;
@@ -26,7 +27,7 @@ class ClassParser extends Escapes {
     }
   }
 
-  /** The set that begins at the next character, a bracket. */
+  /** Parses the class that starts at the current {@code [}. */
   CharacterClass brackets() throws RegexpException {
     int start = at;
     enter(start);
@@ -63,7 +64,7 @@ class ClassParser extends Escapes {
     }
   }
 
-  /** Up to the closing bracket; operations are done from left to right. */
+  /** Parses up to the closing bracket. Operators associate to the left. */
   private CharacterClass operations(int start, int opened, CharacterClass beginning)
       throws RegexpException {
     CharacterClass set = beginning;
@@ -103,7 +104,7 @@ class ClassParser extends Escapes {
     };
   }
 
-  /** One character or more of them with a dash between. */
+  /** Parses a single item or a range. */
   private CharacterClass range(int start, int opened) throws RegexpException {
     Item first = item();
     skipSpace();
@@ -150,7 +151,9 @@ class ClassParser extends Escapes {
     return literal(start, pattern[start]);
   }
 
-  /** {@code [:name:]} or {@code [:^name:]}; anything else is a set within the set. */
+  /**
+   * Parses {@code [:name:]} or {@code [:^name:]}. Returns null for anything else: a nested class.
+   */
   private @Nullable CharacterClass posix() {
     int start = at;
     if (take("[:")) {

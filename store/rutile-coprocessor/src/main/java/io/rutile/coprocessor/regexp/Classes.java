@@ -11,7 +11,7 @@ import java.util.function.IntPredicate;
 import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
-/** Sets of characters that have names, after Unicode or POSIX, and sets without regard to case. */
+/** Named Unicode and POSIX character classes, and case folding of classes. */
 final class Classes {
   static final CharacterClass DIGITS =
       collect(character -> Character.getType(character) == Character.DECIMAL_DIGIT_NUMBER);
@@ -45,7 +45,7 @@ final class Classes {
           Map.entry("word", ASCII_WORDS),
           Map.entry("xdigit", CharacterClass.of('0', '9', 'A', 'F', 'a', 'f')));
 
-  /** The short and the long name of each category, and the numbers that Java gives its members. */
+  /** Each general category's short name, long name, and {@link Character#getType} values. */
   private static final String CATEGORIES =
       """
       lu uppercaseletter 1
@@ -116,7 +116,7 @@ final class Classes {
       Arrays.stream(Character.UnicodeScript.values())
           .collect(Collectors.toMap(script -> plain(script.name()), script -> script));
 
-  /** Made when they are first asked for; there are only so many names. */
+  /** Built on demand. The number of valid names bounds its size. */
   private static final Map<String, CharacterClass> NAMED = new ConcurrentHashMap<>();
 
   private static final int WORD_CATEGORIES =
@@ -167,12 +167,12 @@ final class Classes {
     return CharacterClass.of(ends.stream().mapToInt(end -> end).toArray());
   }
 
-  /** {@code [:name:]}; null if there is none of this name. */
+  /** Returns the class {@code [:name:]}, or null if the name is unknown. */
   static @Nullable CharacterClass posix(String name) {
     return POSIX.get(name);
   }
 
-  /** {@code \p{name}}; null if the name is not known. */
+  /** Returns the class {@code \p{name}}, or null if the name is unknown. */
   static @Nullable CharacterClass named(String name) {
     String plain = plain(name);
     IntPredicate property = PROPERTIES.get(plain);
@@ -183,7 +183,7 @@ final class Classes {
     return category != null ? category : script(plain);
   }
 
-  /** {@code \p{property=value}}; null if one of both is not known. */
+  /** Returns the class {@code \p{property=value}}, or null if either is unknown. */
   static @Nullable CharacterClass named(String property, String value) {
     return switch (plain(property)) {
       case "gc", "generalcategory" -> category(plain(value));
@@ -192,7 +192,7 @@ final class Classes {
     };
   }
 
-  /** Whether {@link #named(String, String)} knows values of it. */
+  /** Whether {@link #named(String, String)} supports this property. */
   static boolean isProperty(String name) {
     return List.of("gc", "generalcategory", "sc", "script").contains(plain(name));
   }
@@ -210,7 +210,7 @@ final class Classes {
     Character.UnicodeScript script = SCRIPTS.get(name);
     if (script == null) {
       try {
-        // Knows the short names.
+        // This also resolves short names.
         script = Character.UnicodeScript.forName(name);
       } catch (IllegalArgumentException e) {
         return null;
@@ -221,14 +221,14 @@ final class Classes {
         "sc=" + found, key -> collect(character -> Character.UnicodeScript.of(character) == found));
   }
 
-  /** Without what does not count in names. */
+  /** Normalizes a name for loose matching. */
   private static String plain(String name) {
     String lower = name.toLowerCase(Locale.ROOT);
     String rest = lower.startsWith("is") ? lower.substring(2) : lower;
     return rest.replaceAll("[ _-]|[^\\x00-\\x7f]", "");
   }
 
-  /** With the other cases of all its characters. */
+  /** Returns the class with all case variants of its characters added. */
   static CharacterClass ignoringCase(CharacterClass characters, boolean unicode) {
     List<Integer> ends = new ArrayList<>();
     int single = characters.single();
@@ -263,12 +263,12 @@ final class Classes {
     }
   }
 
-  /** Letters that are one but for their case. */
+  /** Groups of letters that differ only in case. */
   private static final class Cases {
-    /** Turkish, whose two pairs of i the rest of the world does not have. */
+    /** The Turkish dotted and dotless i, which are not folded. */
     private static final String APART = "\u0130\u0131";
 
-    /** Pairs that Unicode's mappings of single letters do not show. */
+    /** Case pairs that Unicode's simple case mappings miss. */
     private static final String[] PAIRS = {
       "\u00DF\u1E9E", "\u0390\u1FD3", "\u03B0\u1FE3", "\uFB05\uFB06"
     };

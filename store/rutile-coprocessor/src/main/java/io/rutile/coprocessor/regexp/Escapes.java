@@ -5,14 +5,14 @@ import io.rutile.coprocessor.regexp.Node.Place;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
-/** Reads what follows a backslash. */
+/** Parses escape sequences. */
 class Escapes extends PatternText {
   private static final String META = "\\.+*?()|[]{}^$#&-~";
   private static final String NOT_UTF8 = "pattern can match invalid UTF-8";
   private static final String TOO_SHORT =
       "incomplete escape sequence, reached end of pattern prematurely";
 
-  /** Bits of the letters in {@code (?imsUuR)}. */
+  /** The flags, in the order of their letters in {@code (?imsUuR)}. */
   static final int IGNORE_CASE = 1;
 
   static final int MULTI_LINE = 1 << 1;
@@ -32,9 +32,9 @@ class Escapes extends PatternText {
   }
 
   /**
-   * What an escape, or any other single character, stands for.
+   * A parsed escape or single character.
    *
-   * @param literal the character, or -1 if it stands for a set or a place
+   * @param literal the character, or -1 for a class or an assertion
    */
   record Item(int from, int to, int literal, @Nullable CharacterClass set, @Nullable Place place) {
     Node node() {
@@ -126,7 +126,7 @@ class Escapes extends PatternText {
     return place(start, has(UNICODE) ? place : place.ascii());
   }
 
-  /** {@code \b}, {@code \b{start}} and the like; {@code \b{2}} is a boundary, repeated. */
+  /** Parses {@code \b}, {@code \b{start}} and similar. {@code \b{2}} is a repeated {@code \b}. */
   private Item wordBoundary(int start) throws RegexpException {
     if (next() != '{') {
       return word(start, Place.WORD_BOUNDARY);

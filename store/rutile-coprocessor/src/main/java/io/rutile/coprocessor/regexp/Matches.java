@@ -3,8 +3,8 @@ package io.rutile.coprocessor.regexp;
 import io.rutile.coprocessor.type.Utf8;
 
 /**
- * The matches in a text, one after the other. None overlap, and no empty one follows where another
- * ended.
+ * Iterates over the non-overlapping matches in a text. An empty match at the end of the previous
+ * match is skipped.
  */
 public final class Matches {
   private final Regexp regexp;
@@ -17,7 +17,7 @@ public final class Matches {
 
   /**
    * @param text valid UTF-8 in {@code [from, to)}
-   * @param found gets the positions of each match, see {@link Regexp#find}
+   * @param found receives the positions of each match, see {@link Regexp#find}
    */
   public Matches(Regexp regexp, byte[] text, int from, int to, int[] found) {
     this.regexp = regexp;
@@ -28,7 +28,7 @@ public final class Matches {
     this.start = from;
   }
 
-  /** False when there is no other. */
+  /** Advances to the next match. Returns false if there is none. */
   public boolean next() {
     if (!regexp.find(text, from, to, start, found)) {
       return false;
@@ -47,7 +47,7 @@ public final class Matches {
     return true;
   }
 
-  /** Goes to the match with this number, from 1 on; false if there are fewer. */
+  /** Advances by {@code number} matches. Returns false if there are fewer. */
   public boolean next(long number) {
     for (long i = 0; i < number; i++) {
       if (!next()) {

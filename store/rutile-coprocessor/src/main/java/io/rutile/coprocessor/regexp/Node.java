@@ -2,34 +2,34 @@ package io.rutile.coprocessor.regexp;
 
 import java.util.List;
 
-/** A part of a pattern. */
+/** A node of a pattern's syntax tree. */
 sealed interface Node {
-  /** One character of a set. */
+  /** Matches one character of a class. */
   record OneOf(CharacterClass characters) implements Node {}
 
-  /** Nothing, at a place with a property. */
+  /** A zero-width assertion. */
   record At(Place place) implements Node {}
 
-  /** All of them, in order. */
+  /** A concatenation. */
   record Sequence(List<Node> parts) implements Node {}
 
-  /** The first of them that leads to a match. */
+  /** An alternation, which prefers earlier branches. */
   record Choice(List<Node> branches) implements Node {}
 
   /**
-   * Many times the same.
+   * A repetition.
    *
-   * @param most -1 when there is no limit
+   * @param most -1 if unbounded
    */
   record Repeat(Node part, int least, int most, boolean greedy) implements Node {}
 
-  /** A group whose place in the text is kept. */
+  /** A group, which is non-capturing if its number is 0. */
   record Group(int number, Node part) implements Node {}
 
-  /** {@code (?i)} and the like, which change what follows; nothing by itself. */
+  /** A flag group such as {@code (?i)}, which affects what follows and matches nothing itself. */
   record Flags() implements Node {}
 
-  /** Between which characters a place is. */
+  /** The kinds of zero-width assertions. */
   enum Place {
     TEXT_START,
     TEXT_END,
@@ -51,7 +51,7 @@ sealed interface Node {
     NOT_AFTER_ASCII_WORD,
     NOT_BEFORE_ASCII_WORD;
 
-    /** The same place when only ASCII characters make words. */
+    /** The ASCII-only variant of a word assertion. */
     Place ascii() {
       return values()[ordinal() + ASCII_WORD_BOUNDARY.ordinal() - WORD_BOUNDARY.ordinal()];
     }

@@ -13,14 +13,14 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Reads a pattern: alternatives, groups, repetitions and flags. Used once. */
+/** Parses a pattern: alternations, groups, repetitions and flags. Single use. */
 final class Parser extends ClassParser {
   private static final CharacterClass LINE_FEED = CharacterClass.of('\n', '\n');
   private static final CharacterClass LINE_ENDS = CharacterClass.of('\n', '\n', '\r', '\r');
   private static final String UNCLOSED_REPETITION = "unclosed counted repetition";
   private static final String FLAG_LETTERS = "imsUuR";
 
-  /** Where the name of each named group stands. */
+  /** The position of each named group's name in the pattern. */
   private final Map<String, Integer> names = new HashMap<>();
 
   private int groups;
@@ -50,7 +50,9 @@ final class Parser extends ClassParser {
     return all;
   }
 
-  /** Up to the end of the group that was opened there, or of the pattern for -1. */
+  /**
+   * Parses to the end of the group that starts at {@code opened}, or of the pattern if it is -1.
+   */
   private Node choice(int opened) throws RegexpException {
     List<Node> branches = new ArrayList<>();
     List<Node> parts = new ArrayList<>();
@@ -173,7 +175,7 @@ final class Parser extends ClassParser {
     }
   }
 
-  /** A number in a repetition, -1 when there is none, and where it stands. */
+  /** A repetition count, or -1 if it is missing, and its position. */
   private record Count(long number, int from, int to) {}
 
   private void require(Count count) throws RegexpException {
@@ -274,7 +276,9 @@ final class Parser extends ClassParser {
         || type == Character.OTHER_NUMBER;
   }
 
-  /** Up to a colon or a bracket: true if it was the bracket, so that there is no group. */
+  /**
+   * Parses flags up to {@code :} or {@code )}. Returns true for the latter, which opens no group.
+   */
   private boolean flags(int question) throws RegexpException {
     int start = at;
     int negation = -1;

@@ -3,8 +3,7 @@ package io.rutile.coprocessor.regexp;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The characters of a pattern, and where its reader stands. Under {@code (?x)} spaces and comments
- * are passed over.
+ * A cursor over the code points of a pattern. With {@code (?x)}, it skips whitespace and comments.
  */
 class PatternText {
   static final int END = -1;
@@ -13,7 +12,7 @@ class PatternText {
   int at;
   boolean skipsSpace;
 
-  /** A fault in what the pattern means; faults of its form come first, wherever they are. */
+  /** The first semantic error. It is deferred, because syntax errors anywhere take precedence. */
   private @Nullable RegexpException fault;
 
   PatternText(String pattern) {
@@ -28,7 +27,7 @@ class PatternText {
     return at + 1 < pattern.length ? pattern[at + 1] : END;
   }
 
-  /** Goes on by one character, and over spaces; false at the end. */
+  /** Skips one character and any ignored whitespace. Returns false at the end. */
   boolean advance() {
     at = Math.min(at + 1, pattern.length);
     skipSpace();
@@ -49,7 +48,7 @@ class PatternText {
     }
   }
 
-  /** The character after the next one, spaces left out. */
+  /** The character after the next one, skipping ignored whitespace. */
   int afterNextAndSpace() {
     int start = at;
     advance();
@@ -76,7 +75,7 @@ class PatternText {
     return RegexpException.at(pattern, from, to, fault);
   }
 
-  /** At the next character. */
+  /** An error at the next character. */
   RegexpException errorHere(String fault) {
     return error(at, Math.min(at + 1, pattern.length), fault);
   }

@@ -14,8 +14,9 @@ import java.util.BitSet;
 import java.util.List;
 
 /**
- * A pattern as steps between which a matcher goes: some take a character, some branch, and the
- * first branch is preferred. Immutable once made.
+ * A pattern compiled to NFA instructions, called steps. A step consumes a character, branches,
+ * saves a position, checks an assertion or ends the match. The first target of a branch has
+ * priority. Immutable once built.
  */
 final class Program {
   static final byte TAKE = 0;
@@ -26,17 +27,17 @@ final class Program {
 
   private static final Place[] PLACES = Place.values();
 
-  /** What TiKV allows a pattern to take, by an estimate of what it would take there. */
+  /** TiKV's size limit for a compiled pattern, applied to an estimate of its size in TiKV. */
   private static final int MOST_MEMORY = 10 << 20;
 
   private static final int STEP_MEMORY = 32;
 
   private byte[] kinds = new byte[16];
 
-  /** Where each step leads to. */
+  /** The successor of each step. */
   private int[] nexts = new int[16];
 
-  /** The second branch, the number of the saved position, or that of the place. */
+  /** The operand: a branch's second target, a capture slot, or an assertion's ordinal. */
   private int[] others = new int[16];
 
   private CharacterClass[] sets = new CharacterClass[16];
@@ -62,17 +63,19 @@ final class Program {
     return program;
   }
 
-  /** Whether it can begin at the beginning of the text only. */
+  /** Whether a match can start only at the start of the text. */
   boolean isAnchored() {
     return anchored;
   }
 
-  /** Characters with which a match can begin; all when it may be empty. */
+  /** The characters that can start a match; all of them if a match may be empty. */
   CharacterClass beginnings() {
     return beginnings;
   }
 
-  /** Without taking a character: which characters can come next; all if the match can end. */
+  /**
+   * The characters that the epsilon closure of the start can consume; all if it reaches a match.
+   */
   private CharacterClass reachable(boolean atTextStart) {
     BitSet seen = new BitSet();
     ArrayDeque<Integer> pending = new ArrayDeque<>(List.of(0));
@@ -190,7 +193,7 @@ final class Program {
     }
     add(branches.getLast());
     for (int i = 0; i < ends.length - 1; i++) {
-      // Both ways lead on.
+      // An unconditional jump.
       nexts[ends[i]] = length;
       others[ends[i]] = length;
     }
@@ -204,7 +207,7 @@ final class Program {
       add(repeat.part());
     }
     if (repeat.most() < 0) {
-      // What may be empty is either left out or there once or more: so its first way is kept.
+      // Compile x* as (x+)?, which keeps the priorities right when x can match the empty string.
       int skip = repeat.least() == 0 ? step(BRANCH, 0) : -1;
       int start = length;
       add(repeat.part());
@@ -228,7 +231,7 @@ final class Program {
     }
   }
 
-  /** However often that comes, it takes no step. */
+  /** Whether the node compiles to no steps, however often it is repeated. */
   private static boolean isNothing(Node node) {
     return switch (node) {
       case Sequence(List<Node> parts) -> parts.stream().allMatch(Program::isNothing);

@@ -6,18 +6,17 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A regular expression that is looked for in UTF-8 text. All ways through the pattern are followed
- * at once, character by character, in the order in which they are preferred, so that the time is at
- * most the product of the lengths of text and pattern. Whether it is there at all, an {@link
- * Automaton} tells sooner.
+ * A compiled regular expression, matched against UTF-8 text by a Pike VM. All NFA threads advance
+ * together in priority order, so the time is at most the product of the text and pattern lengths. A
+ * lazy {@link Automaton} speeds up tests that need no positions.
  *
- * <p>Owned by the thread that runs the request: it keeps its lists between texts.
+ * <p>Owned by: the thread that runs the request. Its buffers are reused between texts.
  */
 public final class Regexp {
   private static final int NONE = -1;
   private static final int[] NOWHERE = {};
 
-  /** From this text on an automaton is worth being made. */
+  /** The number of texts after which an automaton is worth building. */
   private static final long ASKED_OFTEN = 32;
 
   private final Program program;
@@ -25,7 +24,7 @@ public final class Regexp {
   private Ways current;
   private Ways following;
 
-  /** Steps still to be looked at, and saved positions to put back when they come up. */
+  /** A stack of steps to visit and of capture positions to restore. */
   private int[] pending = new int[32];
 
   private final int[] saved;
@@ -44,16 +43,16 @@ public final class Regexp {
   }
 
   /**
-   * @param positions how many positions {@link #find} is to tell of a match: where it begins and
-   *     ends, then the same for each group; 0 if only {@link #isIn} is asked
+   * @param positions the number of offsets that {@link #find} reports: the start and end of the
+   *     match, then of each group; 0 if only {@link #isIn} is used
    */
   public static Regexp compile(String pattern, int positions) throws RegexpException {
     return new Regexp(Program.of(pattern), positions);
   }
 
   /**
-   * Steps that are reached at one place of the text and take a character or end the match, and the
-   * positions saved on the way there.
+   * The NFA threads at one position in the text: the steps that consume a character or end the
+   * match, each with its capture positions.
    */
   private final class Ways {
     final int[] steps = new int[program.length()];
@@ -77,7 +76,7 @@ public final class Regexp {
     }
   }
 
-  /** Whether it is anywhere in {@code text[from, to)}, which has to be valid UTF-8. */
+  /** Whether the pattern matches anywhere in {@code text[from, to)}, which must be valid UTF-8. */
   public boolean isIn(byte[] text, int from, int to) {
     if (++asked == ASKED_OFTEN) {
       automaton = Automaton.of(program);
@@ -94,9 +93,9 @@ public final class Regexp {
   }
 
   /**
-   * Finds the first match from {@code start} on in {@code text[from, to)}.
+   * Finds the first match at or after {@code start} in {@code searched[begin, end)}.
    *
-   * @param found gets the positions; -1 for groups that took no part, or that there are not
+   * @param found receives the positions; -1 for groups that did not participate or do not exist
    */
   public boolean find(byte[] searched, int begin, int end, int start, int[] found) {
     text = searched;
@@ -125,7 +124,7 @@ public final class Regexp {
     }
   }
 
-  /** To the next character with which a match can begin. */
+  /** Skips to the next character that can start a match. */
   private int skip(int at) {
     CharacterClass beginnings = program.beginnings();
     int next = at;
@@ -143,7 +142,7 @@ public final class Regexp {
     return text[at] >= 0 ? 1 : Utf8.width(Utf8.codePoint(text, at, to));
   }
 
-  /** Takes a character, if any is left, on all ways; true if one of them was at its end. */
+  /** Advances all threads over the next character, if any. Returns true if one reached a match. */
   private boolean take(int at, int width, int[] found) {
     int character = width == 0 ? NONE : characterAt(at);
     following.clear();
@@ -151,7 +150,7 @@ public final class Regexp {
       int step = current.steps[i];
       if (program.kind(step) == Program.MATCH) {
         System.arraycopy(current.saved, i * positions, found, 0, found.length);
-        // The ways that follow are less preferred.
+        // The remaining threads have lower priority.
         return true;
       }
       if (width > 0 && program.set(step).contains(character)) {
@@ -162,7 +161,7 @@ public final class Regexp {
     return false;
   }
 
-  /** Adds the steps that are reached without taking a character, the preferred ones first. */
+  /** Adds the epsilon closure of a step, in priority order. */
   private void follow(int first, int at, Ways ways) {
     int size = 0;
     pending[size++] = first;
@@ -235,7 +234,7 @@ public final class Regexp {
     };
   }
 
-  /** Whether the character before the place is of the set. */
+  /** Whether the character before {@code at} is in the class. */
   private boolean isAfter(CharacterClass set, int at) {
     return at > from
         && set.contains(Utf8.codePoint(text, Utf8.offsetFromEnd(text, from, at, 1), to));
@@ -245,7 +244,7 @@ public final class Regexp {
     return at < to && set.contains(Utf8.codePoint(text, at, to));
   }
 
-  /** Roughly the memory of its program and of the state of a search. */
+  /** The approximate memory of the program and the search state. */
   public long sizeBytes() {
     return (long) program.length() * (64 + 2 * Integer.BYTES * saved.length) + program.classBytes();
   }

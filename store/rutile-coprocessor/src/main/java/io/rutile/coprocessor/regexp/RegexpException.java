@@ -4,10 +4,7 @@ import io.rutile.base.text.Texts;
 import java.util.Arrays;
 import java.util.List;
 
-/**
- * A pattern that is no regular expression. The message shows where, in the form that TiKV's users
- * know.
- */
+/** An invalid regular expression. The message points to the error in the same format as TiKV's. */
 public final class RegexpException extends Exception {
   private static final long serialVersionUID = 1;
   private static final int DIVIDER = 79;
@@ -16,12 +13,12 @@ public final class RegexpException extends Exception {
     super(message);
   }
 
-  /** A fault at {@code pattern[from, to)}. */
+  /** An error at {@code pattern[from, to)}. */
   static RegexpException at(int[] pattern, int from, int to, String fault) {
     return at(pattern, from, to, -1, -1, fault);
   }
 
-  /** A fault at one place because of another, if that is not -1. */
+  /** An error that also marks a related span, unless {@code otherFrom} is -1. */
   static RegexpException at(
       int[] pattern, int from, int to, int otherFrom, int otherTo, String fault) {
     String divider = "~".repeat(DIVIDER);
@@ -36,7 +33,7 @@ public final class RegexpException extends Exception {
     for (int i = 0; i < lines.size(); i++) {
       int end = start + lines.get(i).codePointCount(0, lines.get(i).length());
       boolean last = i == lines.size() - 1;
-      // What follows a last line end has no line of its own.
+      // Do not print an empty line after a trailing newline.
       if (!last || !many || !lines.get(i).isEmpty()) {
         text.append(many ? Texts.format("%" + width + "d: ", i + 1) : "    ");
         text.append(last ? lines.get(i) : lines.get(i).replaceFirst("\r$", "")).append('\n');
@@ -55,7 +52,7 @@ public final class RegexpException extends Exception {
         text.append("error: ").append(fault).append('\n').append(divider).append("\n)").toString());
   }
 
-  /** Says in words where a fault is that goes over the end of a line. */
+  /** Describes the position of an error that spans several lines. */
   private static void note(StringBuilder text, int[] pattern, int from, int to) {
     int firstLine = line(pattern, from);
     int lastLine = line(pattern, to);
@@ -83,7 +80,7 @@ public final class RegexpException extends Exception {
     return List.of(new String(pattern, 0, pattern.length).split("\n", -1));
   }
 
-  /** A ^ below each character of the faults that lie in the line {@code [start, end]}. */
+  /** Returns carets under the parts of the line {@code [start, end]} that the spans cover. */
   private static String marks(int start, int end, int from, int to, int otherFrom, int otherTo) {
     StringBuilder marks = new StringBuilder();
     boolean ordered = otherFrom >= 0 && otherFrom < from;

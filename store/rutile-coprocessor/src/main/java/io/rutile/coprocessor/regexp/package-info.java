@@ -1,6 +1,6 @@
 /**
- * Regular expressions in the dialect that TiKV's users know, which is that of Rust's {@code regex}.
- * They match in time that is linear in the text, whatever the pattern.
+ * Regular expressions in the dialect of Rust's {@code regex} crate, which TiKV uses. Matching takes
+ * time linear in the text for any pattern.
  */
 @NullMarked
 package io.rutile.coprocessor.regexp;

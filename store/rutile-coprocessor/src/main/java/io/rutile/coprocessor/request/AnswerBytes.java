@@ -8,14 +8,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Encodes answers without a copy of their rows. Many large answers at once would else make twice
- * the garbage, and all threads stand still while it is collected, those that serve gets too.
+ * Encodes a response without copying its rows. Copies would double the garbage of concurrent large
+ * responses, and GC pauses also stall the threads that serve point gets.
  */
 final class AnswerBytes {
 
   private AnswerBytes() {}
 
-  /** The same message as {@code toByteString()} gives, with the chunks of rows behind the rest. */
+  /** Equivalent to {@code toByteString()}, except that the row chunks come last. */
   static ByteString of(SelectResponse response) {
     List<ByteString> parts = new ArrayList<>(1 + response.getChunksCount());
     parts.add(response.toBuilder().clearChunks().build().toByteString());

@@ -21,7 +21,7 @@ import java.util.function.Function;
  * any thread.
  */
 final class BatchedTasks {
-  /** Of the quota, for the results of all tasks of one request. */
+  /** The results of one request's tasks may hold at most the quota divided by this. */
   private static final int QUOTA_SHARE = 4;
 
   private final MemoryQuota memory;

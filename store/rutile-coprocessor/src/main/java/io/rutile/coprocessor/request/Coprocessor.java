@@ -66,7 +66,7 @@ public final class Coprocessor {
           int recursionLimit) {}
 
   /**
-   * @param randoms draw the samples of statistics
+   * @param randoms for sampling in ANALYZE
    */
   public Coprocessor(TxnStorage storage, Clock clock, Randoms randoms, Settings settings) {
     this.storage = storage;
@@ -76,7 +76,7 @@ public final class Coprocessor {
     this.settings = settings;
   }
 
-  /** Loads the functions ahead of the first query, which would else wait half a second for them. */
+  /** Loads the functions ahead of the first query, which would otherwise wait half a second. */
   public void loadFunctions() {
     storage.queryPool().offer(Priority.LOW, Execution::loadFunctions);
   }
@@ -166,7 +166,7 @@ public final class Coprocessor {
                         checkpoint)));
   }
 
-  /** Runs in a region that goes back to an earlier version, too: backups compare checksums then. */
+  /** Also runs during a flashback, when backups compare checksums. */
   private static Work checksum(ChecksumRequest request, List<KeyRange> ranges) {
     return new Work(
         "coprocessor_checksum",

@@ -65,7 +65,7 @@ final class Plan {
     return known;
   }
 
-  /** A run has scanned that many rows, with that many bytes. */
+  /** Records the number of rows and bytes that a run scanned. */
   void onRun(long rows, long bytes) {
     boolean isShort = rows <= SHORT_ROWS && bytes <= SHORT_BYTES;
     if (ranShort != isShort) {

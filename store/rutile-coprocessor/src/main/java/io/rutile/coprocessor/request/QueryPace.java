@@ -7,18 +7,18 @@ import io.rutile.region.RegionErrors;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a query does between its batches: it ends when its time is over, and when it has run for
- * long, lets threads go first that wait for a processor. So many long queries at once cost short
- * reads little, which need a processor for some microseconds several times each.
+ * Runs between a query's batches. It enforces the deadline, and once the query has run for a while,
+ * yields the CPU regularly. Many long queries then barely delay short reads, which need a few
+ * microseconds of CPU several times each.
  *
- * <p>A query on an event loop never yields: it would take the loop's other requests with it.
+ * <p>A query on an event loop never yields, because that would delay the loop's other requests.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 final class QueryPace implements Checkpoint {
   private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
-  /** Well below the time for which Linux leaves a processor to a thread. */
+  /** Well below Linux's scheduler time slice. */
   private static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   private final Clock clock;

@@ -17,14 +17,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A query whose answer is wanted in many small parts. Each part is a request of its own, for one
- * page of rows at the query's timestamp, so that neither a thread nor a snapshot waits for a slow
- * client. A plan that gathers rows gives its answer as a whole.
+ * Serves a streaming query as a series of small pages. Each page is a separate request at the
+ * query's timestamp, so a slow client holds neither a thread nor a snapshot. A plan that buffers
+ * rows returns its result in one piece.
  *
- * <p>Not safe for use by several threads at once.
+ * <p>Not thread-safe.
  */
 public final class QueryParts {
-  /** Rows of a part, roughly. */
+  /** The approximate number of rows per page. */
   private static final int ROWS = Threshold.of(128);
 
   private static final int DAG = 103;
@@ -43,7 +43,7 @@ public final class QueryParts {
             .setData(plan.toBuilder().setEncodeType(EncodeType.TypeDefault).build().toByteString())
             .setPagingSize(endsAnywhere(plan) ? ROWS : 0);
       } catch (InvalidProtocolBufferException e) {
-        // Whoever serves the request says what is wrong with it.
+        // Serving the request will report the error.
       }
     }
     this.backward = descending;
@@ -56,7 +56,7 @@ public final class QueryParts {
             || plan.getExecutors(0).getIdxScan().getDesc());
   }
 
-  /** Whether another request can go on after any row. */
+  /** Whether another request can resume after any row. */
   private static boolean endsAnywhere(DAGRequest plan) {
     return plan.getExecutorsList().stream()
         .skip(1)
@@ -64,12 +64,14 @@ public final class QueryParts {
             step.getTp() == ExecType.TypeSelection || step.getTp() == ExecType.TypeProjection);
   }
 
-  /** What to ask for the next part; null when there is none. */
+  /** The request for the next page, or null at the end. */
   public @Nullable Request next() {
     return next;
   }
 
-  /** Makes a part of the answer to {@link #next()}, and finds out what comes then. */
+  /**
+   * Converts the response to {@link #next()} into a stream response, and prepares the next request.
+   */
   public Response take(Response page) {
     Request asked = next;
     next = null;
@@ -117,7 +119,7 @@ public final class QueryParts {
         : ranges.getFirst().toBuilder().setEnd(ranges.getLast().getEnd()).build();
   }
 
-  /** What of the ranges is not done with yet. */
+  /** Returns the parts of the ranges that remain to be scanned. */
   private List<KeyRange> rest(List<KeyRange> ranges, KeyRange done) {
     List<KeyRange> rest = new ArrayList<>();
     for (KeyRange range : ranges) {

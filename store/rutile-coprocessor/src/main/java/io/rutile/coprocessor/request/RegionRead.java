@@ -32,10 +32,11 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A request's reading of one region, by the rules of all transactional reads: max_ts is raised and
- * locks in memory are looked at before the snapshot is taken, and a lock in the way is the answer.
+ * Reads one region for a coprocessor request, by the rules of all transactional reads: max_ts is
+ * advanced and memory locks are checked before the snapshot is taken, and a conflicting lock is
+ * returned to the client.
  *
- * <p>Owned by one thread at a time.
+ * <p>Owned by: one thread at a time.
  */
 final class RegionRead implements ReadCommand<Response> {
   private final Request request;
@@ -141,7 +142,7 @@ final class RegionRead implements ReadCommand<Response> {
         .build();
   }
 
-  /** When it pages by bytes alone, TiDB takes a cached page for the last one. */
+  /** When paging by bytes alone, TiDB mistakes a cached page for the last one. */
   private boolean usesCache() {
     return request.getIsCacheEnabled()
         && (request.getPagingSizeBytes() == 0 || request.getPagingSize() != 0);
@@ -153,7 +154,9 @@ final class RegionRead implements ReadCommand<Response> {
     }
   }
 
-  /** A client that divided its scan by older buckets is told the newer ones. */
+  /**
+   * Returns the buckets version. A client that split its scan by older buckets gets the new ones.
+   */
   private long checkedBuckets(@Nullable Buckets buckets) {
     if (buckets == null) {
       return 0;

@@ -17,11 +17,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The rows that a request sees: those of its region, and of further ones to which an index leads.
- * Closes what it has opened. Owned by the thread that runs the request.
+ * The rows visible to a request: those of its region, and of other regions that an index lookup
+ * reaches. Closing it closes their scanners and snapshots.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class SnapshotRows implements RowStore, AutoCloseable {
-  /** In API V2 keys begin with a mode and the number of a keyspace. */
+  /** In API V2, keys start with a mode byte and a keyspace ID. */
   private static final int KEYSPACE_BYTES = 4;
 
   private final ReadEnv env;
@@ -32,8 +34,8 @@ final class SnapshotRows implements RowStore, AutoCloseable {
   private final List<RegionPlace> places = new ArrayList<>();
 
   /**
-   * Where rows could not be read when it was tried last. Keys are asked for in their order, so this
-   * spares nearly all further tries.
+   * The last range that could not be read. Keys are looked up in order, so this avoids nearly all
+   * repeated attempts.
    */
   private @Nullable KeyRange refused;
 
@@ -85,7 +87,7 @@ final class SnapshotRows implements RowStore, AutoCloseable {
     return place;
   }
 
-  /** A further region. */
+  /** Another region, opened for an index lookup. */
   private final class RegionPlace implements Place {
     private final RegionSnapshot snapshot;
 

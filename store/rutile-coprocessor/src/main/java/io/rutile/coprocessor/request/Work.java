@@ -5,18 +5,18 @@ import io.rutile.coprocessor.scan.RowStore;
 import io.rutile.proto.coprocessor.Response;
 
 /**
- * What one kind of request does with the rows of its region.
+ * The work that one type of request does on its region's rows.
  *
- * @param tag the name that metrics use for it
- * @param runsInFlashback whether a region that is taken back to an earlier version still serves it
+ * @param tag its label in metrics
+ * @param runsInFlashback whether it is served during a flashback
  * @param isShort whether it may try to run on the calling thread
  */
 record Work(String tag, boolean runsInFlashback, boolean isShort, Reading reading) {
-  /** Reads the rows and begins the response. */
+  /** Reads the rows and starts building the response. */
   @FunctionalInterface
   interface Reading {
     /**
-     * @param checkpoint is passed now and then
+     * @param checkpoint must be called regularly
      */
     Response.Builder run(RowStore rows, Checkpoint checkpoint);
   }

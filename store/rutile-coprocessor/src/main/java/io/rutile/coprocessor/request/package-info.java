@@ -1,4 +1,4 @@
-/** Requests of the coprocessor service: how they are read, refused, run and answered. */
+/** Decodes, validates and runs coprocessor requests. */
 @NullMarked
 package io.rutile.coprocessor.request;
 

@@ -17,16 +17,15 @@ import io.rutile.txn.mvcc.RowsInPlace;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The columns of a table scan, read out of the rows where the storage engine has them, so that no
- * row is copied. That pays when a scan asks for few columns: to read them for all rows costs less
- * than to keep the rows until it is known which of them a filter leaves.
+ * Decodes a table scan's columns directly from the storage engine's memory, without copying rows.
+ * This pays off for a scan of few columns, where decoding them for all rows is cheaper than keeping
+ * the rows until a filter has run.
  *
- * <p>Rows of the second format that begin alike have their columns at the same places, and are read
- * together, column by column. Any other row goes through {@link TableRows}, which knows all
- * formats, one at a time. So does the first row that misses a column: what this gives holds for all
- * others.
+ * <p>Consecutive v2 rows with the same shape are decoded together, column by column. Any other row
+ * goes through {@link TableRows}, which supports all formats. So does the first row that lacks a
+ * column, and the resulting default is reused for the others.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public final class DirectColumns implements RowSink {
   private static final int FULL_BYTES = Threshold.of(1 << 20);
@@ -34,7 +33,7 @@ public final class DirectColumns implements RowSink {
 
   /** How the values of a column are stored. */
   enum Kind {
-    /** As the number in the row's key. */
+    /** The integer handle in the row's key. */
     HANDLE,
     SIGNED,
     UNSIGNED,
@@ -55,7 +54,7 @@ public final class DirectColumns implements RowSink {
   private final PackedRun run = new PackedRun();
   private final RowBlock block = new RowBlock();
 
-  /** What the rows that were read last begin with. */
+  /** The shape of the most recent rows. */
   private PackedRow.Shape shape;
 
   private int size;
@@ -67,8 +66,8 @@ public final class DirectColumns implements RowSink {
   private @Nullable OffHeapBuffer oneRow;
 
   /**
-   * @param reader reads the same columns of rows of any kind; used by nobody else
-   * @param packed finds the columns by their places here
+   * @param reader decodes the same columns from rows of any format; must not be shared
+   * @param packed locates the columns, by the same indexes
    */
   DirectColumns(
       EvalContext context, TableRows reader, PackedRow packed, Kind[] kinds, HandleKeys keys) {
@@ -88,7 +87,7 @@ public final class DirectColumns implements RowSink {
     }
   }
 
-  /** Makes room for the next rows. */
+  /** Resets for the next batch. */
   public void clear() {
     size = 0;
     storedBytes = 0;
@@ -187,7 +186,10 @@ public final class DirectColumns implements RowSink {
     storedBytes += rows.bytes();
   }
 
-  /** Behind the last row that begins as this one does; the row itself if it cannot be read here. */
+  /**
+   * Returns the end of the run of same-shaped rows at {@code from}, or {@code from} if that row
+   * cannot be decoded directly.
+   */
   private int endOfRun(RowsInPlace rows, int from) {
     long[] values = rows.values();
     int[] lengths = rows.valueLengths();
@@ -252,7 +254,7 @@ public final class DirectColumns implements RowSink {
     }
   }
 
-  /** The value that a column has in each row that says nothing of it. */
+  /** The value of a column in rows that do not store it. */
   private Column missing(RowsInPlace rows, int row, int column) {
     Column value = missing[column];
     if (value == null) {

@@ -9,17 +9,18 @@ import io.rutile.txn.mvcc.RowsInPlace;
 import java.util.Arrays;
 
 /**
- * Checks the encoded keys of rows, and reads numbers out of them that are the rows' handles. An
- * encoded key has a marker behind each eight bytes, and at its end one that tells its length, so a
- * handle lies at the same two places of all keys of a table. Owned by the thread that runs the
- * request.
+ * Validates encoded row keys and extracts their integer handles. A memcomparable key has a marker
+ * after every eight bytes, and its last marker gives its length, so a handle spans the same two
+ * groups in every key of a table.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class HandleKeys {
   private static final int GROUP = Long.BYTES;
 
   private final int keyspaceBytes;
 
-  /** What all encoded keys with a number as handle have. */
+  /** The length and last marker of every encoded key with an integer handle. */
   private final int encodedLength;
 
   private final byte endMarker;
@@ -38,8 +39,8 @@ final class HandleKeys {
   }
 
   /**
-   * Refuses keys that are not those of rows. They come in order, so what the first and the last
-   * begin with, all do.
+   * Rejects keys that are not row keys. They are sorted, so all share any common prefix of the
+   * first and the last.
    */
   void check(RowsInPlace rows) {
     int end = rows.size() - 1;

@@ -17,20 +17,20 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Entries of an index. The scan's columns are, in this order: indexed ones, the handle's, the
- * partition's id, the physical table's id; all but the first kind may be absent.
+ * Decodes index entries. The scan's columns are, in order: the indexed columns, the handle columns,
+ * the partition ID and the physical table ID. All but the first are optional.
  *
- * <p>The indexed columns are in the key. Short values say no more than the handle of a unique
- * index, or nothing. Long ones are
+ * <p>The indexed columns are in the key. A short value holds at most the handle of a unique index.
+ * A long value has this layout:
  *
  * <pre>
- * length of the tail | 125 version | 127 length (2) handle | 126 partition id | restored row | tail
+ * tail length | 125 version | 127 length (2) handle | 126 partition ID | restored data | tail
  * </pre>
  *
- * <p>where each part but the first may be absent, and the tail of at least 8 bytes holds the handle
- * of a unique index. The restored row has the text of columns whose sort keys are in the key: in
- * version 0 all columns, in version 1 only what the key does not tell, for some collations the
- * number of spaces that were cut off.
+ * <p>All parts but the first are optional. A tail of at least 8 bytes holds the handle of a unique
+ * index. The restored data has the original strings of the columns whose sort keys are in the key.
+ * Version 0 stores all columns. Version 1 stores only what the key loses, which for some collations
+ * is just the number of trailing spaces.
  */
 public final class IndexRows implements RowReader {
   private static final int SHORT_VALUE_BYTES = 9;
@@ -40,7 +40,7 @@ public final class IndexRows implements RowReader {
   private static final int INT = 3;
   private static final int UINT = 4;
 
-  /** Where the handle is asked for, and as what. */
+  /** The kind of handle that the scan returns. */
   private enum Handle {
     NONE,
     NUMBER,
@@ -54,23 +54,23 @@ public final class IndexRows implements RowReader {
   private final PackedRow restored;
   private final Handle handle;
 
-  /** Columns of the index itself: all before the handle. */
+  /** The number of indexed columns, which precede the handle. */
   private final int indexed;
 
-  /** One behind the handle's last column. */
+  /** The exclusive end of the handle's columns. */
   private final int handleEnd;
 
   private final int partitionColumn;
   private final int tableIdColumn;
 
-  /** Where the common handle of each row lies, see {@link #commonHandle}. */
+  /** The bounds of each row's common handle, see {@link #commonHandle}. */
   private int[] handleStarts = {};
 
   private int[] handleEnds = {};
   private boolean[] handleInValue = {};
   private RowBlock block = new RowBlock();
 
-  /** The partition that the current row names, if {@link #hasPartition}. */
+  /** The current row's partition ID, if {@link #hasPartition}. */
   private long partition;
 
   private boolean hasPartition;
@@ -124,8 +124,8 @@ public final class IndexRows implements RowReader {
   }
 
   /**
-   * The handle of a row whose table has a primary key that is not one number: the datums of the
-   * key's columns, as they are in the row's key. Null where the scan does not ask for it.
+   * Returns the row's common handle: the datums of its clustered primary key, as in its row key.
+   * Null if the scan does not return one.
    */
   public byte @Nullable [] commonHandle(int row) {
     if (handle != Handle.COMMON) {
@@ -289,7 +289,7 @@ public final class IndexRows implements RowReader {
     }
   }
 
-  /** Passes a datum and gives where it began. */
+  /** Skips a datum and returns its start. */
   private static int begin(ByteReader in, int number) {
     if (!in.hasRemaining()) {
       throw damaged(number + "th column is missing value");
@@ -299,7 +299,7 @@ public final class IndexRows implements RowReader {
     return start;
   }
 
-  /** A unique index has the handle in the value's tail, as it is. */
+  /** A unique index stores the handle in the value's tail, as a plain integer. */
   private static long handleInTail(ByteReader tail) {
     if (tail.remaining() < Long.BYTES) {
       throw damaged("Failed to decode handle in value as i64");
@@ -307,7 +307,9 @@ public final class IndexRows implements RowReader {
     return Numbers.getLong(tail.array(), tail.position());
   }
 
-  /** The handle behind the indexed columns; before it the partition, in an index of all of them. */
+  /**
+   * Reads the handle after the indexed columns. In a global index, the partition ID precedes it.
+   */
   private long handleInKey(ByteReader key) {
     if (key.hasRemaining() && key.peek() == PARTITION_FLAG) {
       key.skip(1);
@@ -333,7 +335,7 @@ public final class IndexRows implements RowReader {
     }
   }
 
-  /** Puts the text in place of the sort key, or the spaces back that it lost. */
+  /** Replaces a sort key with the original string, or restores its trailing spaces. */
   private void restore(byte[] values, int column, int row) {
     FieldType type = schema.get(column);
     if (!ScanColumns.needsRestoring(type) || columns.isNilDatum(column, row)) {

@@ -8,10 +8,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * Reads the rows of a request's ranges one range after the other, and knows how far it is: how many
- * rows each range gave, and which keys are done with, so that another request can go on from there.
+ * Scans a request's ranges in order. It tracks the row count of each range and the keys scanned so
+ * far, so that another request can resume from there.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public final class RangeScan {
   private final BlockScanner scanner;
@@ -24,15 +24,16 @@ public final class RangeScan {
   private long rows;
   private long bytes;
 
-  /** Where the part begins that is not reported yet, and where it ends. */
+  /** The bounds of the scanned range that has not been reported yet. */
   private byte[] from = {};
 
   private byte[] reached = {};
 
   /**
-   * @param ranges in the order of their keys
-   * @param backward whether to read them, and each of them, from the end
-   * @param oneLength whether all keys of a range with its start's beginning have its length
+   * @param ranges in key order
+   * @param backward whether to scan in reverse
+   * @param oneLength whether every key that has a range's start as its prefix is as long as that
+   *     start
    */
   public RangeScan(
       BlockScanner scanner, List<KeyRange> ranges, boolean backward, boolean oneLength) {
@@ -47,9 +48,9 @@ public final class RangeScan {
   }
 
   /**
-   * Adds rows until the sink has {@code wanted} rows or is full. False when there are no more.
+   * Adds rows until the sink has {@code wanted} rows or is full. Returns false at the end.
    *
-   * <p>Where a read fails, the rows before it are in the sink.
+   * <p>If a read fails, the rows before it stay in the sink.
    */
   public boolean fill(RowSink sink, int wanted) {
     while (sink.size() < wanted && !sink.isFull()) {
@@ -69,7 +70,7 @@ public final class RangeScan {
     return true;
   }
 
-  /** Goes to the next range; one of a single key is read at once. */
+  /** Starts the next range. A point range is read at once. */
   private boolean begin(RowSink sink) {
     if (next == ranges.size()) {
       if (!ranges.isEmpty()) {
@@ -101,7 +102,7 @@ public final class RangeScan {
     reached = backward ? last : Arrays.copyOf(last, last.length + 1);
   }
 
-  /** Rows that each range gave, for those that were begun, since the last call. */
+  /** Returns the row count of each range scanned since the last call. */
   public List<Long> takeCounts() {
     List<Long> taken = List.copyOf(counts);
     counts.clear();
@@ -109,7 +110,7 @@ public final class RangeScan {
     return taken;
   }
 
-  /** The keys that were done with since the last call. */
+  /** Returns the key range scanned since the last call. */
   public KeyRange takeScanned() {
     KeyRange scanned = backward ? new KeyRange(reached, from) : new KeyRange(from, reached);
     from = reached;
@@ -126,7 +127,7 @@ public final class RangeScan {
     return bytes;
   }
 
-  /** Whether another read at a later time may see other rows though none was written. */
+  /** Whether a later read may see different rows even if nothing more is written. */
   public boolean sawUnsettled() {
     return scanner.sawUnsettled();
   }

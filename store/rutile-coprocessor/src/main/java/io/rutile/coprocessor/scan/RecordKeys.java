@@ -5,16 +5,18 @@ import io.rutile.coprocessor.codec.TableKeys;
 import io.rutile.txn.mvcc.RowBlock;
 
 /**
- * What the keys of a block's rows say.
+ * Validates and decodes the row keys of a block.
  *
  * @param keyspaceBytes see {@link RowStore#keyPrefix}
- * @param numbered whether handles are asked for, which have to be numbers
+ * @param numbered whether the scan needs handles, which must then be integers
  */
 record RecordKeys(int keyspaceBytes, boolean numbered) {
-  /** Where the last eight bytes of what all keys of a table begin with are. */
+  /** The offset of the last eight bytes of a table's row key prefix. */
   private static final int SECOND = TableKeys.PREFIX_BYTES - Long.BYTES;
 
-  /** Refuses keys that are not those of rows. Mostly each begins like the one before. */
+  /**
+   * Rejects keys that are not row keys. Most have the previous key's prefix, and skip the check.
+   */
   void check(RowBlock block) {
     byte[] keys = block.keys();
     int rows = block.size();

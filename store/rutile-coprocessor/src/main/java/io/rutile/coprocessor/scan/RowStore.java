@@ -8,33 +8,31 @@ import org.jspecify.annotations.Nullable;
 @FunctionalInterface
 public interface RowStore {
   /**
-   * @param backward whether ranges are read from their ends
-   * @param keyOnly whether values may be left out
-   * @param commitTs whether it must be known when each row was committed
+   * @param backward whether to scan in reverse
+   * @param keyOnly whether values may be omitted
+   * @param commitTs whether each row's commit timestamp is needed
    */
   BlockScanner open(boolean backward, boolean keyOnly, boolean commitTs);
 
   /**
-   * Where a row is whose key an index has told: perhaps in another region than the index.
+   * Locates a row for an index lookup. It may be in a different region than the index.
    *
-   * @param table the keys of all rows of its table
-   * @return null when the row cannot be read here and now
+   * @param table the range of all its table's rows
+   * @return null if the row cannot be read locally right now
    */
   default @Nullable Place placeOf(byte[] key, KeyRange table) {
     return null;
   }
 
-  /** Rows with neighbouring keys that can be read together. */
+  /** A range of rows that can be read together. */
   interface Place {
     boolean has(byte[] key);
 
-    /**
-     * @param keyOnly as for {@link RowStore#open}, like {@code commitTs}
-     */
+    /** The parameters are as for {@link RowStore#open}. */
     BlockScanner open(boolean keyOnly, boolean commitTs);
   }
 
-  /** Bytes in front of each key that say whose tables these are; none without keyspaces. */
+  /** The length of the keyspace prefix of each key; 0 without keyspaces. */
   default int keyPrefix() {
     return 0;
   }

@@ -6,12 +6,12 @@ import io.rutile.proto.tipb.ColumnInfo;
 import java.util.ArrayList;
 import java.util.List;
 
-/** What a scan's columns say about themselves. */
+/** Helpers for the {@code ColumnInfo} of a scan. */
 final class ScanColumns {
-  /** The id of no column. */
+  /** An ID that matches no column. */
   static final long NONE = -1;
 
-  /** Ids of columns that no row stores. */
+  /** IDs of pseudo-columns, which no row stores. */
   static final long PARTITION_ID = -2;
 
   static final long PHYSICAL_TABLE_ID = -3;
@@ -21,7 +21,7 @@ final class ScanColumns {
 
   private ScanColumns() {}
 
-  /** Their types; a scan says no character sets. */
+  /** Returns the columns' types. A scan specifies no character sets. */
   static List<FieldType> types(List<ColumnInfo> columns) {
     List<FieldType> types = new ArrayList<>(columns.size());
     for (ColumnInfo column : columns) {
@@ -51,8 +51,8 @@ final class ScanColumns {
   }
 
   /**
-   * Whether keys have only a sort key of the text, so that the text itself, or how many spaces it
-   * lost, stands elsewhere.
+   * Whether keys hold only the string's sort key, so that the string or its trailing spaces must be
+   * restored from the value.
    */
   static boolean needsRestoring(FieldType type) {
     boolean varchar = type.tp() == MysqlType.VAR_STRING || type.tp() == MysqlType.VARCHAR;
@@ -72,7 +72,7 @@ final class ScanColumns {
     return text && !binary && type.collate() != -309 && (varchar || !keepsText(type));
   }
 
-  /** Whether the sort key is the text but for spaces at its end. */
+  /** Whether the sort key equals the string, except for trailing spaces. */
   static boolean keepsText(FieldType type) {
     return switch (type.collate()) {
       case -46, -83, -65, -47, -309 -> true;

@@ -18,10 +18,10 @@ import java.util.function.IntConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the values of a block's rows lie, column by column. Found when the rows are read, they are
- * decoded when somebody asks for the column, and then only for the rows that are still of interest.
+ * The locations of the values in a block of rows, by column. A column is decoded only when it is
+ * needed, and only for the rows that remain.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public final class StoredColumns {
   private static final byte UNSET = 0;
@@ -38,18 +38,15 @@ public final class StoredColumns {
   /** The column's own default, a datum. */
   private static final byte DEFAULT = 5;
 
-  /** A number, kept in place of its bounds. */
+  /** An integer, stored in the start and end slots. */
   private static final byte NUMBER = 6;
 
-  /**
-   * A string datum in the value or in the key, and the number of spaces that it lost there in place
-   * of its end.
-   */
+  /** A string datum in the value or the key. The end slot holds its number of trimmed spaces. */
   private static final byte PADDED = 7;
 
   private static final byte KEY_PADDED = 8;
 
-  /** What locates one value: its form, its bounds, and its place in the shape of its row. */
+  /** The memory per value: its form, its bounds, and its index in its row's shape. */
   private static final int CELL_BYTES = 1 + 3 * Integer.BYTES;
 
   private final List<FieldType> types;
@@ -63,7 +60,7 @@ public final class StoredColumns {
   private int[] ends = {};
 
   /**
-   * @param defaults a datum for each column that has a default, else no bytes
+   * @param defaults each column's default as a datum, or empty if it has none
    */
   StoredColumns(List<FieldType> types, byte[][] defaults) {
     this.types = types;
@@ -71,7 +68,7 @@ public final class StoredColumns {
     this.found = new boolean[types.size()];
   }
 
-  /** Begins with another block, whose values the caller is going to locate. */
+  /** Starts a new block, whose values the caller will locate. */
   void open(RowBlock rows) {
     open(rows, null);
     for (int column = 0; column < types.size(); column++) {
@@ -80,9 +77,9 @@ public final class StoredColumns {
   }
 
   /**
-   * Begins with another block.
+   * Starts a new block.
    *
-   * @param byColumn locates all values of a column when they are asked for
+   * @param byColumn locates all values of a column on first use
    */
   void open(RowBlock rows, @Nullable IntConsumer byColumn) {
     block = rows;
@@ -105,7 +102,7 @@ public final class StoredColumns {
     }
   }
 
-  /** The rows that it shows. */
+  /** The current block. */
   public RowBlock block() {
     return block;
   }
@@ -145,7 +142,7 @@ public final class StoredColumns {
     set(NUMBER, column, row, (int) (value >>> 32), (int) value);
   }
 
-  /** The string datum that was found for the column is followed by so many spaces. */
+  /** Records the trailing spaces to restore to the column's string datum. */
   void pad(int column, int row, int spaces) {
     int at = column * capacity + row;
     forms[at] = forms[at] == KEY_DATUM ? KEY_PADDED : PADDED;
@@ -162,7 +159,7 @@ public final class StoredColumns {
   /**
    * Appends the column's values for these rows.
    *
-   * @param rows which ones, the first {@code count} count
+   * @param rows the row indexes; only the first {@code count} are used
    */
   public void read(EvalContext context, int column, int[] rows, int count, Column into) {
     find(column);
@@ -258,8 +255,8 @@ public final class StoredColumns {
   }
 
   /**
-   * Writes a column's value as a datum. It is copied where it is stored as one: a TIMESTAMP stays
-   * in UTC, and a number in the form that it has.
+   * Writes a column's value as a datum. A stored datum is copied as is, so a TIMESTAMP stays in UTC
+   * and an integer keeps its encoding.
    */
   public void write(int column, int row, ByteWriter out) {
     find(column);

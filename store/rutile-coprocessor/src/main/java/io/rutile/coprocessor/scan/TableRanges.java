@@ -7,7 +7,7 @@ import io.rutile.coprocessor.eval.PlanException;
 import java.util.Arrays;
 import java.util.HexFormat;
 
-/** What the coprocessor asks of the key ranges in a request, which are bounded user keys. */
+/** Converts, validates and classifies a request's key ranges, which are bounded user keys. */
 public final class TableRanges {
   private static final int TABLE_BYTES = 1 + Long.BYTES;
 
@@ -53,7 +53,7 @@ public final class TableRanges {
     }
   }
 
-  /** Whether {@code start} followed by a zero byte is the end, so that it is the only key. */
+  /** Whether the range holds a single key: its end is its start followed by a zero byte. */
   public static boolean isOneKey(KeyRange range) {
     byte[] start = range.start();
     byte[] end = range.end();

@@ -22,13 +22,13 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows of a table, in both formats. A column is looked for in the row's value, then in its key if
- * it belongs to the primary key; else it has its default or is NULL.
+ * Decodes table rows in format v1 or v2. A column is taken from the row's value, then from its key
+ * if it belongs to the primary key, and is otherwise its default or NULL.
  */
 public final class TableRows implements RowReader {
   private static final int VAR_INT = 8;
 
-  /** Columns up to which reading them all costs less than keeping the rows. */
+  /** The most columns for which decoding them all is cheaper than keeping the rows. */
   private static final int DIRECT_MAX = Threshold.of(8);
 
   /** How many of those may be decimals, which cost an object each. */
@@ -41,7 +41,9 @@ public final class TableRows implements RowReader {
   private final PackedRow packed;
   private final byte[][] defaults;
 
-  /** Columns that are looked for in the value, by their id; of two with one id the last counts. */
+  /**
+   * The index of each column that may be in the value, by ID. For a duplicate ID, the last wins.
+   */
   private final Map<Long, Integer> placeOfId = new HashMap<>();
 
   private final int[] handles;
@@ -51,7 +53,7 @@ public final class TableRows implements RowReader {
   private final int commitTsColumn;
   private final RecordKeys keys;
 
-  /** Where each row has its columns, when all are of the second format. */
+  /** Each row's shape, if all rows are in format v2. */
   private PackedRow.Shape[] shapes = {};
 
   /**
@@ -93,7 +95,7 @@ public final class TableRows implements RowReader {
     this.stored = Arrays.copyOf(storedColumns, storedCount);
   }
 
-  /** Ids to look for in values; none for other columns. */
+  /** The IDs to look up in values; {@link ScanColumns#NONE} for the other columns. */
   private long[] storedIds(List<ColumnInfo> infos) {
     long[] ids = new long[infos.size()];
     Arrays.fill(ids, ScanColumns.NONE);
@@ -117,8 +119,8 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * Reads these columns without copies of the rows, with this reader's help, which is of no other
-   * use then. Null when they are too many or not simple.
+   * Returns a decoder that does not copy rows. It takes over this reader. Null if the columns are
+   * too many or of unsupported types.
    */
   public @Nullable DirectColumns direct(EvalContext context) {
     if (schema.isEmpty()
@@ -171,7 +173,7 @@ public final class TableRows implements RowReader {
     return commitTsColumn >= 0;
   }
 
-  /** Whether the keys say all that is asked for. */
+  /** Whether all requested columns can be read from the keys. */
   public boolean isKeyOnly() {
     List<Long> prefixes = scan.getPrimaryPrefixColumnIdsList();
     for (int column = 0; column < schema.size(); column++) {
@@ -187,8 +189,8 @@ public final class TableRows implements RowReader {
   }
 
   /**
-   * Rows of the second format say at their beginning where all columns are, and mostly begin alike.
-   * So of them the values of a column are located when somebody asks for it.
+   * A v2 row's header locates all its columns, and most rows share one, so their values are located
+   * lazily, by column.
    */
   @Override
   public void locate(RowBlock block) {
@@ -209,7 +211,7 @@ public final class TableRows implements RowReader {
     }
   }
 
-  /** False when there is a row of another format. */
+  /** Returns false if any row is not in format v2. */
   private boolean findShapes(RowBlock block) {
     if (stored.length == 0) {
       return true;
@@ -300,7 +302,7 @@ public final class TableRows implements RowReader {
     }
   }
 
-  /** The old format: pairs of a column's id and its value. */
+  /** Row format v1: pairs of column ID and value. */
   private void locateDatums(ByteReader in, int row) {
     int missing = schema.size();
     while (in.hasRemaining() && missing > 0) {

@@ -1,4 +1,4 @@
-/** From stored rows and index entries to columns. */
+/** Scans stored rows and index entries, and decodes them into columns. */
 @NullMarked
 package io.rutile.coprocessor.scan;
 

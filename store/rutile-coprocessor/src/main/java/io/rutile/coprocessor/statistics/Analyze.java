@@ -21,7 +21,7 @@ import java.util.random.RandomGenerator;
 public final class Analyze {
   private Analyze() {}
 
-  /** The encoded response that belongs to the request's type. */
+  /** Returns the encoded response for the request's type. */
   public static ByteString collect(
       AnalyzeReq request,
       List<KeyRange> ranges,

@@ -16,8 +16,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The checksum of all keys and values of some ranges, whatever their order: all rows' own ones
- * combined by XOR. A rule can make them what they would be with another beginning of the keys.
+ * Computes the checksum of key ranges: the XOR of each entry's CRC-64, so order does not matter. A
+ * rewrite rule computes it as if the keys had a different prefix.
  */
 public final class Checksum {
   private static final int BATCH_ROWS = Threshold.of(1024);

@@ -17,8 +17,10 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What ANALYZE collected in its first version: a histogram of the handle, and for each other column
- * samples and sketches. Owned by the thread that runs the request.
+ * Collects ANALYZE version 1 statistics: a histogram of the handle, and samples and sketches of
+ * every other column.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class ColumnStatistics {
   private final TableColumns table;
@@ -30,9 +32,9 @@ final class ColumnStatistics {
   private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
   private final ByteWriter value = new ByteWriter(QueryMemory.current().fixed());
 
-  /** One column's values. */
+  /** The samples and sketches of one column. */
   private static final class Samples {
-    /** The objects around a sample. */
+    /** The object overhead of a sample. */
     private static final int SAMPLE_BYTES = 56;
 
     private final MemoryAccount memory = QueryMemory.current().retained();

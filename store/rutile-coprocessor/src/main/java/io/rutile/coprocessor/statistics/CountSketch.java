@@ -10,8 +10,9 @@ import java.nio.ByteBuffer;
 import java.nio.ByteOrder;
 
 /**
- * Estimates how often each value occurs: a count-min sketch, beside which the most frequent ones
- * may be listed. Owned by the thread that runs the request.
+ * A count-min sketch, which estimates how often each value occurs, with an optional TopN list.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class CountSketch {
   /** A counter in the sketch and in its message. */
@@ -45,7 +46,7 @@ final class CountSketch {
     }
   }
 
-  /** Takes a frequent value out of the sketch and lists it. */
+  /** Moves a frequent value from the sketch to the TopN list. */
   void list(byte[] value, int count) {
     change(value, 0, value.length, -Integer.toUnsignedLong(count));
     proto.addTopN(

@@ -7,8 +7,10 @@ import io.rutile.proto.tipb.FMSketch;
 import org.agrona.collections.LongHashSet;
 
 /**
- * Estimates how many values are distinct (Flajolet and Martin): it keeps the hashes that end in so
- * many zero bits that they are not too many. Owned by the thread that runs the request.
+ * A Flajolet-Martin sketch, which estimates the number of distinct values. It keeps only the hashes
+ * with enough trailing zero bits to stay within its size.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class DistinctSketch {
   /** A hash in the set and in its message. */
@@ -56,7 +58,7 @@ final class DistinctSketch {
     }
   }
 
-  /** Makes this one what the other is. */
+  /** Replaces this sketch's content with a copy of the other's. */
   void copy(DistinctSketch other) {
     reserve(other.hashes.size());
     hashes = new LongHashSet();

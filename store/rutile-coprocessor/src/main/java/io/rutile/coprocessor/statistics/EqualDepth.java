@@ -10,9 +10,10 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * A histogram whose buckets hold about as many values each. Values come in order. When there are
- * too many buckets, each two neighbours become one, and all may hold twice as much. Owned by the
- * thread that runs the request.
+ * An equi-depth histogram, built from sorted values. When there are too many buckets, adjacent
+ * pairs are merged and the bucket depth doubles.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class EqualDepth {
   /** The objects of a bucket and of its message. */
@@ -27,7 +28,7 @@ final class EqualDepth {
   private long reservedBytes;
   private long distinct;
 
-  /** A bucket; its count includes those before it. */
+  /** A bucket. Its count is cumulative. */
   private static final class Part {
     private byte[] lower;
     private byte[] upper;
@@ -52,7 +53,7 @@ final class EqualDepth {
     this.countsDistinct = countsDistinct;
   }
 
-  /** Adds a value that no earlier one is larger than. */
+  /** Adds a value, which must not be less than any earlier one. */
   void add(byte[] value) {
     Part last = parts.isEmpty() ? null : parts.getLast();
     if (last != null && Arrays.equals(last.upper, value)) {
@@ -77,7 +78,9 @@ final class EqualDepth {
     }
   }
 
-  /** Reserves for one more bucket, as if all bounds and their copies were of the longest value. */
+  /**
+   * Reserves memory for one more bucket, assuming that every bound and copy has the maximum length.
+   */
   private void reserve(byte[] value) {
     longestValue = Math.max(longestValue, value.length);
     long bytes = (parts.size() + 1) * (BUCKET_BYTES + 4L * longestValue);

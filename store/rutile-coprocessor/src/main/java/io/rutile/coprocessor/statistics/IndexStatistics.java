@@ -24,18 +24,20 @@ import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Statistics of an index, or of the primary key of a clustered table: a histogram of the values,
- * and sketches of them and of their beginnings. Owned by the thread that runs the request.
+ * Collects the statistics of an index or a clustered primary key: a histogram of the values, and
+ * sketches of the values and their column prefixes.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class IndexStatistics {
   private static final int BATCH_ROWS = Threshold.of(1024);
 
-  /** From this version on the most frequent values are listed apart. */
+  /** The statistics version that has a TopN list. */
   private static final int LISTING_VERSION = 2;
 
-  /** A value and how often it came. */
+  /** A value and its frequency. */
   private record Frequent(byte[] value, int count) {
-    /** With the objects around it, and its copy in the response. */
+    /** Its size, including object overhead and its copy in the response. */
     long bytes() {
       return 128 + 2L * value.length;
     }
@@ -65,7 +67,7 @@ final class IndexStatistics {
     this.listed = request.getTopNSize();
   }
 
-  /** For the primary key of a clustered table, sized as the columns' statistics are. */
+  /** Creates the statistics of a clustered primary key, with the same sizes as the columns'. */
   static IndexStatistics ofPrimaryKey(AnalyzeColumnsReq request) {
     return new IndexStatistics(
         AnalyzeIndexReq.newBuilder()

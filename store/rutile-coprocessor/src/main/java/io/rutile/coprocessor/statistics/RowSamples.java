@@ -16,14 +16,16 @@ import java.util.PriorityQueue;
 import java.util.random.RandomGenerator;
 
 /**
- * What ANALYZE collects since its second version: whole rows as samples, and for each column and
- * each group of columns how many values are NULL or distinct, and how large all are.
+ * Collects ANALYZE version 2 statistics: sampled rows, and the NULL count, distinct count and total
+ * size of each column and column group.
  *
- * <p>Rows are drawn so that a given number is left, or each with a given probability. Owned by the
- * thread that runs the request.
+ * <p>It uses reservoir sampling for a given sample size, and otherwise Bernoulli sampling at a
+ * given rate.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class RowSamples {
-  /** The objects around a sample. */
+  /** The object overhead of a sample. */
   private static final int SAMPLE_BYTES = 112;
 
   /**
@@ -39,7 +41,7 @@ final class RowSamples {
   private final double rate;
   private final RandomGenerator random;
 
-  /** The row with the least weight comes first: it is the next to go. */
+  /** A min-heap by weight: the lightest row is evicted next. */
   private final PriorityQueue<Sample> drawn =
       new PriorityQueue<>(Comparator.comparingLong(Sample::weight));
 
@@ -112,7 +114,7 @@ final class RowSamples {
     }
   }
 
-  /** The values of a group are distinct as one. Its NULLs are not counted. */
+  /** A group's distinct values are counted as tuples. Its NULLs are not counted. */
   private void addGroup(DatumColumn[] columns, int rows, int place, AnalyzeColumnGroup group) {
     int[] members = group.getColumnOffsetsList().stream().mapToInt(Long::intValue).toArray();
     for (int row = 0; row < rows; row++) {

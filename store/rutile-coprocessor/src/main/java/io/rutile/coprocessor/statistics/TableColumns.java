@@ -26,8 +26,9 @@ import io.rutile.proto.tipb.TableScan;
 import java.util.List;
 
 /**
- * The rows of a table as statistics see them: each column as a datum, and text also as the key that
- * orders it. Owned by the thread that runs the request.
+ * Scans a table for ANALYZE, providing each column as datums and strings also as sort keys.
+ *
+ * <p>Owned by: the thread that runs the request.
  */
 final class TableColumns {
   private static final int BATCH_ROWS = Threshold.of(1024);
@@ -38,7 +39,7 @@ final class TableColumns {
   private final DatumColumn[] datums;
   private final Column text = Column.of(EvalType.BYTES);
 
-  /** Takes one batch of rows after the other. */
+  /** Consumes batches of rows. */
   @FunctionalInterface
   interface Batches {
     /**
@@ -108,7 +109,7 @@ final class TableColumns {
     };
   }
 
-  /** The key that orders the text in a row of the current batch, which is not NULL. */
+  /** The sort key of a non-NULL string in the current batch. */
   byte[] sortKey(int column, int row) {
     DatumColumn values = datums[column];
     text.clear();

@@ -1,4 +1,4 @@
-/** What ANALYZE and ADMIN CHECKSUM ask of a store: histograms, sketches, samples, checksums. */
+/** ANALYZE and ADMIN CHECKSUM: histograms, sketches, samples and checksums. */
 @NullMarked
 package io.rutile.coprocessor.statistics;
 

@@ -1,8 +1,8 @@
 package io.rutile.coprocessor.type;
 
 /**
- * Days and weeks of the Gregorian calendar, which MySQL takes to have always been in use. Days are
- * counted from 1970-01-01, or as {@code TO_DAYS} does.
+ * Day and week calculations in the proleptic Gregorian calendar, which MySQL uses. Days are counted
+ * from 1970-01-01, or as {@code TO_DAYS} does.
  */
 public final class Calendar {
   /** {@code TO_DAYS('1970-01-01')}. */
@@ -10,7 +10,7 @@ public final class Calendar {
 
   private static final int DAYS_IN_400_YEARS = 146_097;
 
-  /** Bits of a mode of {@code WEEK}. */
+  /** The bits of a {@code WEEK} mode. */
   public static final int MONDAY_FIRST = 1;
 
   public static final int WEEK_YEAR = 2;
@@ -31,9 +31,9 @@ public final class Calendar {
     };
   }
 
-  /** Days since 1970-01-01; a day past its month's end counts into the next month. */
+  /** Days since 1970-01-01. A day past the end of its month rolls over into the next. */
   public static long epochDay(long year, long month, long day) {
-    // Years that begin in March have their leap day last.
+    // Start the year in March, so that the leap day comes last.
     long shifted = month > 2 ? year : year - 1;
     long era = Math.floorDiv(shifted, 400);
     long yearOfEra = shifted - era * 400;
@@ -62,7 +62,7 @@ public final class Calendar {
     return epochDay(year, month, day) + EPOCH_DAY_NUMBER + (year == 0 && month <= 2 ? 1 : 0);
   }
 
-  /** From a number of {@link #dayNumber} after year 0. */
+  /** Converts a {@link #dayNumber} after year 0 to an epoch day. */
   static long epochDayOf(long dayNumber) {
     return dayNumber - EPOCH_DAY_NUMBER;
   }
@@ -73,10 +73,10 @@ public final class Calendar {
   }
 
   /**
-   * The week and the year that it belongs to, as {@code year * 100 + week}; the year is -1 for days
-   * before the first week of year 0.
+   * The week and its year, as {@code year * 100 + week}. The year is -1 for days before the first
+   * week of year 0.
    *
-   * @param mode of {@code WEEK}; other bits are passed over
+   * @param mode a {@code WEEK} mode; other bits are ignored
    */
   public static long yearWeek(long year, long month, long day, long mode) {
     boolean mondayFirst = (mode & MONDAY_FIRST) != 0;
@@ -105,7 +105,7 @@ public final class Calendar {
     return year * 100 + days / 7 + 1;
   }
 
-  /** Whether a year that begins on this day of the week begins in the last week of another. */
+  /** Whether January 1 on this weekday belongs to the previous year's last week. */
   private static boolean startsLater(long weekday, boolean firstWeekday) {
     return firstWeekday ? weekday != 0 : weekday >= 4;
   }

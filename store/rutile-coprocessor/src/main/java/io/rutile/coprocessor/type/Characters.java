@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.type;
 
-/** Kinds of ASCII characters in texts of times. */
+/** ASCII character classes for parsing times. */
 public final class Characters {
   private Characters() {}
 

@@ -7,35 +7,36 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A MySQL decimal: up to 81 digits in nine words of nine, 30 of them in the fraction of a column.
- * Immutable.
+ * A MySQL decimal: up to 81 digits in nine words of nine digits each. A column has at most 30
+ * fractional digits. Immutable.
  *
- * <p>MySQL gives integer and fraction words of their own, and the nine words bound what a result
- * can hold. So besides its value a decimal has three counts that later results depend on:
+ * <p>MySQL stores the integer part and the fraction in separate words, and the nine words limit
+ * what a result can hold. So besides its value, a decimal has three digit counts that affect later
+ * results:
  *
  * <ul>
  *   <li>integer digits, which may include leading zeros: sums and products reserve whole words;
- *   <li>fraction digits, as many as are stored;
- *   <li>result fraction, as many as are shown: 1/3 stores 0.333333333 and shows 0.3333.
+ *   <li>fraction digits, the number stored;
+ *   <li>result fraction, the number displayed: 1/3 stores 0.333333333 and displays 0.3333.
  * </ul>
  *
- * Equality, order and hash look at the value alone.
+ * Equality, order and hash depend only on the value.
  *
- * <p>Nearly all values have at most 18 digits. Those are one {@code long}, and sums, differences,
- * products and roundings of them stay so. Others keep their words; {@link DecimalWords} calculates
- * with them, and is also what the short forms below must agree with.
+ * <p>Nearly all values have at most 18 digits. Such a short value is one {@code long}, with fast
+ * paths for addition, subtraction, multiplication and rounding. Longer values keep their words and
+ * use {@link DecimalWords}, which the fast paths must agree with.
  *
- * <p>A result also says whether digits or its range were lost, see {@link Outcome}; callers ask at
- * once and the request's flags decide between a warning and an error.
+ * <p>A result also records whether it was truncated or overflowed, see {@link Outcome}. Callers
+ * check that at once, and the request's flags decide between a warning and an error.
  */
 public final class Decimal implements Comparable<Decimal> {
-  /** Words of nine digits that a decimal has at most. */
+  /** The maximum number of nine-digit words. */
   static final int MAX_WORDS = 9;
 
   static final int WORD_DIGITS = 9;
   static final int WORD_BASE = 1_000_000_000;
 
-  /** Most digits in the fraction of a column or of a rounded value. */
+  /** The maximum fractional digits of a column or a rounded value. */
   public static final int MAX_FRACTION = 30;
 
   public static final int MAX_DIGITS = MAX_WORDS * WORD_DIGITS;
@@ -53,18 +54,18 @@ public final class Decimal implements Comparable<Decimal> {
 
   public static final Decimal ZERO = new Decimal(0, null, 1, 0, 0, Outcome.EXACT);
 
-  /** What the operation that made a decimal lost. Not a part of the value. */
+  /** Whether the operation that produced a decimal lost digits. Not part of the value. */
   public enum Outcome {
     EXACT,
-    /** Digits of the fraction did not fit, or text was left over. */
+    /** Fractional digits did not fit, or the parsed text had trailing characters. */
     TRUNCATED,
     /** Integer digits did not fit. */
     OVERFLOWED
   }
 
-  /** How digits are dropped. */
+  /** A rounding mode. */
   public enum Rounding {
-    /** To the nearest; a half goes away from zero. */
+    /** To the nearest, with ties away from zero. */
     HALF_UP,
     /** Towards zero. */
     DOWN,
@@ -72,7 +73,7 @@ public final class Decimal implements Comparable<Decimal> {
     UP
   }
 
-  /** The value times ten to the number of fraction digits; with {@link #words} only its sign. */
+  /** The unscaled value, or only its sign if {@link #words} is set. */
   private final long unscaled;
 
   private final int @Nullable [] words;
@@ -107,8 +108,8 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * The shortest decimal that is this double. It may not fit: see {@link #outcome}. Null when the
-   * double is no number.
+   * The shortest decimal that represents this double. It may not fit: see {@link #outcome}. Null
+   * for NaN and infinity.
    */
   public static @Nullable Decimal of(double value) {
     return Double.isFinite(value) ? parse(ShortestDecimal.of(value).toPlainString()) : null;
@@ -121,8 +122,8 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * Takes a value in words: those of the integer digits, then those of the fraction digits. The
-   * array is kept when the value is long; what it has after these words is left out.
+   * Creates a decimal from its integer words followed by its fraction words. A long value may keep
+   * the array. Any further words in it are ignored.
    */
   static Decimal ofWords(
       boolean negative,
@@ -147,7 +148,7 @@ public final class Decimal implements Comparable<Decimal> {
     return (digits + WORD_DIGITS - 1) / WORD_DIGITS;
   }
 
-  /** The largest value of a column {@code decimal(precision, fraction)}, or the least. */
+  /** The maximum or minimum value of a {@code decimal(precision, fraction)} column. */
   public static Decimal limit(boolean negative, int precision, int fraction) {
     BigInteger nines = BigInteger.TEN.pow(precision).subtract(BigInteger.ONE);
     return DecimalWords.ofBig(
@@ -155,9 +156,9 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * The number that the text is, with white space around it.
+   * Parses a decimal, ignoring surrounding whitespace.
    *
-   * @throws NumberFormatException for text that does not begin with a number
+   * @throws NumberFormatException if the text does not start with a number
    */
   public static Decimal parse(String text) {
     byte[] bytes = text.getBytes(StandardCharsets.UTF_8);
@@ -169,21 +170,21 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * The number that the text begins with; null if there is none. Other text after it, digits that
-   * do not fit and a value out of range show in {@link #outcome}.
+   * Parses the text's numeric prefix, or returns null if there is none. {@link #outcome} reports
+   * trailing characters, lost digits and overflow.
    */
   public static @Nullable Decimal parse(byte[] text, int from, int to) {
     return DecimalText.parse(text, from, to);
   }
 
-  /** Another outcome for the same value. */
+  /** Returns this value with another outcome. */
   Decimal with(Outcome other) {
     return outcome == other
         ? this
         : new Decimal(unscaled, words, integerDigits, fractionDigits, resultFraction, other);
   }
 
-  /** The same value, shown with another number of digits after the point. */
+  /** Returns this value with another number of displayed fractional digits. */
   public Decimal withResultFraction(int digits) {
     return resultFraction == digits
         ? this
@@ -194,17 +195,17 @@ public final class Decimal implements Comparable<Decimal> {
     return outcome;
   }
 
-  /** Digits before the point that are reserved, at least as many as there are. */
+  /** The number of reserved integer digits, which may exceed the significant ones. */
   public int integerDigits() {
     return integerDigits;
   }
 
-  /** Digits after the point that are stored. */
+  /** The number of stored fractional digits. */
   public int fractionDigits() {
     return fractionDigits;
   }
 
-  /** Digits after the point that are shown. */
+  /** The number of displayed fractional digits. */
   public int resultFraction() {
     return resultFraction;
   }
@@ -226,8 +227,8 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * The value without its last digits. Processors need dozens of cycles for a division by a number
-   * that the compiler doesn't know, so the usual ones are named.
+   * Drops the last digits. Division by a non-constant takes dozens of CPU cycles, so the common
+   * divisors are spelled out.
    */
   private static long dropDigits(long value, int digits) {
     return switch (digits) {
@@ -314,7 +315,7 @@ public final class Decimal implements Comparable<Decimal> {
         .withResultFraction(shown);
   }
 
-  /** Null where the result, or what it takes to get there, is not short. */
+  /** Returns null if the result or an intermediate value is not short. */
   private @Nullable Decimal shortSum(Decimal other, long signed, boolean adds) {
     int fraction = Math.max(fractionDigits, other.fractionDigits);
     int shown = Math.max(resultFraction, other.resultFraction);
@@ -358,8 +359,8 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * MySQL reserves one more word when the first words of both sides add up to 999,999,999 or more.
-   * Sums below this bound do not.
+   * MySQL reserves an extra word when the operands' first words add up to 999,999,999 or more. Sums
+   * below this bound need none.
    */
   private static long carryFree(int integerWords, int fraction) {
     int exponent = (integerWords - 1) * WORD_DIGITS + fraction;
@@ -393,15 +394,15 @@ public final class Decimal implements Comparable<Decimal> {
   }
 
   /**
-   * The quotient; null for a division by zero.
+   * Returns the quotient, or null for a division by zero.
    *
-   * @param increment how many more fraction digits than the dividend's the result shows
+   * @param increment the displayed fractional digits to add to the dividend's
    */
   public @Nullable Decimal dividedBy(Decimal other, int increment) {
     return other.isZero() ? null : DecimalWords.divide(this, other, increment);
   }
 
-  /** What is left of a division with an integer quotient, with this sign; null for one by zero. */
+  /** Returns the remainder, with the sign of this value, or null for a division by zero. */
   public @Nullable Decimal remainder(Decimal other) {
     return other.isZero() ? null : DecimalWords.remainder(this, other);
   }
@@ -423,7 +424,7 @@ public final class Decimal implements Comparable<Decimal> {
     return round(0, isNegative() ? Rounding.UP : Rounding.DOWN);
   }
 
-  /** The value with this many fraction digits; a negative number rounds integer digits away. */
+  /** Rounds to this many fractional digits. A negative count rounds the integer part. */
   public Decimal round(int digits, Rounding rounding) {
     int integerWords = wordsOf(integerDigits);
     if (words != null
@@ -472,12 +473,12 @@ public final class Decimal implements Comparable<Decimal> {
     return false;
   }
 
-  /** Whether the integer part is a {@code long}. */
+  /** Whether the integer part fits in a {@code long}. */
   public boolean fitsLong() {
     return words == null || integerPart().bitLength() < Long.SIZE;
   }
 
-  /** The integer part, or the nearest {@code long}. */
+  /** The integer part, clamped to the range of a {@code long}. */
   public long toLong() {
     if (words == null) {
       return dropDigits(unscaled, fractionDigits);
@@ -488,12 +489,12 @@ public final class Decimal implements Comparable<Decimal> {
     return integerPart().longValue();
   }
 
-  /** Whether the integer part is an unsigned {@code long}; nothing below zero is. */
+  /** Whether the integer part fits in an unsigned {@code long}. False for any negative value. */
   public boolean fitsUnsignedLong() {
     return !isNegative() && (words == null || integerPart().bitLength() <= Long.SIZE);
   }
 
-  /** The integer part, or the nearest unsigned {@code long}: 0 for values below zero. */
+  /** The integer part, clamped to the range of an unsigned {@code long}. */
   public long toUnsignedLong() {
     if (isNegative()) {
       return 0;
@@ -510,14 +511,14 @@ public final class Decimal implements Comparable<Decimal> {
 
   /** The nearest double. */
   public double toDouble() {
-    // Both numbers are doubles without loss, so their quotient is the nearest one.
+    // Both operands are exact doubles, so the quotient is correctly rounded.
     if (words == null && Math.abs(unscaled) < 1L << 53) {
       return (double) unscaled / POWERS[fractionDigits];
     }
     return Double.parseDouble(toPlainString());
   }
 
-  /** All that is stored. */
+  /** Converts all stored digits. */
   public BigDecimal toBigDecimal() {
     if (words == null) {
       return BigDecimal.valueOf(unscaled, fractionDigits);
@@ -527,7 +528,7 @@ public final class Decimal implements Comparable<Decimal> {
         isNegative() ? magnitude.negate() : magnitude, wordsOf(fractionDigits) * WORD_DIGITS);
   }
 
-  /** With as many digits after the point as are shown. */
+  /** Formats the displayed digits. */
   @Override
   public String toString() {
     return resultFraction == fractionDigits
@@ -535,7 +536,7 @@ public final class Decimal implements Comparable<Decimal> {
         : round(resultFraction, Rounding.HALF_UP).toPlainString();
   }
 
-  /** With all digits that are stored. */
+  /** Formats all stored digits. */
   public String toPlainString() {
     return DecimalText.format(this);
   }
@@ -550,7 +551,7 @@ public final class Decimal implements Comparable<Decimal> {
       return Integer.compare(sign, other.signum());
     }
     if (words == null && other.words == null) {
-      // Integer parts first, so that no product is too large.
+      // Compare the integer parts first, so that no product overflows.
       long whole = dropDigits(unscaled, fractionDigits);
       long otherWhole = dropDigits(other.unscaled, other.fractionDigits);
       return whole != otherWhole

@@ -16,21 +16,20 @@ import java.lang.invoke.VarHandle;
 import java.nio.ByteOrder;
 
 /**
- * The two binary forms of decimals.
+ * The two binary encodings of decimals.
  *
- * <p>Rows, index keys and datums have the packed form: a byte each for precision and fraction
- * digits, then the digits, nine in four bytes and a rest of them in as few as it needs. The first
- * bit is inverted, for negative values all the others too, so that values of one column sort as
- * bytes.
+ * <p>Rows, index keys and datums use the packed encoding: a precision byte, a scale byte, and the
+ * digits, with four bytes per nine digits and fewer for a partial group. The first bit is inverted,
+ * and for negative values all the others too, so that the values of one column sort as bytes.
  *
- * <p>Chunks have the 40 bytes of MySQL's structure: integer digits, fraction digits, result
- * fraction, whether it is negative, and nine little-endian words.
+ * <p>Chunks use MySQL's 40-byte struct: integer digits, fraction digits, result fraction, a
+ * negative flag, and nine little-endian words.
  */
 public final class DecimalCodec {
   /** Bytes of a decimal in a chunk. */
   public static final int CHUNK_SIZE = 4 + MAX_WORDS * Integer.BYTES;
 
-  /** Bytes that a group of so many digits takes. */
+  /** The size of a group, by its number of digits. */
   private static final int[] GROUP_BYTES = {0, 1, 1, 2, 2, 3, 3, 4, 4, 4};
 
   private static final int[] NO_WORDS = {};
@@ -70,7 +69,7 @@ public final class DecimalCodec {
     bytes[first] ^= (byte) 0x80;
   }
 
-  /** Length of the packed form that begins here, which {@code in} stays in front of. */
+  /** Returns the length of the next packed decimal, without consuming it. */
   public static int packedLength(ByteReader in) {
     if (in.remaining() < 2) {
       throw corrupt("too short");
@@ -151,7 +150,7 @@ public final class DecimalCodec {
     }
   }
 
-  /** Writes the form of chunks. */
+  /** Writes the chunk encoding. */
   public static void writeChunk(Decimal value, ByteWriter out) {
     int at = out.size();
     out.write(ZEROS, 0, CHUNK_SIZE);
@@ -166,7 +165,7 @@ public final class DecimalCodec {
     }
   }
 
-  /** Reads the form of chunks. */
+  /** Reads the chunk encoding. */
   public static Decimal readChunk(ByteReader in) {
     int integer = in.readUnsignedByte();
     int fraction = in.readUnsignedByte();

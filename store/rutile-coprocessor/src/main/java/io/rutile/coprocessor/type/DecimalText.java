@@ -11,12 +11,12 @@ import java.math.RoundingMode;
 import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
-/** Decimals as text, with and without an exponent. */
+/** Parses decimals, with an optional exponent, and formats them. */
 final class DecimalText {
-  /** Exponents beyond this are not even tried. */
+  /** Larger exponents overflow or underflow without being applied. */
   private static final long MAX_EXPONENT = Integer.MAX_VALUE / 2;
 
-  /** No value can be moved further and still be in range. */
+  /** Any larger shift puts every value out of range. */
   private static final int MAX_SHIFT = 2 * MAX_DIGITS;
 
   private DecimalText() {}
@@ -100,7 +100,7 @@ final class DecimalText {
     return Decimal.ofWords(negative, words, integer, fraction, fraction, outcome);
   }
 
-  /** Null for an exponent that is no {@code long}. */
+  /** Returns null if the exponent does not fit in a {@code long}. */
   private static @Nullable Decimal withExponent(
       Decimal value, boolean negative, byte[] text, int from, int to) {
     int start = from;
@@ -177,7 +177,7 @@ final class DecimalText {
         outcome);
   }
 
-  /** All stored digits, with one before the point at least. */
+  /** Formats all stored digits, with at least one before the point. */
   static String format(Decimal value) {
     int fraction = value.fractionDigits();
     if (value.isShort()) {

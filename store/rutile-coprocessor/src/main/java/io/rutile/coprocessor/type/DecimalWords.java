@@ -14,14 +14,14 @@ import java.math.BigInteger;
 import java.util.Arrays;
 
 /**
- * Calculates with decimals of any length, under MySQL's rule that a result has nine words: first
- * those of its integer digits, then as many of its fraction as there is room for. Which digits a
- * long result loses follows from that, and so do the digits that later results reserve.
+ * Arithmetic on decimals of any length, under MySQL's rule that a result has nine words: first its
+ * integer words, then as many fraction words as fit. That rule determines which digits a long
+ * result loses, and how many later results reserve.
  */
 final class DecimalWords {
   private static final BigInteger BASE = BigInteger.valueOf(WORD_BASE);
 
-  /** Beyond this many fraction digits products don't count them. */
+  /** The maximum number of fractional digits of a product. */
   private static final int MAX_PRODUCT_FRACTION = 31;
 
   private DecimalWords() {}
@@ -46,7 +46,7 @@ final class DecimalWords {
     }
   }
 
-  /** An integer, unsigned. */
+  /** Creates an integer from a sign and an unsigned magnitude. */
   static Decimal ofMagnitude(boolean negative, long magnitude) {
     int[] words = new int[3];
     long rest = magnitude;
@@ -64,7 +64,9 @@ final class DecimalWords {
         Outcome.EXACT);
   }
 
-  /** A magnitude of {@code unscaled / 10^scale} with the given counts, which must be enough. */
+  /**
+   * Creates {@code unscaled / 10^scale} with the given digit counts, which must be large enough.
+   */
   static Decimal ofBig(
       boolean negative,
       BigInteger unscaled,
@@ -137,7 +139,7 @@ final class DecimalWords {
     return first >= end ? 0 : (end - first - 1) * WORD_DIGITS + Decimal.digitsOf(words[first]);
   }
 
-  /** The word at a place counted from the point: 0 is the first of the fraction. */
+  /** The word at an index relative to the point: 0 is the first fraction word. */
   private static int wordAt(int[] words, int integerWords, int place) {
     int i = integerWords + place;
     return i >= 0 && i < words.length ? words[i] : 0;
@@ -229,7 +231,7 @@ final class DecimalWords {
       return Decimal.limit(left.isNegative() != right.isNegative(), MAX_DIGITS, 0)
           .with(Outcome.OVERFLOWED);
     }
-    // Words that the result has no room for are left out of both sides before they are multiplied.
+    // Drop the words that the result has no room for from both operands before multiplying.
     int excess = lf + rf - room.fraction;
     int lEnd = l.length - (lf <= rf ? excess / 2 : excess - excess / 2);
     int rEnd = r.length - (lf <= rf ? excess - excess / 2 : excess / 2);
@@ -263,7 +265,7 @@ final class DecimalWords {
         .withResultFraction(shown);
   }
 
-  /** A magnitude, and where its first word stands. */
+  /** A magnitude, with its leading word and that word's position. */
   private record Operand(int[] words, int first, int integerDigits, int fractionWords) {
     static Operand of(Decimal decimal) {
       int[] words = decimal.words();
@@ -284,14 +286,14 @@ final class DecimalWords {
       return fractionWords * WORD_DIGITS - decimal.fractionDigits();
     }
 
-    /** Integer digits of the quotient, up to whole words; below zero for leading zeros. */
+    /** The quotient's integer digits, accurate to whole words; negative for leading zeros. */
     int quotientDigits(Operand divisor) {
       return integerDigits - divisor.integerDigits + (first >= divisor.first ? 1 : 0);
     }
 
     /**
-     * Integer digits that a remainder reserves: one by one, the division used up the dividend's
-     * words; one of them still counts if it is not zero by then.
+     * The integer digits that a remainder reserves. Long division consumes the dividend's words one
+     * by one, but the last of them still counts if it is nonzero at the end.
      */
     int remainderDigits(Operand divisor, BigInteger rest, int restWords) {
       int used = wordsOf(Math.max(0, quotientDigits(divisor))) + (first < divisor.first ? 1 : 0);
@@ -303,7 +305,7 @@ final class DecimalWords {
     }
   }
 
-  /** The divisor is not zero. */
+  /** The divisor must not be zero. */
   static Decimal divide(Decimal left, Decimal right, int increment) {
     int shown = Math.min(left.resultFraction() + increment, MAX_FRACTION);
     if (left.isZero()) {
@@ -332,9 +334,9 @@ final class DecimalWords {
   }
 
   /**
-   * Writes the digits of a quotient, nine at a time; false where a step would not fit a long.
+   * Writes the quotient's digits, nine at a time. Returns false if a step would overflow a long.
    *
-   * @param fraction how many of the digits are after the point
+   * @param fraction the number of fractional digits
    */
   private static boolean divideShort(Decimal left, Decimal right, int fraction, int[] quotient) {
     long divisor = Math.abs(right.shortValue());
@@ -364,7 +366,7 @@ final class DecimalWords {
     return true;
   }
 
-  /** The divisor is not zero. */
+  /** The divisor must not be zero. */
   static Decimal remainder(Decimal left, Decimal right) {
     int shown = Math.max(left.resultFraction(), right.resultFraction());
     if (left.isZero()) {
@@ -469,7 +471,7 @@ final class DecimalWords {
         value.isNegative(), Arrays.copyOf(words, size), reserved, fraction, fraction, outcome);
   }
 
-  /** A one before all the words, which became zero when they were rounded up. */
+  /** Prepends a 1 after rounding up has carried out of every word. */
   private static Decimal grown(Decimal value, int integerWords, int kept, int digits) {
     Outcome outcome = Outcome.EXACT;
     int fraction = Math.max(0, digits);

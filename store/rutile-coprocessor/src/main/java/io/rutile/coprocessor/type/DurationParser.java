@@ -9,8 +9,8 @@ import java.nio.charset.StandardCharsets;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads the text of a TIME: {@code [-][days ]hh[:mm[:ss]][.fraction]}, {@code hhmmss}, or a whole
- * date and time, of which the clock is taken. One for each text.
+ * Parses one TIME string: {@code [-][days ]hh[:mm[:ss]][.fraction]}, {@code hhmmss}, or a full
+ * datetime, whose time of day is used.
  */
 final class DurationParser {
   private static final int WHOLE_DATE_LENGTH = 12;
@@ -25,11 +25,10 @@ final class DurationParser {
   }
 
   /**
-   * The duration, or INVALID. May warn that only a part of the text was read, or that the longest
-   * duration stands for a longer one.
+   * Returns the duration, or INVALID. May warn that the text was truncated or the duration clamped.
    *
-   * @param times whether a date with a time is read too
-   * @param tooLargeIsInvalid whether a duration that is too long is none, instead of the longest
+   * @param times whether to accept a datetime
+   * @param tooLargeIsInvalid whether an overflow gives INVALID rather than the maximum
    */
   long parse(EvalContext context, int fsp, boolean times, boolean tooLargeIsInvalid) {
     if (text.isEmpty()) {
@@ -129,7 +128,7 @@ final class DurationParser {
     return parts[0] == NONE || parts[1] == NONE || parts[2] == NONE ? null : parts;
   }
 
-  /** Nanoseconds, of one digit more than is kept, so that it can be rounded. */
+  /** Returns nanoseconds, reading one digit more than {@code fsp} for rounding. */
   private long readFraction(int fsp) {
     if (!skip('.')) {
       return 0;

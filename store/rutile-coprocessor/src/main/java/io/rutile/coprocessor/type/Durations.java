@@ -4,17 +4,17 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.MysqlType;
 
 /**
- * TIME as one long: nanoseconds in the upper 61 bits, with their sign, and the fsp (0 to 6 digits
- * of the fraction) in the lower 3. It reaches from -838:59:59 to 838:59:59. Use {@link #compare}
- * and {@link #nanos}: the fsp has no part in order and equality.
+ * TIME values packed in a long: signed nanoseconds in the upper 61 bits, and the fsp (0 to 6
+ * fractional digits) in the lower 3. The range is -838:59:59 to 838:59:59. Compare by {@link
+ * #nanos}, because order and equality ignore the fsp.
  *
- * <p>Where a duration cannot be had the result is {@link #INVALID} or {@link #TOO_LARGE}.
+ * <p>A failed operation returns {@link #INVALID} or {@link #TOO_LARGE}.
  */
 public final class Durations {
-  /** No duration; the same as {@link Times#INVALID}. */
+  /** Marks an invalid duration. Equal to {@link Times#INVALID}. */
   public static final long INVALID = -1;
 
-  /** No duration, since there would be too many hours. */
+  /** Marks a duration with too many hours. */
   public static final long TOO_LARGE = Long.MAX_VALUE;
 
   public static final int MAX_HOURS = 838;
@@ -25,7 +25,7 @@ public final class Durations {
   private static final int MAX_NUMBER = MAX_HOURS * 10_000 + 59 * 100 + 59;
   private static final int FSP_BITS = 3;
 
-  /** Nanoseconds in the last digit of a fraction. */
+  /** The nanoseconds in the last fractional digit, by fsp. */
   private static final int[] UNITS = {
     1_000_000_000, 100_000_000, 10_000_000, 1_000_000, 100_000, 10_000, 1_000
   };
@@ -71,13 +71,13 @@ public final class Durations {
     return pack(negative ? -MAX_NANOS : MAX_NANOS, Math.max(fsp, 0));
   }
 
-  /** The clock of a time. */
+  /** The time of day of a datetime. */
   public static long of(long time) {
     int fsp = Times.isZero(time) ? 0 : Times.fsp(time);
     return ofNanos(Times.secondOfDay(time) * NANOS_PER_SECOND + Times.micro(time) * 1000L, fsp);
   }
 
-  /** From a number such as -123456 for -12:34:56, or one that is a whole date and time. */
+  /** Converts a number such as -123456 (-12:34:56), or a full datetime number. */
   public static long fromNumber(EvalContext context, long number, int fsp) {
     if (Math.abs(number) <= MAX_NUMBER && number != Long.MIN_VALUE) {
       long digits = Math.abs(number);
@@ -107,7 +107,7 @@ public final class Durations {
     return nanos(duration) / NANOS_PER_SECOND;
   }
 
-  /** The part of the hours; always positive, as are the other parts. */
+  /** The hours. Like the other fields, never negative. */
   public static int hour(long duration) {
     return (int) (Math.abs(seconds(duration)) / 3600);
   }
@@ -128,27 +128,27 @@ public final class Durations {
     return pack(nanos(duration), fsp);
   }
 
-  /** With six digits of the fraction if any is not 0, else with none. */
+  /** Sets the fsp to 6 if there is a fraction, and otherwise to 0. */
   public static long withNeededFsp(long duration) {
     return withFsp(duration, micro(duration) == 0 ? 0 : Times.MAX_FSP);
   }
 
-  /** With this many digits of the fraction; INVALID if it rounds up beyond the longest. */
+  /** Rounds to this many fractional digits. INVALID if that exceeds the maximum. */
   public static long round(long duration, int fsp) {
     int digits = Math.max(fsp, 0);
-    // TiDB rounds a half upwards, so a negative one towards zero.
+    // TiDB rounds ties toward positive infinity, so a negative tie goes toward zero.
     long nanos = nanos(duration);
     return digits >= fsp(duration)
         ? withFsp(duration, digits)
         : ofNanos(nanos < 0 ? nanos + 1 : nanos, digits);
   }
 
-  /** With the greater fsp; INVALID if it is out of range. */
+  /** The sum, with the larger fsp; INVALID if it is out of range. */
   public static long add(long left, long right) {
     return sum(nanos(left) + nanos(right), left, right);
   }
 
-  /** With the greater fsp; INVALID if it is out of range. */
+  /** The difference, with the larger fsp; INVALID if it is out of range. */
   public static long subtract(long left, long right) {
     return sum(nanos(left) - nanos(right), left, right);
   }
@@ -157,38 +157,34 @@ public final class Durations {
     return Math.abs(nanos) > MAX_NANOS ? INVALID : pack(nanos, Math.max(fsp(left), fsp(right)));
   }
 
-  /**
-   * Reads MySQL's many ways to write a TIME, dates with times among them; INVALID if it is none.
-   */
+  /** Parses any of MySQL's TIME formats, including datetimes. Returns INVALID on failure. */
   public static long parse(EvalContext context, String text, int fsp) {
     return parse(context, text, fsp, false);
   }
 
   /**
-   * The same.
-   *
-   * @param tooLargeIsInvalid whether a duration that is too long is none, instead of the longest
+   * @param tooLargeIsInvalid whether an overflow gives INVALID rather than the maximum
    */
   public static long parse(EvalContext context, String text, int fsp, boolean tooLargeIsInvalid) {
     return new DurationParser(text).parse(context, Math.max(fsp, 0), true, tooLargeIsInvalid);
   }
 
-  /** The same for a text that may be no date. */
+  /** Like {@link #parse}, but does not accept a datetime. */
   public static long parseOnly(EvalContext context, String text, int fsp) {
     return new DurationParser(text).parse(context, Math.max(fsp, 0), false, false);
   }
 
-  /** As {@code [-]hh:mm:ss}, with as many digits of the fraction as its fsp says. */
+  /** Formats as {@code [-]hh:mm:ss}, with fsp fractional digits. */
   public static String toText(long duration) {
     return print(duration, ":");
   }
 
-  /** As {@code [-]hhmmss}, with as many digits of the fraction as its fsp says. */
+  /** Formats as {@code [-]hhmmss}, with fsp fractional digits. */
   public static String toNumericText(long duration) {
     return print(duration, "");
   }
 
-  /** {@code hhmmss} with its sign; the fraction is left out. */
+  /** Returns the signed number {@code hhmmss}, without the fraction. */
   public static long toNumber(long duration) {
     long digits = (hour(duration) * 100L + minute(duration)) * 100 + second(duration);
     return isNegative(duration) ? -digits : digits;

@@ -14,30 +14,30 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A JSON value in TiDB's binary form, read in place: this is a view of an array that must not
- * change meanwhile. The form is MySQL's with 32-bit offsets everywhere:
+ * A view of a value in TiDB's binary JSON format. The underlying array must not change. The format
+ * is MySQL's, with 32-bit offsets everywhere:
  *
  * <pre>
  * document = type (1 byte) value
  * object   = count (4) size (4) {key offset (4), key length (2)}* {type, offset}* keys values
  * array    = count (4) size (4) {type (1), offset (4)}* values
- * literal  = 0 null, 1 true, 2 false; inside arrays and objects it stands in place of the offset
+ * literal  = 0 null, 1 true, 2 false; in arrays and objects it is inlined instead of the offset
  * string   = length (varint) UTF-8
  * opaque   = MySQL type (1) length (varint) bytes
  * </pre>
  *
- * Numbers are little-endian, offsets count from the value's own start, and keys are sorted by their
- * bytes.
+ * Numbers are little-endian, offsets are relative to the containing value, and keys are sorted
+ * bytewise.
  *
- * <p>Whatever the bytes are, reading them ends soon, with a value or a {@link CorruptionException}:
- * a child lies inside its parent and behind the parent's tables, {@link Members} holds children to
- * lie one after the other, and a view knows how deep it is.
+ * <p>Reading arbitrary bytes terminates quickly, with a value or a {@link CorruptionException}: a
+ * child must be inside its parent and after the parent's tables, {@link Members} rejects
+ * overlapping children, and a view tracks its depth.
  */
 public final class Json implements Comparable<Json> {
-  /** What one value takes as an object in a list, roughly. */
+  /** The approximate heap size of one value in a list. */
   private static final int OBJECT_BYTES = 64;
 
-  /** What a value is, with its type byte. */
+  /** The type of a value, with its type byte. */
   public enum Type {
     OBJECT(0x01),
     ARRAY(0x03),
@@ -47,7 +47,7 @@ public final class Json implements Comparable<Json> {
     UNSIGNED(0x0A),
     DOUBLE(0x0B),
     STRING(0x0C),
-    /** Bytes of a MySQL type that JSON has no form for. */
+    /** The bytes of a MySQL type that JSON cannot represent. */
     OPAQUE(0x0D),
     DATE(0x0E),
     DATETIME(0x0F),
@@ -81,7 +81,7 @@ public final class Json implements Comparable<Json> {
     }
   }
 
-  /** Deeper documents are refused: walks of a document are recursive. MySQL allows 100. */
+  /** Deeper documents are rejected, because traversal is recursive. MySQL allows 100. */
   public static final int MAX_DEPTH = 1000;
 
   static final int NULL_LITERAL = 0;
@@ -142,12 +142,12 @@ public final class Json implements Comparable<Json> {
     return new Json(Type.of(document[0]), document, 1, document.length, 1);
   }
 
-  /** Reads text. Fails with {@link EvalException} where it is not JSON or not UTF-8. */
+  /** Parses JSON text. Throws {@link EvalException} if it is not valid JSON or UTF-8. */
   public static Json parse(byte[] text) {
     return new JsonParser(checkText(text)).parse();
   }
 
-  /** Whether the text is JSON. Fails with {@link EvalException} where it is not UTF-8. */
+  /** Whether the text is valid JSON. Throws {@link EvalException} if it is not UTF-8. */
   public static boolean isValid(byte[] text) {
     checkText(text);
     try {
@@ -158,7 +158,7 @@ public final class Json implements Comparable<Json> {
     }
   }
 
-  /** The same text. Fails with {@link EvalException} where it is not UTF-8. */
+  /** Returns the text. Throws {@link EvalException} if it is not UTF-8. */
   public static byte[] checkText(byte[] text) {
     if (!Utf8.isValid(text, 0, text.length)) {
       throw new EvalException(EvalException.UNKNOWN, "JSON text is not valid UTF-8");
@@ -183,7 +183,7 @@ public final class Json implements Comparable<Json> {
   }
 
   /**
-   * A date or time as TiKV's chunks have it.
+   * Wraps a date or time in the chunk encoding.
    *
    * @param type DATE, DATETIME or TIMESTAMP
    */
@@ -209,7 +209,7 @@ public final class Json implements Comparable<Json> {
     return built(out.toByteArray());
   }
 
-  /** Bytes of the MySQL type with this number. */
+  /** Wraps the bytes of a value of this MySQL type. */
   public static Json ofOpaque(int mysqlType, byte[] bytes) {
     ByteWriter out = new ByteWriter(2 + Numbers.varintLength(bytes.length) + bytes.length);
     out.writeByte(Type.OPAQUE.code).writeByte(mysqlType).writeVarint(bytes.length).write(bytes);
@@ -242,7 +242,7 @@ public final class Json implements Comparable<Json> {
     return document;
   }
 
-  /** Bytes of the value without its type. */
+  /** The length of the value, without its type byte. */
   int valueLength() {
     return end - start;
   }
@@ -251,12 +251,12 @@ public final class Json implements Comparable<Json> {
     System.arraycopy(data, start, target, at, end - start);
   }
 
-  /** Where the value begins in its array; no two values of a document begin at one place. */
+  /** The value's offset in its array, which is unique within a document. */
   int position() {
     return start;
   }
 
-  /** Whether the other value lies inside of this one or is this one; both are of one document. */
+  /** Whether the other value, of the same document, is this one or a descendant. */
   boolean holds(Json other) {
     return start <= other.start && other.end <= end;
   }
@@ -266,7 +266,7 @@ public final class Json implements Comparable<Json> {
     return type == Type.LITERAL && data[start] != TRUE_LITERAL && data[start] != FALSE_LITERAL;
   }
 
-  /** Of a LITERAL that is not null. */
+  /** The value of a non-null LITERAL. */
   public boolean booleanValue() {
     return data[start] == TRUE_LITERAL;
   }
@@ -276,17 +276,17 @@ public final class Json implements Comparable<Json> {
     return (long) LONG.get(data, start);
   }
 
-  /** Of a DOUBLE. */
+  /** The value of a DOUBLE. */
   public double doubleValue() {
     return Double.longBitsToDouble(longValue());
   }
 
-  /** Of a TIME. */
+  /** The value of a TIME. */
   public long durationNanos() {
     return longValue();
   }
 
-  /** Digits of a TIME's fraction of a second. */
+  /** The fsp of a TIME. */
   public int durationFraction() {
     return (int) INT.get(data, start + Long.BYTES);
   }
@@ -301,7 +301,7 @@ public final class Json implements Comparable<Json> {
     return Arrays.copyOfRange(data, stringStart(), end);
   }
 
-  /** Where the bytes of a STRING or an OPAQUE value begin; they end with the value. */
+  /** The start of a STRING's or OPAQUE value's bytes, which extend to its end. */
   int stringStart() {
     int at = type == Type.OPAQUE ? start + 1 : start;
     while (data[at] < 0) {
@@ -318,7 +318,7 @@ public final class Json implements Comparable<Json> {
     return end;
   }
 
-  /** Elements of an ARRAY or members of an OBJECT. */
+  /** The number of an ARRAY's elements or an OBJECT's members. */
   public int count() {
     return (int) INT.get(data, start);
   }
@@ -354,7 +354,7 @@ public final class Json implements Comparable<Json> {
     return start + HEADER_BYTES + index * KEY_ENTRY_BYTES;
   }
 
-  /** The place of an offset, which must lie behind the tables. */
+  /** Resolves an offset, which must point after the tables. */
   private int inside(int offset) {
     if (offset < tablesLength(type, count()) || offset > end - start) {
       throw corrupt("an offset points outside of the values");
@@ -382,14 +382,14 @@ public final class Json implements Comparable<Json> {
     return null;
   }
 
-  /** Goes through an ARRAY's elements or an OBJECT's members in order. */
+  /** Iterates over an ARRAY's elements or an OBJECT's members. */
   Members members() {
     return new Members();
   }
 
   /**
-   * A walk through children. It holds them to lie one after the other, as every writer puts them:
-   * so a walk of a whole document never takes more steps than the document has bytes.
+   * An iterator over children. It requires them to be stored in order without overlap, as every
+   * writer does, so a traversal never takes more steps than the document has bytes.
    */
   final class Members {
     private final int count = count();
@@ -437,7 +437,7 @@ public final class Json implements Comparable<Json> {
     }
   }
 
-  /** Levels of arrays and objects, with one for the scalar at the bottom. */
+  /** The nesting depth. A scalar has depth 1. */
   public int depth() {
     if (type != Type.ARRAY && type != Type.OBJECT) {
       return 1;
@@ -449,7 +449,7 @@ public final class Json implements Comparable<Json> {
     return deepest + 1;
   }
 
-  /** As MySQL prints JSON: a space after each comma and colon. Fails where it is not UTF-8. */
+  /** Formats as MySQL does, with a space after each comma and colon. Throws on invalid UTF-8. */
   public byte[] text() {
     return JsonPrinter.print(this);
   }
@@ -476,16 +476,16 @@ public final class Json implements Comparable<Json> {
   }
 
   /**
-   * TiKV's order, which differs from MySQL's for objects: they are ordered by their binary form.
-   * Numbers that differ by less than 2^-52 are equal, so this is no total order, and there is no
-   * {@code equals} to go with it.
+   * Compares as TiKV does, which differs from MySQL in ordering objects by their binary encoding.
+   * Numbers that differ by less than 2^-52 are equal, so this is not a total order, and there is no
+   * matching {@code equals}.
    */
   @Override
   public int compareTo(Json other) {
     return JsonOrder.compare(this, other);
   }
 
-  /** Where a value that begins at {@code from} ends; not after {@code limit}. */
+  /** The end of the value that starts at {@code from}, which must not exceed {@code limit}. */
   private static int valueEnd(Type type, byte[] data, int from, int limit) {
     long length =
         switch (type) {
@@ -502,7 +502,7 @@ public final class Json implements Comparable<Json> {
     return (int) (from + length);
   }
 
-  /** Bytes of a string with its length in front. */
+  /** The size of a string, including its length prefix. */
   private static long stringLength(byte[] data, int from, int limit) {
     long length = 0;
     for (int at = from; at < limit && at < from + Integer.BYTES + 1; at++) {
@@ -535,7 +535,7 @@ public final class Json implements Comparable<Json> {
     return new CorruptionException(ErrorCodes.CODEC_IO, "not a binary JSON document: " + what);
   }
 
-  /** Reserves scratch memory for so many values that are held as objects at once. */
+  /** Reserves scratch memory for this many values held as objects at once. */
   static void reserveObjects(long count) {
     QueryMemory.reserveScratch(count * OBJECT_BYTES);
   }

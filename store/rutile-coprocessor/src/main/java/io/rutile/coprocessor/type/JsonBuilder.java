@@ -8,7 +8,7 @@ import java.nio.ByteOrder;
 import java.util.Collection;
 import java.util.SortedMap;
 
-/** Writes new arrays and objects out of values, which it copies. */
+/** Builds JSON arrays and objects by copying their values. */
 public final class JsonBuilder {
   /** MySQL's ER_JSON_KEY_TOO_BIG. */
   private static final int KEY_TOO_LONG = 3151;
@@ -47,9 +47,9 @@ public final class JsonBuilder {
   }
 
   /**
-   * An object with these members.
+   * Builds an object.
    *
-   * @param members by their keys in UTF-8, ordered by unsigned bytes
+   * @param members keyed by UTF-8, in unsigned byte order
    */
   public static Json object(SortedMap<byte[], Json> members) {
     int entry = Json.KEY_ENTRY_BYTES + Json.VALUE_ENTRY_BYTES;

@@ -8,22 +8,22 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * New documents out of old ones with a change in one place: JSON_SET, JSON_INSERT, JSON_REPLACE and
- * JSON_REMOVE, and what JSON_MERGE_PRESERVE and JSON_MERGE_PATCH make of several.
+ * Builds modified copies of documents, for JSON_SET, JSON_INSERT, JSON_REPLACE, JSON_REMOVE,
+ * JSON_MERGE_PRESERVE and JSON_MERGE_PATCH.
  */
 public final class JsonEdits {
-  /** Which places {@link #write} changes. */
+  /** Which paths {@link #write} modifies. */
   public enum Mode {
-    /** Only places that do not exist. */
+    /** Only paths that do not exist. */
     INSERT,
-    /** Only places that exist. */
+    /** Only paths that exist. */
     REPLACE,
     SET
   }
 
   private JsonEdits() {}
 
-  /** Fails with {@link EvalException} where the path could lead to more than one place. */
+  /** Throws {@link EvalException} if the path could match more than one value. */
   public static void checkSingle(JsonPath path) {
     if (!path.isSingle()) {
       throw new EvalException(
@@ -33,7 +33,7 @@ public final class JsonEdits {
     }
   }
 
-  /** The same for {@link #remove}, which cannot take the whole document away. */
+  /** Like {@link #checkSingle}, but also rejects {@code $}, which {@link #remove} cannot remove. */
   public static void checkRemovable(JsonPath path) {
     if (path.legs().isEmpty()) {
       throw new EvalException(
@@ -42,7 +42,7 @@ public final class JsonEdits {
     checkSingle(path);
   }
 
-  /** The document with the value at the path, which is a single one. */
+  /** Returns the document with the value written at the path, which must be single. */
   public static Json write(Json document, JsonPath path, Json value, Mode mode) {
     List<Json> found = path.select(document);
     if (!found.isEmpty()) {
@@ -52,8 +52,9 @@ public final class JsonEdits {
   }
 
   /**
-   * Adds a value in a place that does not exist: a member to an object, or an element to the end of
-   * an array, whatever its index. What is no array becomes one. Without a parent nothing changes.
+   * Adds a value at a path that does not exist: a member to an object, or an element to the end of
+   * an array, regardless of its index. A non-array is first wrapped in an array. Does nothing if
+   * the parent does not exist.
    */
   private static Json insert(Json document, List<Leg> legs, Json value) {
     List<Json> parents = JsonPath.select(document, legs.subList(0, legs.size() - 1));
@@ -74,7 +75,7 @@ public final class JsonEdits {
     return replace(document, parent, JsonBuilder.array(elements));
   }
 
-  /** The document without what is at the path, which is a single one and has a leg. */
+  /** Returns the document without the value at the path, which must be single and not {@code $}. */
   public static Json remove(Json document, JsonPath path) {
     List<Json> found = path.select(document);
     if (found.isEmpty()) {
@@ -96,7 +97,7 @@ public final class JsonEdits {
     return replace(document, parent, JsonBuilder.array(elements));
   }
 
-  /** Writes the document anew with another value in the place of {@code old}, a part of it. */
+  /** Rebuilds the document with {@code value} in place of its descendant {@code old}. */
   private static Json replace(Json document, Json old, Json value) {
     if (document.position() == old.position()) {
       return value;
@@ -111,7 +112,7 @@ public final class JsonEdits {
     return JsonBuilder.array(elements);
   }
 
-  /** An array's elements, or the value itself as the only one. */
+  /** An array's elements, or a list of just the value if it is not an array. */
   private static List<Json> elements(Json json) {
     List<Json> elements = new ArrayList<>();
     if (json.type() != Json.Type.ARRAY) {
@@ -133,8 +134,8 @@ public final class JsonEdits {
   }
 
   /**
-   * JSON_MERGE_PRESERVE: neighbours that are objects become one object, whose common members are
-   * merged in turn; if anything else is there, all become the elements of one array.
+   * JSON_MERGE_PRESERVE. Adjacent objects become one, with their common members merged recursively.
+   * If there is any other value, the result is an array of them all.
    */
   public static Json merge(List<Json> values) {
     List<Json> merged = new ArrayList<>();
@@ -166,7 +167,7 @@ public final class JsonEdits {
     return JsonBuilder.array(merged);
   }
 
-  /** JSON_MERGE_PATCH of two values, as RFC 7396 has it. */
+  /** JSON_MERGE_PATCH of two values, as defined in RFC 7396. */
   public static Json mergePatch(Json target, Json patch) {
     if (patch.type() != Json.Type.OBJECT) {
       return patch;

@@ -3,9 +3,9 @@ package io.rutile.coprocessor.type;
 import io.rutile.coprocessor.type.Json.Type;
 import java.util.Arrays;
 
-/** The order of JSON values: first by what they are, then by their value. */
+/** Compares JSON values, first by type and then by value. */
 final class JsonOrder {
-  /** Numbers nearer to each other than this are equal. */
+  /** Numbers that differ by less than this are equal. */
   private static final double EPSILON = Math.ulp(1.0);
 
   private JsonOrder() {}
@@ -44,7 +44,7 @@ final class JsonOrder {
     };
   }
 
-  /** From a place in each value to its end. */
+  /** Compares the values' bytes from the given offsets to their ends. */
   private static int compareBytes(Json a, int aStart, Json b, int bStart) {
     return Arrays.compareUnsigned(a.data(), aStart, a.end(), b.data(), bStart, b.end());
   }

@@ -9,15 +9,15 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * Reads JSON text as TiKV does. Where a number is not exact its last bit depends on the steps that
- * lead to it, and the binary form shows that bit; so {@link #scaled} takes the same steps: a 64-bit
- * significand, whose further digits are dropped, times or through one power of ten.
+ * Parses JSON text as TiKV does. The last bit of an inexact number depends on how it is computed,
+ * and the binary encoding exposes that bit. So {@link #scaled} uses the same method: a 64-bit
+ * significand, with further digits dropped, multiplied or divided by one power of ten.
  */
 final class JsonParser {
-  /** Arrays and objects in each other, as in TiKV. */
+  /** The maximum nesting depth, as in TiKV. */
   private static final int MAX_NESTING = 127;
 
-  /** What {@link #peek} gives behind the last byte. */
+  /** Returned by {@link #peek} at the end of the input. */
   private static final int END = -1;
 
   private static final int LARGEST_POWER = 308;
@@ -38,7 +38,7 @@ final class JsonParser {
     this.text = text;
   }
 
-  /** The one value that the text is; it must be UTF-8. */
+  /** Parses the text, which must be UTF-8, as a single value. */
   Json parse() {
     Json value = value();
     if (skipSpaces() != END) {
@@ -51,7 +51,7 @@ final class JsonParser {
     return at < text.length ? text[at] & 0xFF : END;
   }
 
-  /** The next byte that is no white space, which stays the next one. */
+  /** Skips whitespace and peeks at the next byte. */
   private int skipSpaces() {
     while (true) {
       int next = peek();
@@ -134,7 +134,7 @@ final class JsonParser {
     return JsonBuilder.object(members);
   }
 
-  /** Reads over a comma, or over the end of an array or object. */
+  /** Consumes a comma and returns true, or the closing bracket and returns false. */
   private boolean another(int last) {
     int next = skipSpaces();
     if (next != ',' && next != last) {
@@ -144,7 +144,7 @@ final class JsonParser {
     return next == ',';
   }
 
-  /** A string's characters; the next byte is its first quote. */
+  /** Parses a string, starting at its opening quote. */
   byte[] string() {
     at++;
     int plain = at;
@@ -256,7 +256,7 @@ final class JsonParser {
     return Json.of(negative ? -value : value);
   }
 
-  /** TiKV keeps the largest signed number as an unsigned one. */
+  /** TiKV stores the largest signed integer as unsigned. */
   private static Json integer(boolean negative, long significand) {
     if (!negative) {
       return significand >= 0 && significand != Long.MAX_VALUE
@@ -291,7 +291,7 @@ final class JsonParser {
     return exponent(significand, scale);
   }
 
-  /** Reads {@code e} and its number if they are there. */
+  /** Parses an optional exponent and applies it. */
   private double exponent(long significand, int scale) {
     if (peek() != 'e' && peek() != 'E') {
       return scaled(significand, scale);

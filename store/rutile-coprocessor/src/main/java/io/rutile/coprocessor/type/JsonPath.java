@@ -8,14 +8,13 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A path into JSON documents, such as {@code $.a[0]**."k k"[1 to last]}, made ready for any number
- * of them. Immutable.
+ * A compiled JSON path, such as {@code $.a[0]**."k k"[1 to last]}. Immutable.
  *
- * <p>The legs are applied one after the other, each to all values that the one before it found. A
- * value that several ways lead to is found once; so the work for a leg is bounded by the document.
+ * <p>Each leg is applied to all values that the previous one selected. Duplicates are dropped, so
+ * the work per leg is bounded by the document's size.
  */
 public final class JsonPath {
-  /** A step from some values to others. */
+  /** One step of a path. */
   sealed interface Leg {}
 
   /** {@code .key}. */
@@ -27,18 +26,18 @@ public final class JsonPath {
   /** {@code [3]} or {@code [last-3]}. */
   record Element(Index index) implements Leg {}
 
-  /** {@code [1 to last]}, with both ends. */
+  /** {@code [1 to last]}, inclusive. */
   record Elements(Index from, Index to) implements Leg {}
 
   /** {@code [*]}. */
   record EachElement() implements Leg {}
 
-  /** {@code **}: the value itself, and all below it. */
+  /** {@code **}: the value and all its descendants. */
   record Descendants() implements Leg {}
 
-  /** A place in an array, counted from its first element or back from its last one. */
+  /** An array index, counted from the first element or back from the last. */
   record Index(long number, boolean fromLast) {
-    /** Where this is among {@code count} elements; it may lie before or after them. */
+    /** Resolves it for an array of {@code count} elements. The result may be out of bounds. */
     long in(int count) {
       return fromLast ? count - 1 - number : number;
     }
@@ -54,7 +53,7 @@ public final class JsonPath {
     this.legs = List.copyOf(legs);
   }
 
-  /** Fails with {@link EvalException} where the text is not a path. */
+  /** Throws {@link EvalException} if the text is not a valid path. */
   public static JsonPath compile(byte[] text) {
     return new JsonPathParser(new String(Json.checkText(text), StandardCharsets.UTF_8)).parse();
   }
@@ -66,7 +65,7 @@ public final class JsonPath {
             leg instanceof EachMember || leg instanceof EachElement || leg instanceof Descendants);
   }
 
-  /** Whether the path leads to one value at most. */
+  /** Whether the path matches at most one value. */
   public boolean isSingle() {
     return !hasAsterisk() && legs.stream().noneMatch(leg -> leg instanceof Elements);
   }
@@ -76,8 +75,8 @@ public final class JsonPath {
   }
 
   /**
-   * What JSON_EXTRACT gives: the value, or an array of the values if the paths could lead to more
-   * than one; null if there is none.
+   * JSON_EXTRACT: returns the value, an array of values if the paths could match more than one, or
+   * null if nothing matches.
    */
   public static @Nullable Json extract(Json document, List<JsonPath> paths) {
     List<Json> found = new ArrayList<>();
@@ -93,7 +92,7 @@ public final class JsonPath {
     return single ? found.getFirst() : JsonBuilder.array(found);
   }
 
-  /** All values that the path leads to, in the document's order. */
+  /** All values that the path matches, in document order. */
   List<Json> select(Json document) {
     return select(document, legs);
   }
@@ -110,12 +109,14 @@ public final class JsonPath {
     return values;
   }
 
-  /** One leg's way from some values to others. */
+  /** Collects the values that one leg selects. */
   private static final class Step {
     private final List<Json> found = new ArrayList<>();
     private final int origin;
 
-    /** Where the found values begin, from the document's beginning; null if ways cannot meet. */
+    /**
+     * The selected values' offsets in the document, for deduplication; null if that is unnecessary.
+     */
     private final @Nullable BitSet positions;
 
     Step(int origin, boolean canMeet) {
@@ -123,7 +124,7 @@ public final class JsonPath {
       this.positions = canMeet ? new BitSet() : null;
     }
 
-    /** Whether this is the first way to the value. */
+    /** Returns false if the value was already selected. */
     private boolean add(Json value) {
       if (positions != null) {
         int position = value.position() - origin;
@@ -160,7 +161,7 @@ public final class JsonPath {
       }
     }
 
-    /** Any other value is like an array of this one element, but it has no {@code last}. */
+    /** A non-array acts as a one-element array, except that it has no {@code last}. */
     private void addElements(Json value, Index from, Index to) {
       if (value.type() != Json.Type.ARRAY) {
         if (from.isFirst() && (!to.fromLast() || to.number() == 0)) {

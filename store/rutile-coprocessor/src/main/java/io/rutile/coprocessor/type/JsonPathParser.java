@@ -137,7 +137,7 @@ final class JsonPathParser {
     return text.substring(start, at).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Letters and digits, and all beyond ASCII that is no white space. */
+  /** Letters, digits, {@code _}, {@code $}, and any non-ASCII character except whitespace. */
   private static boolean isNameCharacter(char c) {
     return c < 0x80
         ? Character.isLetterOrDigit(c) || c == '_' || c == '$'

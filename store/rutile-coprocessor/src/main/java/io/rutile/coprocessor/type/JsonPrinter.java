@@ -7,20 +7,20 @@ import java.nio.charset.StandardCharsets;
 import java.util.Base64;
 
 /**
- * Prints JSON as MySQL does: {@code {"a": [1, 2.0]}}. Dates and times are strings with six digits
- * of a fraction, other bytes are strings in Base64 with their type.
+ * Formats JSON as MySQL does: {@code {"a": [1, 2.0]}}. Dates and times become strings with six
+ * fractional digits, and opaque values become Base64 strings with their type.
  */
 final class JsonPrinter {
-  /** The lowest bits of a chunk's date or time: its fraction's digits and its type. */
+  /** The low bits of a chunk-encoded time, which hold its fsp and type. */
   static final int TIME_TYPE_BITS = 4;
 
   private static final int DATE_BITS = 0b111;
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
-  /** A number with more digits before its point has an exponent. */
+  /** A number with more integer digits is printed with an exponent. */
   private static final int MOST_PLAIN_DIGITS = 16;
 
-  /** A number with as many zeros behind its point has an exponent. */
+  /** A number with this many zeros after the point is printed with an exponent. */
   private static final int MOST_PLAIN_ZEROS = 5;
 
   private final ByteWriter out = new ByteWriter();

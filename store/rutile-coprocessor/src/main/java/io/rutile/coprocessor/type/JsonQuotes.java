@@ -4,11 +4,11 @@ import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.eval.EvalException;
 import java.nio.charset.StandardCharsets;
 
-/** JSON_QUOTE and JSON_UNQUOTE: the quotes and escape sequences of text. */
+/** JSON_QUOTE and JSON_UNQUOTE. */
 public final class JsonQuotes {
   private JsonQuotes() {}
 
-  /** The text in quotes. Other control characters than those with a letter stay as they are. */
+  /** Quotes the text. Control characters without a one-letter escape are left unchanged. */
   public static byte[] quote(byte[] text) {
     ByteWriter out = new ByteWriter(text.length + 16);
     out.writeByte('"');
@@ -34,7 +34,7 @@ public final class JsonQuotes {
     return out.writeByte('"').toByteArray();
   }
 
-  /** What stands in the quotes, if the text has them; then it must be a JSON string. */
+  /** Unquotes the text if it is quoted, in which case it must be a valid JSON string. */
   public static byte[] unquote(byte[] text) {
     Json.checkText(text);
     int last = text.length - 1;
@@ -46,8 +46,8 @@ public final class JsonQuotes {
   }
 
   /**
-   * Resolves escape sequences in UTF-8. Half of a surrogate pair is refused even where the other
-   * half follows, as in TiKV; an unknown sequence stands for its last character.
+   * Resolves escape sequences in UTF-8. As in TiKV, an escaped surrogate is rejected even as part
+   * of a valid pair. An unknown escape yields the escaped character.
    */
   static byte[] unescape(byte[] text, int from, int to) {
     ByteWriter out = new ByteWriter(to - from);

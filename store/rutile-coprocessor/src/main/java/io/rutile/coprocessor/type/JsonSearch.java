@@ -8,8 +8,9 @@ public final class JsonSearch {
   private JsonSearch() {}
 
   /**
-   * Whether {@code json} has all of {@code candidate}: each of its members under the same key, each
-   * of its elements somewhere; a scalar that is equal or, in an array, an element that has it.
+   * JSON_CONTAINS. An object must contain each of the candidate's members under the same key. An
+   * array must contain each of the candidate's elements, or a non-array candidate in one of its own
+   * elements. A scalar must equal the candidate.
    */
   public static boolean contains(Json json, Json candidate) {
     return switch (json.type()) {
@@ -51,7 +52,7 @@ public final class JsonSearch {
     return false;
   }
 
-  /** Whether the value is an element of the array, or equal to what is no array. */
+  /** Whether the value is an element of the array. A non-array is compared directly. */
   public static boolean isMemberOf(Json value, Json array) {
     if (array.type() != Json.Type.ARRAY) {
       return array.compareTo(value) == 0;

@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.type;
 
-/** Doubles as text, and the roundings that MySQL's functions are made of. */
+/** Formats and rounds doubles for MySQL's functions. */
 public final class Reals {
   private Reals() {}
 
-  /** All digits of the shortest decimal, never with an exponent. */
+  /** Formats the shortest round-trip decimal, without an exponent. */
   public static String toText(double value) {
     if (Double.isNaN(value)) {
       return "NaN";
@@ -14,20 +14,20 @@ public final class Reals {
         + (Double.isInfinite(value) ? "inf" : ShortestDecimal.of(Math.abs(value)).toPlainString());
   }
 
-  /** The same with the digits that tell it from other floats. */
+  /** Formats the shortest decimal that identifies this float. */
   public static String toText(float value) {
     return value == 0 || !Float.isFinite(value)
         ? toText((double) value)
         : ShortestDecimal.of(value).toPlainString();
   }
 
-  /** To the nearest integer; a half goes away from zero. */
+  /** Rounds to the nearest integer, with ties away from zero. */
   public static double round(double value) {
     double whole = value < 0 ? Math.ceil(value) : Math.floor(value);
     return Math.abs(value - whole) >= 0.5 ? whole + Math.copySign(1, value) : whole;
   }
 
-  /** Ten to this power as repeated multiplication gives it, which is not always the nearest. */
+  /** A power of ten by repeated squaring, which is not always correctly rounded. */
   public static double powerOfTen(int exponent) {
     double result = 1;
     double square = 10;

@@ -5,9 +5,9 @@ import java.math.MathContext;
 import java.math.RoundingMode;
 
 /**
- * The shortest decimals that read back as the same finite number, without zeros at their end. A
- * number may lie halfway between two of them: TiKV then prints the one further from zero, but in
- * JSON the even one.
+ * Finds the shortest decimal that round-trips to a finite number, without trailing zeros. If a
+ * number is halfway between two candidates, TiKV prints the one further from zero, except in JSON,
+ * where it prints the even one.
  */
 final class ShortestDecimal {
   private static final MathContext ONE_DIGIT = new MathContext(1);
@@ -35,7 +35,7 @@ final class ShortestDecimal {
     return shortest.round(ONE_DIGIT).stripTrailingZeros();
   }
 
-  /** A fraction of n bits has n digits and ends with 5, so one bit more than digits is a half. */
+  /** An n-bit fraction has n decimal digits and ends in 5, so one more bit than digits is a tie. */
   private static BigDecimal halfUp(BigDecimal shortest, double value) {
     int digits = shortest.scale();
     boolean halfway = digits >= 0 && Math.scalb(Math.abs(value), digits + 1) % 2 == 1;

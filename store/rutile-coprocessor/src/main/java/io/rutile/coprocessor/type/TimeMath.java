@@ -6,8 +6,8 @@ import io.rutile.coprocessor.eval.MysqlType;
 import io.rutile.coprocessor.eval.Zone;
 
 /**
- * Sums and differences of times. What has no value gives {@link Times#INVALID}; the methods of the
- * interval functions have then told the request why, since their reasons differ.
+ * Date and time arithmetic. A failed operation returns {@link Times#INVALID}. The methods for
+ * intervals also report the error to the context, since their reasons differ.
  */
 public final class TimeMath {
   private static final long DAY = 86_400;
@@ -15,17 +15,17 @@ public final class TimeMath {
 
   private static final long NANOS_PER_SECOND = 1_000_000_000;
 
-  /** More than any two times are apart. */
+  /** Exceeds the difference between any two times. */
   private static final long MAX_SECONDS = 10_000 * 365 * DAY;
 
-  /** What MySQL gives as year and week of the days before the first week of year 0. */
+  /** MySQL's YEARWEEK for days before the first week of year 0. */
   public static final long BEFORE_ALL_WEEKS = 0xffff_ffffL;
 
   private TimeMath() {}
 
   /**
-   * The time after a duration, or before one that is negative. As in TiKV the result is a
-   * TIMESTAMP, so there is none before 1970 or after 2038.
+   * Adds a duration, which may be negative. As in TiKV, the result is a TIMESTAMP, so it is invalid
+   * before 1970 or after 2038.
    */
   public static long add(EvalContext context, long time, long duration) {
     return shift(context, time, Durations.nanos(duration) / 1000);
@@ -51,7 +51,10 @@ public final class TimeMath {
         : Times.check(context, parts, MysqlType.TIMESTAMP, Times.fsp(time));
   }
 
-  /** Day 0 is the one before the first, day 31 of April is May 1, month 0 is last December. */
+  /**
+   * Normalizes out-of-range fields: day 0 precedes the 1st, April 31 is May 1, and month 0 is the
+   * previous December.
+   */
   private static long normalSecond(EvalContext context, long time) {
     if (Times.isReal(time)) {
       return Times.localSecond(time);
@@ -69,7 +72,9 @@ public final class TimeMath {
     return valid ? second : Zone.SKIPPED;
   }
 
-  /** Adds to a DATE or DATETIME for an interval. What falls into year 0 has no month and day. */
+  /**
+   * Adds an interval's seconds to a DATE or DATETIME. A result in year 0 has a zero month and day.
+   */
   public static long addSeconds(EvalContext context, long time, long seconds, long micros) {
     if (seconds > MAX_SECONDS || seconds < -MAX_SECONDS) {
       return overflow(context);
@@ -93,7 +98,7 @@ public final class TimeMath {
     return Times.year(result) == 0 ? Times.withDate(result, 0, 0, 0) : result;
   }
 
-  /** Adds to a DATE or DATETIME for an interval; a day past the month's end becomes its last. */
+  /** Adds an interval's months to a DATE or DATETIME, clamping the day to the end of the month. */
   public static long addMonths(EvalContext context, long time, long months) {
     long month = Times.month(time) - 1 + months;
     long year = Times.year(time) + Math.floorDiv(month, 12L);
@@ -113,7 +118,7 @@ public final class TimeMath {
     return Times.INVALID;
   }
 
-  /** Microseconds from one time to the other, by the calendar alone. */
+  /** The microseconds from one time to the other, ignoring time zones. */
   public static long microsBetween(long from, long to) {
     long seconds =
         (dayNumber(to) - dayNumber(from)) * DAY + Times.secondOfDay(to) - Times.secondOfDay(from);
@@ -130,14 +135,14 @@ public final class TimeMath {
     return Calendar.dayNumber(Times.year(time), Times.month(time), Times.day(time));
   }
 
-  /** The DATE of a number of {@code TO_DAYS}; zero for one before year 1 or after 9999. */
+  /** Converts a {@code TO_DAYS} number to a DATE; the zero date before year 1 or after 9999. */
   public static long ofDayNumber(EvalContext context, long dayNumber) {
     boolean known = dayNumber > 365 && dayNumber < 3_652_425;
     long parts = known ? Times.ofLocalSecond(Calendar.epochDayOf(dayNumber) * DAY, 0) : 0;
     return Times.check(context, parts, MysqlType.DATE, 0);
   }
 
-  /** Midnight of the month's last day. Day 0 makes it a TIMESTAMP, as sums are. */
+  /** Midnight on the last day of the month. For day 0, the result is a TIMESTAMP, as with sums. */
   public static long lastDay(long time) {
     long day = Calendar.lastDay(Times.year(time), Times.month(time));
     long[] parts = {Times.year(time), Times.month(time), day, 0, 0, 0, 0};
@@ -168,7 +173,7 @@ public final class TimeMath {
     return yearWeek < 0 ? BEFORE_ALL_WEEKS : yearWeek;
   }
 
-  /** What clocks in the request's time zone show at a second since 1970. */
+  /** Converts a Unix time to a DATETIME in the request's time zone. */
   public static long ofUnixTime(EvalContext context, long second, long nanos, int fsp) {
     long unit = NANOS_PER_SECOND;
     for (int i = 0; i < fsp; i++) {
@@ -182,9 +187,9 @@ public final class TimeMath {
   }
 
   /**
-   * Microseconds since 1970 at which clocks in the request's time zone first show this time, or
-   * when they skipped it; 0 for a day that is none. (TiKV fails for skipped times in zones more
-   * than 12 hours from UTC.)
+   * The earliest Unix time, in microseconds, of this local time in the request's time zone. For a
+   * skipped time it is the transition, and for an invalid date 0. (TiKV fails for skipped times in
+   * zones more than 12 hours from UTC.)
    */
   public static long unixMicros(EvalContext context, long time) {
     if (!Times.isReal(time)) {
@@ -197,7 +202,7 @@ public final class TimeMath {
         : second * MICROS_PER_SECOND + Times.micro(time);
   }
 
-  /** Whether the clocks of the request's time zone jump over this time. */
+  /** Whether this local time falls in a gap of the request's time zone. */
   public static boolean isSkipped(EvalContext context, long time) {
     return Times.isReal(time)
         && context.zone().toEpochSecond(Times.localSecond(time)) == Zone.SKIPPED;

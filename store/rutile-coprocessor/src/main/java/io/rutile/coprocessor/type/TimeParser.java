@@ -7,9 +7,9 @@ import io.rutile.coprocessor.eval.EvalException;
 import io.rutile.coprocessor.eval.MysqlType;
 
 /**
- * Reads the text of a time: groups of digits with nearly any marks between them, such as {@code
+ * Parses one date or datetime string: groups of digits with almost any separators, such as {@code
  * 2020-12-24 15:37:50.5}, {@code 20-1-2}, {@code 20201224153750} or {@code
- * 2020-12-24T15:37:50+08:00}. One for each text.
+ * 2020-12-24T15:37:50+08:00}.
  */
 final class TimeParser {
   private static final int MOST_GROUPS = 9;
@@ -19,10 +19,10 @@ final class TimeParser {
   private final int[] starts = new int[MOST_GROUPS + 1];
   private final int[] ends = new int[MOST_GROUPS];
 
-  /** Groups of digits; those of an offset from UTC are taken away once it is read. */
+  /** The number of digit groups, excluding those of a UTC offset once it has been read. */
   private int groups;
 
-  /** Marks after the groups: the last group may have one too. */
+  /** The number of separators. The last group may be followed by one too. */
   private int marks;
 
   private boolean hasOffset;
@@ -33,10 +33,10 @@ final class TimeParser {
   }
 
   /**
-   * The time, or INVALID.
+   * Returns the time, or INVALID.
    *
-   * @param type 0 for the one that the text looks like
-   * @param round whether the fraction is rounded instead of cut
+   * @param type 0 to infer it from the text
+   * @param round whether to round the fraction rather than truncate it
    */
   long parse(EvalContext context, int type, int fsp, boolean round) {
     if (!split() || !readOffset() || !hasPointBeforeFraction()) {
@@ -60,7 +60,7 @@ final class TimeParser {
     return here == Times.INVALID ? here : Times.check(context, here, kind, fsp);
   }
 
-  /** The number of a text that a real or a decimal number was printed as. */
+  /** Parses the text of a real or decimal number as a time. */
   long parseNumber(EvalContext context, int type, int fsp, boolean round) {
     if (!split() || !readOffset() || !hasPointBeforeFraction() || groups > 2) {
       return Times.INVALID;
@@ -76,7 +76,7 @@ final class TimeParser {
     }
     if (Times.isZero(time)) {
       if (context.hasMode(EvalContext.NO_ZERO_DATE)) {
-        // TiKV asks the SQL mode once more, and then gives no time instead of zero.
+        // TiKV checks the SQL mode again, and then returns NULL instead of zero.
         context.warn(EvalException.truncated());
         return Times.INVALID;
       }
@@ -90,7 +90,9 @@ final class TimeParser {
     return Times.check(context, Times.parts(parts), type, fsp);
   }
 
-  /** Finds the groups and marks. False where a character or its place makes no time. */
+  /**
+   * Splits the text into groups and separators. Returns false on an invalid or misplaced character.
+   */
   private boolean split() {
     int at = 0;
     while (at < text.length()) {
@@ -122,7 +124,9 @@ final class TimeParser {
     return at;
   }
 
-  /** Behind the mark at {@code from}, or {@code from} if there can be none. */
+  /**
+   * Returns the end of the separator at {@code from}, or {@code from} if it is not allowed there.
+   */
   private int skipMark(int from) {
     char first = text.charAt(from);
     int at = from;
@@ -143,12 +147,12 @@ final class TimeParser {
     return at;
   }
 
-  /** Whether the mark after this group is one character of {@code any}. */
+  /** Whether the separator after this group is a single character of {@code any}. */
   private boolean isMark(int group, String any) {
     return starts[group + 1] - ends[group] == 1 && any.indexOf(text.charAt(ends[group])) >= 0;
   }
 
-  /** Reads {@code Z}, {@code +hh}, {@code +hhmm} or {@code +hh:mm} behind the seconds. */
+  /** Reads {@code Z}, {@code +hh}, {@code +hhmm} or {@code +hh:mm} after the seconds. */
   private boolean readOffset() {
     if (groups >= 6 && marks == groups) {
       hasOffset = true;
@@ -193,7 +197,9 @@ final class TimeParser {
     return date ? MysqlType.DATE : MysqlType.DATETIME;
   }
 
-  /** Reads {@code [YY]YYMMDD[hh[mm[ss]]]}, and a fraction behind the minutes or the seconds. */
+  /**
+   * Reads {@code [YY]YYMMDD[hh[mm[ss]]]}, with an optional fraction after the minutes or seconds.
+   */
   private boolean readTogether(long[] parts, int fsp, boolean round) {
     int length = ends[0];
     boolean century = length == 14 || length == 8;
@@ -212,7 +218,7 @@ final class TimeParser {
     return true;
   }
 
-  /** Reads year, month and day, and as much of the clock as there is. */
+  /** Reads separate year, month and day groups, and any time-of-day groups. */
   private boolean readApart(long[] parts, int fsp, boolean round) {
     boolean allZero = true;
     for (int i = 0; i < Math.min(groups, 6); i++) {
@@ -231,7 +237,7 @@ final class TimeParser {
     return true;
   }
 
-  /** The microseconds of a group of digits behind the point; a whole second if rounded up. */
+  /** Converts a fractional group to microseconds. Rounding may yield a whole second. */
   private long fraction(int group, int fsp, boolean round) {
     int length = Math.min(ends[group] - starts[group], round ? fsp + 1 : fsp);
     long digits = number(starts[group], starts[group] + length);
@@ -241,7 +247,7 @@ final class TimeParser {
     return round ? Times.roundMicros(digits, fsp) : digits;
   }
 
-  /** More than {@link #LARGEST_PART} for a number that is larger. */
+  /** Returns more than {@link #LARGEST_PART} on overflow. */
   private long number(int start, int end) {
     long number = 0;
     for (int i = start; i < end && number <= LARGEST_PART; i++) {

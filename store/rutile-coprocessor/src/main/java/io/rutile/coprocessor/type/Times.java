@@ -12,21 +12,21 @@ import io.rutile.coprocessor.eval.Zone;
 import java.time.Instant;
 
 /**
- * DATE, DATETIME and TIMESTAMP as one long, the core time of TiDB's chunks:
+ * DATE, DATETIME and TIMESTAMP values packed in a long, like the core time in TiDB's chunks:
  *
  * <pre>
  * year 14 bits | month 4 | day 5 | hour 5 | minute 6 | second 6 | microsecond 20 | fsp 3 | type 1
  * </pre>
  *
- * <p>The last bit tells a TIMESTAMP from a DATETIME; a DATE has fsp 7. A TIMESTAMP is kept in the
- * request's time zone. Month and day may be 0, and all zero is a value too. Order and equality pass
- * over fsp and type: use {@link #compare}, not the longs' own order.
+ * <p>The last bit distinguishes TIMESTAMP from DATETIME, and a DATE has fsp 7. A TIMESTAMP is held
+ * in the request's time zone. The month and day may be 0, and all zeros is the zero date. Order and
+ * equality ignore the fsp and type, so use {@link #compare} rather than comparing the longs.
  *
- * <p>Where a time cannot be had the result is {@link #INVALID}, and the caller knows which error or
- * warning that makes.
+ * <p>A failed operation returns {@link #INVALID}, and the caller raises the appropriate error or
+ * warning.
  */
 public final class Times {
-  /** No time. */
+  /** Marks an invalid time. */
   public static final long INVALID = -1;
 
   public static final int MAX_FSP = 6;
@@ -52,7 +52,7 @@ public final class Times {
 
   private Times() {}
 
-  // Parts
+  // Fields
 
   public static int year(long time) {
     return (int) (time >>> 50);
@@ -82,7 +82,7 @@ public final class Times {
     return (int) (time >>> 4) & 0xfffff;
   }
 
-  /** Digits of the fraction, 0 to 6; 0 for a DATE. */
+  /** The number of fractional digits, 0 to 6; 0 for a DATE. */
   public static int fsp(long time) {
     return isDate(time) ? 0 : (int) (time >>> 1) & 7;
   }
@@ -102,12 +102,12 @@ public final class Times {
     return type(time) == MysqlType.TIMESTAMP;
   }
 
-  /** Whether all parts are 0, which is a value of its own. */
+  /** Whether this is the zero date. */
   public static boolean isZero(long time) {
     return time >>> 4 == 0;
   }
 
-  /** Whether it names no day: month or day is 0. */
+  /** Whether the month or the day is 0. */
   public static boolean hasNoDay(long time) {
     return month(time) == 0 || day(time) == 0;
   }
@@ -118,24 +118,24 @@ public final class Times {
     return Long.compare(left >>> 4, right >>> 4);
   }
 
-  /** Equal for equal times, whatever their fsp and type. */
+  /** A key that is equal for equal times, ignoring fsp and type. */
   public static long key(long time) {
     return time >>> 4;
   }
 
-  // Making
+  // Construction
 
-  /** Year to microsecond, unchecked. */
+  /** Packs the fields from year to microsecond, without validation. */
   public static long of(long[] parts, int type, int fsp) {
     return typed(parts(parts), type, fsp);
   }
 
-  /** A year of two digits is one from 1970 to 2069. */
+  /** Maps a two-digit year to 1970 through 2069. */
   public static long withCentury(long year) {
     return year > 99 ? year : year + (year <= 69 ? 2000 : 1900);
   }
 
-  /** Year to microsecond as they are, without fsp and type; ones too large stay too large. */
+  /** Packs the fields without fsp and type. Out-of-range fields stay out of range. */
   static long parts(long[] parts) {
     return parts(parts[0], parts[1], parts[2], parts[3], parts[4], parts[5]) | parts[6] << 4;
   }
@@ -153,7 +153,7 @@ public final class Times {
     return date << DATE_SHIFT | clock << 24;
   }
 
-  /** The same time with this fsp and type; a DATE loses its clock. */
+  /** Sets the fsp and type. A DATE loses its time of day. */
   static long typed(long parts, int type, int fsp) {
     return switch (type) {
       case MysqlType.DATE -> parts >>> DATE_SHIFT << DATE_SHIFT | DATE_BITS;
@@ -167,12 +167,12 @@ public final class Times {
     return isDate(time) ? time : time & ~0xeL | (long) Math.min(fsp, MAX_FSP) << 1;
   }
 
-  /** With a fraction of this many digits. */
+  /** Sets the microseconds and the fsp. */
   public static long withFraction(long time, long micros, int fsp) {
     return withFsp(withMicro(time, micros), fsp);
   }
 
-  /** With six digits of the fraction if any is not 0, else with none. */
+  /** Sets the fsp to 6 if there is a fraction, and otherwise to 0. */
   public static long withNeededFsp(long time) {
     return withFsp(time, micro(time) == 0 ? 0 : MAX_FSP);
   }
@@ -187,8 +187,8 @@ public final class Times {
   }
 
   /**
-   * The same time as another type. Only a TIMESTAMP can be one: others lack the moment, and the
-   * result is INVALID.
+   * Converts to another type. Converting any other type to TIMESTAMP gives INVALID, because it does
+   * not denote an instant.
    */
   public static long withType(long time, int type) {
     if (type == type(time)) {
@@ -208,8 +208,8 @@ public final class Times {
   }
 
   /**
-   * The time of these parts, if there is one: the SQL mode says what of zero, of months and days
-   * that are 0, and of days past the month's end. May warn.
+   * Validates the fields and returns the time, or INVALID. The SQL mode governs the zero date, a
+   * zero month or day, and days past the end of the month. May warn.
    */
   static long check(EvalContext context, long parts, int type, int fsp) {
     long checked =
@@ -237,7 +237,7 @@ public final class Times {
     return kept;
   }
 
-  /** A TIMESTAMP is a moment in the request's time zone, from 1970 to 2038. */
+  /** A TIMESTAMP must be an instant from 1970 to 2038 in the request's time zone. */
   private static long checkMoment(EvalContext context, long parts) {
     if (isZero(parts)) {
       return context.hasMode(NO_ZERO_DATE) ? clear(context) : parts;
@@ -253,7 +253,9 @@ public final class Times {
     return context.hasMode(NO_ZERO_DATE) ? clear(context) : 0;
   }
 
-  /** Zero instead of a time that the SQL mode does not want. */
+  /**
+   * Replaces a time that the SQL mode forbids with zero and a warning, or INVALID in strict mode.
+   */
   private static long clear(EvalContext context) {
     if (context.isStrict() && !context.has(IGNORE_TRUNCATE)) {
       return INVALID;
@@ -262,9 +264,9 @@ public final class Times {
     return 0;
   }
 
-  // Moments
+  // Instants
 
-  /** Seconds since 1970 if clocks were at UTC; meaningless unless {@link #isReal}. */
+  /** The epoch second of the time, taken as UTC. Meaningless unless {@link #isReal}. */
   static long localSecond(long time) {
     return Calendar.epochDay(year(time), month(time), day(time)) * DAY + secondOfDay(time);
   }
@@ -273,7 +275,7 @@ public final class Times {
     return (hour(time) * 60 + minute(time)) * 60 + second(time);
   }
 
-  /** Whether the calendar and the clock have this time. */
+  /** Whether this is a valid calendar date and time of day. */
   public static boolean isReal(long time) {
     return !hasNoDay(time)
         && month(time) <= 12
@@ -285,13 +287,13 @@ public final class Times {
     return hour(time) <= 23 && minute(time) <= 59 && second(time) <= 59;
   }
 
-  /** The parts of a second since 1970 by a clock at UTC; INVALID before year 0 or after 9999. */
+  /** The fields of an epoch second in UTC; INVALID before year 0 or after 9999. */
   static long ofLocalSecond(long second, long micro) {
     long date = Calendar.date(Math.floorDiv(second, DAY));
     return date < 0 || date >= 10_000 << 9 ? INVALID : wrapped(second, micro);
   }
 
-  /** The same with the year's lower bits where it does not fit: only for messages. */
+  /** Like {@link #ofLocalSecond}, but wraps an out-of-range year. Only for messages. */
   static long wrapped(long second, long micro) {
     long date = Calendar.date(Math.floorDiv(second, DAY));
     return date << DATE_SHIFT | clockBits(Math.floorMod(second, DAY)) | micro << 4;
@@ -303,19 +305,19 @@ public final class Times {
   }
 
   /**
-   * The second since 1970 at which clocks in the request's time zone first show this time; {@link
-   * Zone#SKIPPED} if they never do.
+   * The earliest epoch second of this local time in the request's time zone, or {@link
+   * Zone#SKIPPED} if there is none.
    */
   public static long epochSecond(EvalContext context, long time) {
     return isReal(time) ? context.zone().toEpochSecond(localSecond(time)) : Zone.SKIPPED;
   }
 
-  /** The parts that clocks in the request's time zone show at this second since 1970. */
+  /** The fields of an epoch second in the request's time zone. */
   static long ofEpochSecond(EvalContext context, long second, long micro) {
     return ofLocalSecond(second + context.zone().offsetAt(second), micro);
   }
 
-  /** Midnight of the present day in UTC and a duration after it. */
+  /** Adds a duration to today's midnight in UTC. */
   public static long today(EvalContext context, long duration, int type) {
     long midnight = Math.floorDiv(context.now().getEpochSecond(), DAY) * DAY;
     long micros = Math.floorDiv(Durations.nanos(duration), 1000L);
@@ -324,7 +326,7 @@ public final class Times {
     return check(context, parts, type, Durations.fsp(duration));
   }
 
-  /** What clocks in the request's time zone show now; the fraction is cut. */
+  /** The current time in the request's time zone. The fraction is truncated. */
   public static long now(EvalContext context, int fsp) {
     Instant now = context.now();
     long parts = ofEpochSecond(context, now.getEpochSecond(), now.getNano() / 1000);
@@ -334,8 +336,8 @@ public final class Times {
   // Packed form of rows, keys and datums
 
   /**
-   * From TiDB's packed form, in which a TIMESTAMP is in UTC. INVALID if the request's time zone or
-   * SQL mode has no such time.
+   * Decodes TiDB's packed form, in which a TIMESTAMP is in UTC. Returns INVALID if the request's
+   * time zone or SQL mode does not allow the time.
    */
   public static long fromPacked(EvalContext context, long packed, int type, int fsp) {
     int digits = Math.max(fsp, 0);
@@ -360,14 +362,14 @@ public final class Times {
     }
     long second = localSecond(parts);
     long local = plusSeconds(parts, context.zone().offsetAt(second));
-    // Only at the ends of the range can it matter that clocks showed this time before.
+    // An ambiguous local time can matter only at the ends of the range.
     boolean inRange = second > DAY && second <= LAST_TIMESTAMP;
     return inRange || local == INVALID
         ? typed(local, type, digits)
         : check(context, local, type, digits);
   }
 
-  /** Less than a day's seconds later or earlier. */
+  /** Adds an offset of less than a day, which may be negative. */
   private static long plusSeconds(long parts, int seconds) {
     long clock = (long) secondOfDay(parts) + seconds;
     return clock >= 0 && clock < DAY
@@ -375,7 +377,7 @@ public final class Times {
         : ofLocalSecond(localSecond(parts) + seconds, micro(parts));
   }
 
-  /** To TiDB's packed form; INVALID for a TIMESTAMP that the request's time zone skips. */
+  /** Encodes in TiDB's packed form; INVALID for a TIMESTAMP that the request's time zone skips. */
   public static long toPacked(EvalContext context, long time) {
     if (isZero(time)) {
       return 0;
@@ -394,19 +396,19 @@ public final class Times {
 
   // Numbers
 
-  /** From a number such as 20200131 or 200131235959; two digits of a year are 1970 to 2069. */
+  /** Converts a number such as 20200131 or 200131235959. Two-digit years are 1970 to 2069. */
   public static long fromNumber(EvalContext context, long number, int type, int fsp) {
     long digits = number == 0 ? 0 : align(number);
     return digits == INVALID ? INVALID : check(context, fromDigits(digits), type, Math.max(fsp, 0));
   }
 
-  /** The same with the type that the number's length tells. */
+  /** Converts a number, inferring the type from its length. */
   public static long fromNumber(EvalContext context, long number) {
     boolean clock = number >= 101_000_000;
     return fromNumber(context, number, clock ? MysqlType.DATETIME : MysqlType.DATE, 0);
   }
 
-  /** All 14 digits of year to second. */
+  /** Expands a number to the 14 digits of YYYYMMDDhhmmss. */
   private static long align(long number) {
     if (number < 101) {
       return INVALID;
@@ -472,7 +474,7 @@ public final class Times {
 
   // Text
 
-  /** As MySQL prints it, with as many digits of the fraction as its fsp says. */
+  /** Formats as MySQL does, with fsp fractional digits. */
   public static String toText(long time) {
     StringBuilder text = new StringBuilder(26);
     digits(text, year(time), 4).append('-');
@@ -506,19 +508,19 @@ public final class Times {
     return fsp == 0 ? text : digits(text.append('.'), micros / POWERS[MAX_FSP - fsp], fsp);
   }
 
-  /** Reads MySQL's many ways to write a time; see {@link TimeParser}. */
+  /** Parses any of MySQL's date and time formats; see {@link TimeParser}. */
   public static long parse(EvalContext context, String text, int type, int fsp) {
     return new TimeParser(text).parse(context, type, Math.max(fsp, 0), true);
   }
 
-  /** Reads what a real or a decimal number was printed as. */
+  /** Parses the text of a real or decimal number as a time. */
   public static long parseNumber(EvalContext context, String text, int type, int fsp) {
     return new TimeParser(text).parseNumber(context, type, Math.max(fsp, 0), true);
   }
 
   // Rounding
 
-  /** With this many digits of the fraction, half up; INVALID where that makes no time. */
+  /** Rounds half up to this many fractional digits; INVALID if the result is not a valid time. */
   public static long round(EvalContext context, long time, int fsp) {
     int digits = Math.max(fsp, 0);
     if (isDate(time) || isZero(time)) {
@@ -538,7 +540,7 @@ public final class Times {
         : zero(context, type(time), digits);
   }
 
-  /** To {@code fsp} digits, half up; a number of seven digits has one too many. */
+  /** Rounds half up to {@code fsp} digits. A seven-digit value has one extra digit to round off. */
   static long roundMicros(long micros, int fsp) {
     if (micros >= SECOND) {
       return (micros + 5) / 10;
@@ -551,8 +553,8 @@ public final class Times {
   }
 
   /**
-   * Carries what is too much in a part, from microseconds up, into the part before. False if that
-   * part is 0 and names no day, month or year, or is itself too large.
+   * Propagates overflow from the microseconds upward. Returns false if the receiving field is a
+   * zero day, month or year, or is itself too large.
    */
   static boolean carry(long[] parts) {
     long[] limits = {Long.MAX_VALUE, 12, Calendar.lastDay(parts[0], parts[1]), 24, 60, 60, SECOND};

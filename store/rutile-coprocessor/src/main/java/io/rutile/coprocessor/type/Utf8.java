@@ -3,16 +3,16 @@ package io.rutile.coprocessor.type;
 import io.rutile.base.codec.ByteWriter;
 import io.rutile.coprocessor.eval.EvalException;
 
-/** Characters of UTF-8 text in place, without a {@link String}. */
+/** Operates on UTF-8 bytes in place, without creating a {@link String}. */
 public final class Utf8 {
-  /** What {@link #codePoint} gives where no character begins. */
+  /** Returned by {@link #codePoint} for an invalid sequence. */
   public static final int INVALID = -1;
 
   private Utf8() {}
 
   /**
-   * The character that begins at {@code at}, or {@link #INVALID}: for surrogates, overlong forms
-   * and whatever else the standard does not allow, and where the text ends within a character.
+   * The code point at {@code at}, or {@link #INVALID} for a surrogate or an overlong, truncated or
+   * otherwise malformed sequence.
    */
   public static int codePoint(byte[] text, int at, int end) {
     int first = text[at];
@@ -59,8 +59,8 @@ public final class Utf8 {
   }
 
   /**
-   * How many bytes one replacement character stands for where {@link #codePoint} finds none: the
-   * beginning of a character whose rest is missing, or a single byte.
+   * The number of bytes that one replacement character stands for in an invalid sequence: the valid
+   * prefix of a truncated character, or a single byte.
    */
   public static int malformedWidth(byte[] text, int at, int end) {
     int first = text[at] & 0xFF;
@@ -92,7 +92,7 @@ public final class Utf8 {
     return true;
   }
 
-  /** Number of characters. Fails where the text is no UTF-8. */
+  /** The number of characters. Throws if the text is not valid UTF-8. */
   public static int count(byte[] text, int from, int to) {
     int count = 0;
     int at = from;
@@ -103,7 +103,7 @@ public final class Utf8 {
     return count;
   }
 
-  /** Fails where the text is no UTF-8. */
+  /** Throws if the text is not valid UTF-8. */
   public static void require(byte[] text, int from, int to) {
     if (!isValid(text, from, to)) {
       throw invalid();
@@ -122,7 +122,7 @@ public final class Utf8 {
     return new EvalException(EvalException.UNKNOWN, "encoding failed");
   }
 
-  /** Where the character with this number, from 0 on, begins in valid text; or the end. */
+  /** The byte offset of the character at index {@code number} in valid text, or the end. */
   public static int offset(byte[] text, int from, int to, long number) {
     int at = from;
     for (long i = 0; i < number && at < to; i++) {
@@ -133,7 +133,7 @@ public final class Utf8 {
     return at;
   }
 
-  /** The same, counted from the end: where the last {@code number} characters begin. */
+  /** The byte offset of the last {@code number} characters. */
   public static int offsetFromEnd(byte[] text, int from, int to, long number) {
     int at = to;
     for (long i = 0; i < number && at > from; i++) {
@@ -144,7 +144,7 @@ public final class Utf8 {
     return at;
   }
 
-  /** Writes a character that is no surrogate. */
+  /** Writes a code point, which must not be a surrogate. */
   public static void write(ByteWriter out, int character) {
     if (character < 0x80) {
       out.writeByte(character);

@@ -9,13 +9,12 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 
 /**
- * Vectors of floats, read in place: the number of dimensions (4 bytes) and a float for each, all
- * little-endian. No bytes at all are the vector without dimensions. Every method takes where in an
- * array a vector begins and ends, and fails with {@link CorruptionException} for bytes that are
- * none.
+ * Operates in place on encoded float vectors: the number of dimensions (4 bytes) and a float for
+ * each, all little-endian. An empty byte range is the empty vector. Every method takes a vector's
+ * bounds in an array, and throws {@link CorruptionException} if it is malformed.
  *
- * <p>Distances are summed up as floats, one dimension after the other, since TiKV's are: another
- * order or precision gives other last digits.
+ * <p>Distances are summed as floats in dimension order, as in TiKV. Another order or precision
+ * would change the last digits.
  */
 public final class Vectors {
   private static final VarHandle INT =
@@ -25,7 +24,7 @@ public final class Vectors {
 
   private Vectors() {}
 
-  /** The number of dimensions, after a look at all the numbers, which must be finite. */
+  /** Returns the number of dimensions, after checking that all elements are finite. */
   public static int dimensions(byte[] bytes, int start, int end) {
     if (start == end) {
       return 0;
@@ -51,7 +50,7 @@ public final class Vectors {
     return new CorruptionException(ErrorCodes.CODEC_IO, "invalid vector: " + what);
   }
 
-  /** By the first dimension that differs; a vector comes after its beginnings. */
+  /** Compares lexicographically. A prefix sorts first. */
   public static int compare(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int aCount = dimensions(a, aStart, aEnd);
     int bCount = dimensions(b, bStart, bEnd);
@@ -65,7 +64,7 @@ public final class Vectors {
     return Integer.compare(aCount, bCount);
   }
 
-  /** As {@code [1,2.5]}, without exponents. */
+  /** Formats as {@code [1,2.5]}, without exponents. */
   public static byte[] text(byte[] bytes, int start, int end) {
     int count = dimensions(bytes, start, end);
     StringBuilder text = new StringBuilder("[");
@@ -75,7 +74,7 @@ public final class Vectors {
     return text.append(']').toString().getBytes(StandardCharsets.US_ASCII);
   }
 
-  /** Dimensions of both; fails with {@link EvalException} if they differ. */
+  /** Returns the common dimension count. Throws {@link EvalException} if the counts differ. */
   private static int common(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int aCount = dimensions(a, aStart, aEnd);
     int bCount = dimensions(b, bStart, bEnd);
@@ -86,7 +85,7 @@ public final class Vectors {
     return aCount;
   }
 
-  /** The sum of the distances in each dimension. */
+  /** The Manhattan distance. */
   public static double l1Distance(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int count = common(a, aStart, aEnd, b, bStart, bEnd);
     float sum = 0;
@@ -96,7 +95,7 @@ public final class Vectors {
     return sum;
   }
 
-  /** The length of the straight line between them. */
+  /** The Euclidean distance. */
   public static double l2Distance(byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int count = common(a, aStart, aEnd, b, bStart, bEnd);
     float sum = 0;
@@ -117,7 +116,7 @@ public final class Vectors {
     return sum;
   }
 
-  /** 0 for one direction, 2 for opposite ones; not a number if one vector has no direction. */
+  /** 0 for the same direction, 2 for opposite ones, and NaN if either is a zero vector. */
   public static double cosineDistance(
       byte[] a, int aStart, int aEnd, byte[] b, int bStart, int bEnd) {
     int count = common(a, aStart, aEnd, b, bStart, bEnd);
@@ -135,7 +134,7 @@ public final class Vectors {
     return 1 - Math.clamp(similarity, -1, 1);
   }
 
-  /** The vector's length, with the precision of doubles. */
+  /** The Euclidean norm, in double precision. */
   public static double l2Norm(byte[] bytes, int start, int end) {
     int count = dimensions(bytes, start, end);
     double sum = 0;

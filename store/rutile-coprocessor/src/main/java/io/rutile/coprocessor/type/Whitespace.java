@@ -1,10 +1,10 @@
 package io.rutile.coprocessor.type;
 
-/** White space as TiKV has it; Java's own notions differ. */
+/** Whitespace as TiKV defines it, which differs from Java's definitions. */
 public final class Whitespace {
   private Whitespace() {}
 
-  /** The text without Unicode's white space at both ends. */
+  /** Trims Unicode whitespace from both ends. */
   public static String trim(String text) {
     int start = 0;
     int end = text.length();
@@ -17,7 +17,7 @@ public final class Whitespace {
     return text.substring(start, end);
   }
 
-  /** Unicode's white space. */
+  /** Whether the character is Unicode whitespace. */
   public static boolean isSpace(char c) {
     return c <= ' '
         ? c == ' ' || (c >= '\t' && c <= '\r')

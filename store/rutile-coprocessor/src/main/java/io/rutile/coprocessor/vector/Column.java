@@ -10,13 +10,13 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values of one type for many rows, in primitive arrays. Rows are appended, then read; {@link
- * #clear} makes the column ready for the next batch without giving its arrays back.
+ * The values of one type for many rows, in primitive arrays. Rows are appended, then read. {@link
+ * #clear} resets the column for the next batch and keeps its arrays.
  *
- * <p>A constant column has one value that stands for every row. Readers need not ask: all accessors
- * by row work on both. Loops that are worth it ask {@link #isConstant} and use the arrays directly.
+ * <p>A constant column has one value for all rows. The per-row accessors work on both kinds. Hot
+ * loops check {@link #isConstant} and use the arrays directly.
  *
- * <p>Owned by the thread that runs the request.
+ * <p>Owned by: the thread that runs the request.
  */
 public final class Column {
   private static final int FIRST_CAPACITY = Threshold.of(32);
@@ -28,12 +28,12 @@ public final class Column {
   private final EvalType type;
   private final MemoryAccount memory;
 
-  /** All bits for a column with a value a row, none for a constant: {@code row & rowMask}. */
+  /** All ones for a regular column and 0 for a constant, so {@code row & rowMask} indexes both. */
   private final int rowMask;
 
   private int size;
 
-  /** For how many rows a constant's arrays repeat its value, see {@link #spread}. */
+  /** The number of rows over which a constant's value is repeated, see {@link #spread}. */
   private int spread;
 
   private boolean[] nulls;
@@ -43,7 +43,7 @@ public final class Column {
   private byte[] bytes = {};
   private int[] ends = {};
 
-  /** What it has reserved; its first, small arrays are not counted. */
+  /** The bytes reserved so far, excluding the small initial arrays. */
   private long reservedBytes;
 
   private Column(EvalType type, int capacity, boolean constant, MemoryAccount memory) {
@@ -76,7 +76,7 @@ public final class Column {
     return new Column(type, FIRST_CAPACITY, false, QueryMemory.current().retained());
   }
 
-  /** A column whose one value, which the caller appends, stands for every row. */
+  /** A constant column. The caller appends its single value. */
   public static Column constant(EvalType type) {
     return new Column(type, 1, true, QueryMemory.current().batch());
   }
@@ -100,8 +100,8 @@ public final class Column {
   }
 
   /**
-   * Lets loops read the arrays of nulls and numbers by row, whether this is a constant or not:
-   * those of a constant then repeat its value.
+   * Repeats a constant's value across the null and numeric arrays, so that loops can index them by
+   * row. Does nothing for other columns.
    */
   public void spread(int rows) {
     if (!isConstant() || spread >= rows) {
@@ -147,7 +147,7 @@ public final class Column {
     return nulls[row & rowMask];
   }
 
-  /** Of INT, DATETIME, DURATION, ENUM and SET. Undefined for NULL, like all accessors of values. */
+  /** For INT, DATETIME, DURATION, ENUM and SET. Like all value accessors, undefined for NULL. */
   public long longAt(int row) {
     return longs[row & rowMask];
   }
@@ -175,14 +175,14 @@ public final class Column {
     return Arrays.copyOfRange(bytes, startAt(row), endAt(row));
   }
 
-  /** All rows' bytes, one after the other. Valid until the next value is appended. */
+  /** The concatenated bytes of all rows. Valid until the next value is appended. */
   public byte[] bytes() {
     return bytes;
   }
 
   /**
-   * The arrays themselves, for loops over whole columns; at least {@link #size} long. Call {@link
-   * #spread} before.
+   * The backing arrays, for vectorized loops; at least {@link #size} long. Call {@link #spread}
+   * first.
    */
   public boolean[] nulls() {
     return nulls;
@@ -258,7 +258,7 @@ public final class Column {
     ends[row + 1] = start + length;
   }
 
-  /** Appends values that lie outside the heap, at the first {@code count} addresses. */
+  /** Appends the off-heap values at the first {@code count} addresses. */
   public void appendBytes(long[] addresses, int[] lengths, int count) {
     int first = size;
     resize(first + count);
@@ -282,7 +282,7 @@ public final class Column {
     longs[size - 1] = value;
   }
 
-  /** Appends the other column's value of this row, NULL or not; both have one type. */
+  /** Appends a row's value, or NULL, from another column of the same type. */
   public void appendFrom(Column other, int row) {
     if (other.isNull(row)) {
       appendNull();
@@ -301,9 +301,9 @@ public final class Column {
   }
 
   /**
-   * Keeps only some rows, which move up. A constant stays as it is.
+   * Filters the column in place. A constant is unchanged.
    *
-   * @param rows which ones, ascending; the first {@code count} count
+   * @param rows the ascending indexes of the rows to keep; only the first {@code count} are used
    */
   public void keep(int[] rows, int count) {
     if (isConstant()) {

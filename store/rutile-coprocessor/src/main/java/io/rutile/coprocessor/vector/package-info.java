@@ -1,4 +1,4 @@
-/** Values of many rows in primitive arrays, as expressions and executors pass them on. */
+/** Columnar batches of values, as passed between expressions and executors. */
 @NullMarked
 package io.rutile.coprocessor.vector;
 

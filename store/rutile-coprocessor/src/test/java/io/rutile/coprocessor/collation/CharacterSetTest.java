@@ -10,7 +10,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Characters that a set lacks, or has in one direction only, are converted as in TiKV. */
+/** Unmappable and one-way characters are converted as in TiKV. */
 class CharacterSetTest {
   @ParameterizedTest
   @CsvSource({

@@ -7,7 +7,7 @@ import java.util.HexFormat;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Sort keys that TiKV and MySQL give. */
+/** Checks sort keys against those of TiKV and MySQL. */
 class Gb18030CollationsTest {
   @ParameterizedTest
   @CsvSource({

@@ -93,7 +93,7 @@ class SortKeyTest {
         .toList();
   }
 
-  /** Text in quotes, with {@code \\} and {@code \xHH}. */
+  /** Decodes a quoted string with {@code \\} and {@code \xHH} escapes. */
   private static byte[] unescape(String cell) {
     byte[] quoted = cell.getBytes(UTF_8);
     ByteArrayOutputStream text = new ByteArrayOutputStream();

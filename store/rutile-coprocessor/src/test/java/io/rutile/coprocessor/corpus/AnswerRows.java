@@ -10,7 +10,7 @@ import java.util.ArrayList;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Takes the rows of an answer apart: each cell as its bytes in hex, NULL as itself. */
+/** Formats the rows of a response for comparison: each cell in hex, or as NULL. */
 final class AnswerRows {
   private AnswerRows() {}
 

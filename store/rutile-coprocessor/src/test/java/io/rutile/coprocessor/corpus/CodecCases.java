@@ -18,11 +18,14 @@ import java.nio.file.Path;
 import java.util.HexFormat;
 import java.util.List;
 
-/** Recorded values, each in a row of both formats and in an index, and as an answer has them. */
+/**
+ * Replays recorded values, stored in both row formats and in an index, and checks their encoding in
+ * responses.
+ */
 final class CodecCases {
   private static final HexFormat HEX = HexFormat.of();
 
-  /** Table 1: its row 1, and its index 1. */
+  /** The keys of row 1 and index 1 of table 1. */
   private static final String ROW = "7480000000000000015f728000000000000001";
 
   private static final String INDEX = "7480000000000000015f698000000000000001";

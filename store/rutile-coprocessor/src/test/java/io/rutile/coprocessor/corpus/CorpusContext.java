@@ -69,7 +69,7 @@ record CorpusContext(
     return new CorpusContext(flags, mode, zone, offset, divPrecision, metadata, forms);
   }
 
-  /** Fails as the request would for an unknown time zone. */
+  /** Throws for an unknown time zone, as a request would. */
   EvalContext open() {
     return new EvalContext(flags, mode, TimeZones.of(zone, offset), divPrecision, 64L << 20, 64)
         .withClock(InstantSource.fixed(RECORDED));

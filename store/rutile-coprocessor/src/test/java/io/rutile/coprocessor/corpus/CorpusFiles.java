@@ -8,7 +8,7 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.zip.GZIPInputStream;
 
-/** The files of recorded TiKV answers; the README beside them describes their formats. */
+/** Reads the files of recorded TiKV responses. The README beside them describes their formats. */
 public final class CorpusFiles {
   public static final Path ROOT = Path.of("src/test/resources/corpus");
 

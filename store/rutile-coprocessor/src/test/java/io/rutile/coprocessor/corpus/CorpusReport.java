@@ -4,7 +4,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.TreeMap;
 
-/** What the replay of one file showed. */
+/** The results of replaying one file. */
 final class CorpusReport {
   private static final int SHOWN = Integer.getInteger("rutile.corpus.show", 10);
 
@@ -28,7 +28,7 @@ final class CorpusReport {
     }
   }
 
-  /** The case needs something that is not there yet. */
+  /** Records a case that needs an unimplemented feature. */
   void missing(String what) {
     cases++;
     missing.merge(what, 1, Integer::sum);

@@ -4,7 +4,7 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.eval.MysqlType;
 import java.util.List;
 
-/** Types as the recorded cases write them: {@code decimal(10,2);u}, {@code varchar;coll=-45}. */
+/** Parses the corpus's type notation: {@code decimal(10,2);u}, {@code varchar;coll=-45}. */
 record CorpusType(FieldType type, boolean constant) {
   private static final int BINARY = 63;
   private static final int UTF8MB4_BIN = -46;
@@ -52,7 +52,7 @@ record CorpusType(FieldType type, boolean constant) {
   }
 
   /**
-   * @param fraction whether one number in parentheses is the digits of the fraction
+   * @param fraction whether a single number in parentheses is the fsp
    */
   private record Base(int tp, int flen, int decimal, boolean text, boolean fraction) {}
 

@@ -4,23 +4,23 @@ import io.rutile.coprocessor.eval.EvalContext;
 import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.vector.Column;
 
-/** How the recorded calls write the values of a type; NULL is seen to elsewhere. */
+/** Parses and prints one type's values in the corpus's notation. Callers handle NULL. */
 interface CorpusValue {
   /**
-   * Appends the value that {@code text} names, as a scan would: a TIMESTAMP is written in UTC and
-   * read in the request's time zone.
+   * Parses a value and appends it as a scan would: a TIMESTAMP is written in UTC and read in the
+   * request's time zone.
    */
   void append(EvalContext context, String text, FieldType type, Column column);
 
-  /** The value as it is compared: equal values have equal text. */
+  /** Formats a value for comparison: equal values have equal text. */
   String print(Column column, int row, FieldType type);
 
-  /** The part of a recorded result that counts. */
+  /** Returns the part of a recorded result that is compared. */
   default String normal(String text) {
     return text;
   }
 
-  /** The form for a type's values. */
+  /** Returns the notation of a type. */
   static CorpusValue of(FieldType type) {
     return switch (type.evalType()) {
       case INT -> new PlainValues.Int();

@@ -7,7 +7,7 @@ import io.rutile.coprocessor.eval.PlanException;
 import io.rutile.coprocessor.type.Times;
 import io.rutile.coprocessor.vector.Column;
 
-/** {@code 2020-01-02 03:04:05.678}, with as many digits of the fraction as the value has. */
+/** {@code 2020-01-02 03:04:05.678}, with the value's number of fractional digits. */
 final class DatetimeValues implements CorpusValue {
   @Override
   public void append(EvalContext context, String text, FieldType type, Column column) {

@@ -5,7 +5,7 @@ import io.rutile.coprocessor.eval.FieldType;
 import io.rutile.coprocessor.type.Decimal;
 import io.rutile.coprocessor.vector.Column;
 
-/** {@code 0.33333333(4)}: all stored digits, and how many of the fraction are shown if not all. */
+/** {@code 0.33333333(4)}: all stored digits, and the displayed scale if that differs. */
 final class DecimalValues implements CorpusValue {
   @Override
   public void append(EvalContext context, String text, FieldType type, Column column) {

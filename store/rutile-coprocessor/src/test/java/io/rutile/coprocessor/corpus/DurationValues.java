@@ -10,7 +10,7 @@ import io.rutile.coprocessor.vector.Column;
 final class DurationValues implements CorpusValue {
   @Override
   public void append(EvalContext context, String text, FieldType type, Column column) {
-    // A constant does not say its fraction's digits, so it has all.
+    // A constant does not specify its fsp, so it has the maximum.
     int fsp = column.isConstant() ? Times.MAX_FSP : type.decimal();
     column.appendLong(Durations.parseOnly(context, text, fsp));
   }

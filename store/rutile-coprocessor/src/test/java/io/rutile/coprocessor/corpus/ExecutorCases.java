@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** Recorded queries over the tables in {@code data/}. */
+/** Replays recorded queries over the tables in {@code data/}. */
 final class ExecutorCases {
   private ExecutorCases() {}
 

@@ -18,9 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Recorded calls of functions, one a line: {@code signature, context, result type, argument..., =>,
- * result, warnings}. Each is made with its arguments as columns, as constants, and with the first
- * as a column and the others as constants, as far as the context does not say otherwise.
+ * Replays recorded function calls, one per line: {@code signature, context, result type,
+ * argument..., =>, result, warnings}. Unless the context says otherwise, each runs three ways: with
+ * columns as arguments, with constants, and with one column followed by constants.
  */
 final class FunctionCases {
   private static final List<String> SIGNATURES =
@@ -77,7 +77,7 @@ final class FunctionCases {
     return value + "  " + PlainValues.normalText(cells[arrow + 2]);
   }
 
-  /** Without the texts that are TiKV's own and not MySQL's. */
+  /** Strips the error messages that are specific to TiKV. */
   private static String normalError(String text) {
     return text.replaceFirst("(?s)^(REJECT|ERROR:10000):'.*", "$1");
   }
@@ -101,7 +101,7 @@ final class FunctionCases {
             + " at "
             + Arrays.asList(e.getStackTrace()).subList(0, Math.min(3, e.getStackTrace().length));
       }
-      // What holds for one row holds for each of many.
+      // Several identical rows must give the same result as one.
       List<String> many = evaluate(context.open(), form, 3);
       if (!many.equals(List.of(value, value, value))) {
         return "three rows give " + many;

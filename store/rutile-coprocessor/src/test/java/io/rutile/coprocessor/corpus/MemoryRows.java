@@ -19,8 +19,8 @@ import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rows with one version each and no locks. They are read as a store reads them, by address, through
- * cursors that poison what they showed before.
+ * An in-memory row store with one version per row and no locks. Rows are read by address, as in a
+ * real store, through cursors that poison the memory of earlier entries.
  */
 public final class MemoryRows implements RowStore {
   private static final long START_TS = 1;
@@ -29,7 +29,7 @@ public final class MemoryRows implements RowStore {
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
 
-  /** Lines of a key and a value in hex, and a note. */
+  /** Loads lines of a hex key, a hex value and a note. */
   static MemoryRows read(Path file) throws IOException {
     MemoryRows store = new MemoryRows();
     for (String line : CorpusFiles.read(file).split("\n")) {
@@ -58,7 +58,7 @@ public final class MemoryRows implements RowStore {
     return scanner(backward, keyOnly);
   }
 
-  /** The same rows, of which those with keys below {@code end} can be looked up by an index. */
+  /** A view in which an index lookup can reach the rows with keys below {@code end}. */
   RowStore withPlaceUntil(byte[] end) {
     return new RowStore() {
       @Override

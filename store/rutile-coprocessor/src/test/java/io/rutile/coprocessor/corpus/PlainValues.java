@@ -11,7 +11,7 @@ import java.nio.ByteOrder;
 import java.nio.charset.StandardCharsets;
 import java.util.HexFormat;
 
-/** Types whose values need no code of their own to be read and printed. */
+/** The corpus's notation for the simple types. */
 final class PlainValues {
   private PlainValues() {}
 
@@ -28,7 +28,7 @@ final class PlainValues {
     }
   }
 
-  /** {@code 0.1#3fb999999999999a}: the bits count. */
+  /** {@code 0.1#3fb999999999999a}. Only the bits are compared. */
   static final class Real implements CorpusValue {
     @Override
     public void append(EvalContext context, String text, FieldType type, Column column) {
@@ -38,7 +38,7 @@ final class PlainValues {
     @Override
     public String print(Column column, int row, FieldType type) {
       double value = column.doubleAt(row);
-      // The answer has four bytes for a FLOAT.
+      // A response encodes a FLOAT in four bytes.
       return HexFormat.of()
           .toHexDigits(
               Double.doubleToRawLongBits(type.tp() == MysqlType.FLOAT ? (float) value : value));
@@ -83,7 +83,7 @@ final class PlainValues {
     }
   }
 
-  /** {@code text#hex}: the binary form counts. */
+  /** {@code text#hex}. Only the binary encoding is compared. */
   static final class Json implements CorpusValue {
     @Override
     public void append(EvalContext context, String text, FieldType type, Column column) {
@@ -146,7 +146,7 @@ final class PlainValues {
     return out.toByteArray();
   }
 
-  /** Recorded messages in the form of {@link #quote}. */
+  /** Normalizes a recorded message to the form of {@link #quote}. */
   static String normalText(String text) {
     StringBuilder normal = new StringBuilder();
     for (byte b : text.replace("\\\\", "\\x5c").getBytes(StandardCharsets.UTF_8)) {
@@ -155,7 +155,7 @@ final class PlainValues {
     return normal.toString();
   }
 
-  /** One form for equal bytes: all but plain ASCII as {@code \xHH}. */
+  /** The canonical form of a byte string: everything except plain ASCII becomes {@code \xHH}. */
   static String quote(byte[] bytes) {
     StringBuilder text = new StringBuilder("'");
     for (byte b : bytes) {

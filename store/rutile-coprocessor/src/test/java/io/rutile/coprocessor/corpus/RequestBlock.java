@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
-/** One recorded request: lines of {@code name: value}, of which some names come several times. */
+/** One recorded request: {@code name: value} lines, in which a name may repeat. */
 record RequestBlock(Map<String, List<String>> lines) {
-  /** The blocks of a file, which empty lines part. */
+  /** Reads a file of blocks separated by blank lines. */
   static List<RequestBlock> read(Path file) throws IOException {
     List<RequestBlock> blocks = new ArrayList<>();
     for (String text : CorpusFiles.read(file).split("\n\n")) {

@@ -26,7 +26,7 @@ import java.util.Comparator;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Recorded requests for statistics over the tables of the executors' cases. */
+/** Replays recorded ANALYZE and checksum requests over the tables of the executor cases. */
 final class StatisticsCases {
   private StatisticsCases() {}
 

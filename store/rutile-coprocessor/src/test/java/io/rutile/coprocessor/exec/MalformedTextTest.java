@@ -26,7 +26,7 @@ import java.util.Collections;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Columns of UTF-8 hold other bytes, too, when TiDB was told not to check them. */
+/** A UTF-8 column can hold invalid bytes if TiDB's check is turned off. */
 class MalformedTextTest {
   private static final int UTF8MB4_BIN = -46;
   private static final List<String> TEXTS = List.of("b\377", "a", "c\303");
@@ -89,7 +89,7 @@ class MalformedTextTest {
         .response();
   }
 
-  /** Row format 2: version, flags, one value, no NULL, the column's id, the value's end. */
+  /** Row format v2: version, flags, one value, no NULLs, the column ID, the end offset. */
   private static byte[] row(String text) {
     byte[] head = {(byte) 0x80, 0, 1, 0, 0, 0, 1, (byte) text.length(), 0};
     return new ByteWriter().write(head).write(text.getBytes(ISO_8859_1)).toByteArray();

@@ -41,7 +41,7 @@ class NumberTableTest {
     assertThat(lookHits(table, expected, step)).isGreaterThan(expected.size() / 2);
   }
 
-  /** Checks that a look finds the right group or none, and returns how many it found. */
+  /** Checks that a probe finds the right group or none, and returns the number of hits. */
   private static int lookHits(NumberTable table, Map<Long, Integer> expected, long step) {
     long[] numbers = LongStream.range(0, 6000).map(number -> number * step).toArray();
     int[] groups = new int[numbers.length];

@@ -114,7 +114,7 @@ class RandomPlansTest {
     return random.nextInt(8) == 0 ? null : random.nextLong(-bound, bound);
   }
 
-  /** What an expression gives for a row. */
+  /** Evaluates an expression for one row. */
   private interface Term {
     @Nullable Long of(@Nullable Long[] row);
   }
@@ -201,7 +201,7 @@ class RandomPlansTest {
       width = columns.size();
     }
 
-    /** Unsigned, as in SQL: -1 is more than there ever are. */
+    /** Unsigned, as in SQL, so -1 means no limit. */
     private long limitOfRows() {
       return random.nextInt(10) == 0 ? -1 : 1 + random.nextInt(random.nextBoolean() ? 10 : 2000);
     }
@@ -220,7 +220,7 @@ class RandomPlansTest {
       }
     }
 
-    /** By all columns, so that only equal rows tie. */
+    /** Sorts by all columns, so that only equal rows tie. */
     private void sort() {
       List<Integer> columns = new ArrayList<>(IntStream.range(0, width).boxed().toList());
       Collections.shuffle(columns, random);
@@ -255,7 +255,7 @@ class RandomPlansTest {
       List<Formula> inputs = formulas(3);
       Aggregation.Builder aggregation = Aggregation.newBuilder();
       keys.forEach(key -> aggregation.addGroupBy(key.expr()));
-      // A count is unsigned, unlike all that is calculated here.
+      // A count is unsigned, unlike every other value here.
       boolean counts = stepsLeft == 1;
       List<ExprType> functions =
           List.of(counts ? ExprType.Count : ExprType.Max, ExprType.Max, ExprType.Min);
@@ -266,7 +266,7 @@ class RandomPlansTest {
                 .setFieldType(type())
                 .addChildren(inputs.get(i).expr()));
       }
-      // The final stage also merges the runs of a group that a stream aggregation emits apart.
+      // The final stage also merges the separate runs that a stream aggregation emits for a group.
       boolean streams = sorted || (counts && !gathers && random.nextBoolean());
       step(streams ? ExecType.TypeStreamAgg : ExecType.TypeAggregation).setAggregation(aggregation);
       Map<List<@Nullable Long>, List<@Nullable Long[]>> groups = new LinkedHashMap<>();

@@ -16,7 +16,7 @@ import io.rutile.proto.tipb.TableScan;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Which results TiDB may reuse, beyond what {@link RandomPlansTest} draws. */
+/** Tests which results TiDB may cache, beyond the plans of {@link RandomPlansTest}. */
 class ResultCacheTest {
   @Test
   void onlyResultsThatDependOnNothingButTheRowsAreReused() {

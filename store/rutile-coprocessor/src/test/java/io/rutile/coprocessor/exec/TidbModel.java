@@ -70,7 +70,7 @@ final class TidbModel {
     }
   }
 
-  /** Neither the size of a page, nor the key limit, nor the isolation level is part of it. */
+  /** Excludes the page size, the key limit and the isolation level. */
   private record CacheKey(
       ByteString plan, List<io.rutile.proto.coprocessor.KeyRange> ranges, boolean paged) {}
 

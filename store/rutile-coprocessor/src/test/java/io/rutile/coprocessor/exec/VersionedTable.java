@@ -34,7 +34,7 @@ final class VersionedTable implements AutoCloseable {
   static final int ID = 7;
   static final Context CONTEXT = Context.newBuilder().setRegionId(1).build();
 
-  /** The flag before a number in the old row format. */
+  /** The datum flag of an integer in row format v1. */
   private static final int VAR_INT = 8;
 
   private final TestStorage store = new TestStorage(APIVersion.V1);

@@ -23,7 +23,8 @@ import java.util.function.BinaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Functions over many rows, of columns and constants, signed and unsigned, against big integers.
+ * Checks vectorized integer functions against {@link BigInteger}, for columns and constants, signed
+ * and unsigned.
  */
 class IntegerColumnsTest {
   private static final int ROUNDS = 100;
@@ -64,7 +65,7 @@ class IntegerColumnsTest {
         BigInteger value = a == null || b == null ? null : operation.apply(a, b);
         expected.add(value);
         if (value != null && !compares) {
-          // TiKV refuses a negative factor beside an unsigned one, even if that is 0.
+          // TiKV rejects a negative factor with an unsigned one, even if that is 0.
           boolean refused =
               name == ScalarFuncSig.MultiplyInt && unsigned && (a.signum() < 0 || b.signum() < 0);
           fits &=
@@ -132,7 +133,7 @@ class IntegerColumnsTest {
     return unsigned ? new BigInteger(Long.toUnsignedString(value)) : BigInteger.valueOf(value);
   }
 
-  /** A column or a constant of signed or unsigned numbers, small ones and the largest. */
+  /** A column or constant of signed or unsigned integers, from small to extreme. */
   private static final class Argument {
     static final int ROWS = 70;
 
@@ -149,7 +150,7 @@ class IntegerColumnsTest {
       boolean constant = random.nextInt(3) == 0;
       boolean small = random.nextInt(4) > 0;
       column = constant ? Column.constant(EvalType.INT) : Column.of(EvalType.INT);
-      // What NULL rows hold must not matter.
+      // Stale values in NULL rows must not matter.
       for (int row = 0; !constant && row < ROWS; row++) {
         column.appendLong(Long.MAX_VALUE);
       }

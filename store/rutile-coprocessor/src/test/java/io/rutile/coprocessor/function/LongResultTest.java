@@ -17,7 +17,7 @@ import java.util.List;
 import java.util.Objects;
 import org.junit.jupiter.api.Test;
 
-/** Calls whose results would take all memory fail. */
+/** A call whose result would exhaust memory fails. */
 class LongResultTest {
   @Test
   void repetitionHasALimit() {

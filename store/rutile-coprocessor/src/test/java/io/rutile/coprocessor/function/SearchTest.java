@@ -10,7 +10,7 @@ import java.util.Arrays;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.Test;
 
-/** Searches and patterns against slower ways to the same answer. */
+/** Checks substring search and LIKE against naive implementations. */
 class SearchTest {
   private static final int ROUNDS = 10_000;
 

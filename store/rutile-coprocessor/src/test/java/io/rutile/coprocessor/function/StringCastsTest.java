@@ -18,7 +18,7 @@ import java.util.Objects;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Casts of values that only another function makes, so that no recorded call has them. */
+/** Casts of values that only another function produces, which the corpus does not cover. */
 class StringCastsTest {
   @ParameterizedTest
   @CsvSource({"1, 3, 0.333333333", "2.50, 2.50, 1.000000000000000000"})

@@ -26,7 +26,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Random;
 
-/** Whatever stands in rows, a time function gives a value, NULL or an error with a code. */
+/** For any input, a time function returns a value or NULL, or throws an error with a MySQL code. */
 class TimeFunctionsTest {
   private static final int ROWS = 300;
   private static final String LETTERS =
@@ -140,7 +140,7 @@ class TimeFunctionsTest {
           column.appendDecimal(
               Decimal.parse(BigDecimal.valueOf(number, random.nextInt(12)).toPlainString()));
       case DATETIME -> {
-        // Months to 12 and any days and clocks, as a row may hold them.
+        // Months up to 12, with any day and time of day, as a stored row may have.
         long date = random.nextInt(10_000) * 13L + random.nextInt(13);
         long packed = (date << 5 | random.nextInt(32)) << 41 | random.nextLong(1L << 41);
         long micros = packed >>> 24 << 24 | random.nextInt(1_000_000);

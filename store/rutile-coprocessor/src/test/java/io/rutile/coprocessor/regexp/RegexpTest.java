@@ -32,7 +32,7 @@ class RegexpTest {
     }
   }
 
-  /** Whoever asks often is told by an automaton, and else by the search for the place. */
+  /** A regexp switches from the NFA to an automaton after enough searches. */
   @Test
   void anAutomatonAgreesWithTheSearch() throws Exception {
     long seed = FirstSeed.get();
@@ -61,7 +61,7 @@ class RegexpTest {
     }
   }
 
-  /** The sets of ways through this pattern are as many as texts of 16 letters. */
+  /** This pattern has 2^16 DFA states. */
   @Test
   void whatTakesTooManyStatesIsSearched() throws Exception {
     Regexp regexp = Regexp.compile("a[ab]{15}c", 0);

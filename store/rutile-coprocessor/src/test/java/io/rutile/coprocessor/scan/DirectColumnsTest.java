@@ -37,7 +37,7 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
-/** Columns that are read in place, against what the reader of copied rows says of the same rows. */
+/** Checks direct decoding against {@link TableRows} on the same rows. */
 class DirectColumnsTest {
   private static final int TABLE = 7;
   private static final int BYTES = 1;
@@ -46,9 +46,7 @@ class DirectColumnsTest {
   private static final int VAR_INT = 8;
   private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 1 << 26, 64);
 
-  /**
-   * The handle, numbers with and without sign, a double, a text, a decimal, and one with a default.
-   */
+  /** The handle, signed and unsigned integers, a double, a string, a decimal, and a default. */
   private static final List<ColumnInfo> COLUMNS =
       List.of(
           column(1, MysqlType.LONG_LONG).setPkHandle(true).build(),
@@ -146,7 +144,7 @@ class DirectColumnsTest {
     return datums;
   }
 
-  /** Shows the rows some at a time, as a scan does, or one by one, as a look-up does. */
+  /** Adds the rows in batches, as a scan does, or one by one, as a lookup does. */
   private static void add(DirectColumns direct, List<Row> rows, Random random) {
     for (int from = 0; from < rows.size(); ) {
       int to = Math.min(rows.size(), from + random.nextInt(1, 40));
@@ -194,7 +192,7 @@ class DirectColumnsTest {
     return rows;
   }
 
-  /** A value for some columns, among them one that nobody asks for; no bytes are NULL. */
+  /** Values for a random subset of columns, including an unrequested one. Empty means NULL. */
   private static Map<Integer, byte[]> values(Random random) {
     Map<Integer, byte[]> values = new TreeMap<>();
     for (int id = 2; id <= 8; id++) {
@@ -251,7 +249,7 @@ class DirectColumnsTest {
     }
   }
 
-  /** A row of the first format. */
+  /** A row in format v1. */
   private static byte[] old(Random random) {
     ByteWriter out = new ByteWriter();
     out.writeByte(VAR_INT).writeSignedVarint(2);

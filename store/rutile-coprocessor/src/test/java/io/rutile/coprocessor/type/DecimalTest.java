@@ -48,7 +48,9 @@ class DecimalTest {
     }
   }
 
-  /** The short forms reserve the same digits as the long ones, since later results tell. */
+  /**
+   * The fast paths must reserve the same digits as the general ones, since later results differ.
+   */
   @Seeds(5)
   void shortAndLongFormsAgree(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -107,7 +109,7 @@ class DecimalTest {
         assertThat(DecimalCodec.read(new ByteReader(input)).toString()).isNotEmpty();
         assertThat(DecimalCodec.readChunk(new ByteReader(input)).toString()).isNotEmpty();
       } catch (CorruptionException expected) {
-        // The only failure that a damaged value may cause.
+        // The only failure that a corrupt value may cause.
       }
     }
   }
@@ -199,7 +201,7 @@ class DecimalTest {
         + value.resultFraction();
   }
 
-  /** A value with up to so many digits before the point, and up to half as many after it. */
+  /** A value with up to {@code most} integer digits, and up to half as many fractional digits. */
   private static Decimal decimal(SplittableRandom random, int most) {
     int integer = random.nextInt(most + 1);
     int fraction = random.nextInt(most / 2 + 1);

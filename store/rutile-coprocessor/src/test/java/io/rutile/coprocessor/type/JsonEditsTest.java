@@ -21,7 +21,7 @@ class JsonEditsTest {
     return JsonPath.compile(text.getBytes(UTF_8));
   }
 
-  /** The result is written like a document that was read from the same text. */
+  /** The result must have the same encoding as a document parsed from the expected text. */
   private static void assertJson(String expected, Json actual) {
     assertEquals(expected, actual.toString());
     assertArrayEquals(parse(expected).toBytes(), actual.toBytes());

@@ -48,12 +48,12 @@ class JsonPathTest {
         "$.b.\"\\u0061\" | 5",
         "$.中 | 7",
         "$**.b | [{\"a\": 5, \"k k\": 6}, 4]",
-        // What is no array is like one with one element, but not for the asterisk.
+        // A non-array acts as a one-element array, except for the wildcard.
         "$.b[0].a[0] | 5",
         "$.b[0 to 3].a | [5]",
         "$.b[last] | null",
         "$.b[*] | null",
-        // Many ways lead to each value; each is found once.
+        // Each value is reached many times, but selected once.
         "$**[0]**[0].a | [[1, [2, 3], {\"b\": 4}], 5]",
       })
   void findsValues(String path, String found) {
@@ -98,7 +98,7 @@ class JsonPathTest {
     assertThrows(EvalException.class, () -> path(path));
   }
 
-  /** Each leg could multiply the ways through the document. */
+  /** Without deduplication, each leg would multiply the number of matches. */
   @Test
   void manyWaysTakeNoLonger() {
     Json deep = parse("[".repeat(100) + "{\"a\": 1}" + "]".repeat(100));

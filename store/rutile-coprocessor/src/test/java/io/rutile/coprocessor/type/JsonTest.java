@@ -162,7 +162,7 @@ class JsonTest {
     assertEquals(unquoted, new String(parse(text).unquoted(), UTF_8));
   }
 
-  /** Whatever the bytes are, there is a value or a declared exception, and soon. */
+  /** Any bytes must quickly yield a value or a declared exception. */
   @Seeds(3)
   void survivesDamagedDocuments(long seed) {
     Random random = new Random(seed);
@@ -179,12 +179,12 @@ class JsonTest {
         json.compareTo(Json.of(document));
         assertTrue(json.text().length < 1000);
       } catch (RutileException e) {
-        // The declared way out.
+        // The declared failure.
       }
     }
   }
 
-  /** Each array's two elements are one array further on: 2^100 elements in a few bytes. */
+  /** Both elements point to the same child. Nested, that encodes 2^100 elements in a few bytes. */
   @Test
   void refusesSharedValues() {
     byte[] twice =

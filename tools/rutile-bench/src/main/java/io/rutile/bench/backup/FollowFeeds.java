@@ -25,9 +25,10 @@ import java.util.concurrent.TimeUnit;
 import org.HdrHistogram.Histogram;
 
 /**
- * Follows all regions of a cluster of one store by change feeds, as TiCDC does, for some seconds.
- * Prints a {@code RESULT FollowFeeds} line each second: changes, how long they took from their
- * commit to here, and how far the resolved timestamp is behind. Clocks are those of one machine.
+ * Subscribes to the change feeds of all regions of a single-store cluster, as TiCDC does, for the
+ * given time. Each second it prints a {@code RESULT FollowFeeds} line with the number of changes,
+ * their latency since commit, and the resolved ts lag. It must run on the cluster's machine, whose
+ * clock it compares.
  *
  * <p>{@code java -cp 'rutile-cli/target/rutile/lib/*' io.rutile.bench.backup.FollowFeeds
  * PD_ENDPOINT SECONDS}

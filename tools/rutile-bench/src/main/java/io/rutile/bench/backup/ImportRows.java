@@ -34,9 +34,8 @@ import java.util.concurrent.Semaphore;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Fills a cluster of one store with rows, as {@code ADD INDEX} and Lightning do: whole files that a
- * region takes in. Half of each value can be compressed away. Prints a {@code RESULT ImportRows}
- * line.
+ * Loads rows into a single-store cluster by ingesting SST files, as {@code ADD INDEX} and Lightning
+ * do. Half of each value is compressible. Prints a {@code RESULT ImportRows} line.
  *
  * <p>{@code java -cp 'rutile-cli/target/rutile/lib/*' io.rutile.bench.backup.ImportRows PD_ENDPOINT
  * MEGABYTES}
@@ -96,7 +95,7 @@ public final class ImportRows {
         .build();
   }
 
-  /** Writes one file and has its region take it in. */
+  /** Writes one SST file and ingests it. */
   private void writeFile(int rows) throws InterruptedException {
     byte[] first = KeyCodec.encode(key(nextKey));
     RegionInfo region = PdClient.await(pd.getRegion(first)).orElseThrow();
@@ -139,7 +138,7 @@ public final class ImportRows {
     }
   }
 
-  /** One stream of rows, no faster than the store takes them. */
+  /** One upload stream, with backpressure from the store. */
   private static final class Upload implements ClientResponseObserver<WriteRequest, WriteResponse> {
     private final Semaphore ready = new Semaphore(0);
     private final CompletableFuture<List<SSTMeta>> files = new CompletableFuture<>();

@@ -1,4 +1,4 @@
-/** What backups are compared with. */
+/** Benchmarks of SST import and change feeds. */
 @NullMarked
 package io.rutile.bench.backup;
 

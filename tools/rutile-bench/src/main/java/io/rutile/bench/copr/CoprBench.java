@@ -40,9 +40,9 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile bench copr}: queries over tables in a storage engine of their own, in this process
- * and on one thread, interleaved with a bare iteration over the plain table. CPU time is counted,
- * so that other work on the machine disturbs little.
+ * {@code rutile bench copr}: runs queries on one thread against a private storage engine in this
+ * process, interleaved with a bare iteration over the plain table. It measures CPU time, so other
+ * work on the machine has little effect.
  */
 @Command(
     name = "copr",
@@ -63,7 +63,7 @@ public final class CoprBench implements Callable<Integer> {
   @Option(names = "--rounds", defaultValue = "7", description = "Rounds (${DEFAULT-VALUE}).")
   int rounds;
 
-  /** One thing to measure. */
+  /** A task to measure. */
   private interface Task {
     void run();
   }
@@ -91,7 +91,7 @@ public final class CoprBench implements Callable<Integer> {
     return 0;
   }
 
-  /** RocksDB's iterator, keys and values read in place: its cost is nearly all RocksDB's. */
+  /** The baseline: iterates with keys and values read in place, so nearly all cost is RocksDB's. */
   private void iterate(EngineReader reader) {
     long sum = 0;
     try (InPlaceCursor cursor =

@@ -48,7 +48,7 @@ public final class PackedRows {
     return out.toByteArray();
   }
 
-  /** A date as the number that stands for it. */
+  /** A date in TiDB's packed form. */
   static long day(int year, int month, int day) {
     return (year * 13L + month << 5 | day) << DATE_SHIFT;
   }

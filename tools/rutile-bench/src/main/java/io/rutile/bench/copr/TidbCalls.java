@@ -34,9 +34,9 @@ import picocli.CommandLine.Command;
 import picocli.CommandLine.Option;
 
 /**
- * Makes the kinds of calls that TiDB makes, so that {@code bin/train-start} gets their classes into
- * the start-up cache. It measures nothing, and writes into the range of a table: it is for clusters
- * that are thrown away.
+ * Makes the same kinds of calls as TiDB, so that {@code bin/train-start} gets their classes into
+ * the start-up cache. It measures nothing, and writes into a table's key range, so use it only on
+ * disposable clusters.
  */
 @Command(name = "tidb-calls", hidden = true, description = "Benchmarks the RPCs that TiDB sends.")
 public final class TidbCalls implements Callable<Integer> {
@@ -76,7 +76,7 @@ public final class TidbCalls implements Callable<Integer> {
                   .setContext(leader.context)
                   .addSplitKeys(beforeRows)
                   .build());
-          query(leader, PdClient.await(pd.tso())); // refused: the region has another epoch now
+          query(leader, PdClient.await(pd.tso())); // fails, because the split changed the epoch
         }
       }
     }

@@ -22,14 +22,14 @@ import io.rutile.proto.pdpb.PDGrpc;
 import io.rutile.proto.pdpb.QueryRegionRequest;
 import io.rutile.proto.pdpb.RequestHeader;
 
-/** The part of {@link TidbCalls} that goes to PD, and that no other load of the training makes. */
+/** The calls of {@link TidbCalls} that go to PD, and that no other training load makes. */
 final class TidbPdCalls {
   private static final ByteString KEY = ByteString.copyFromUtf8("/rutile/rehearsal");
   private static final int LEASE_SECONDS = 60;
 
   private TidbPdCalls() {}
 
-  /** As TiDB tells its other servers of a new schema, which watch for it, under a lease. */
+  /** Publishes a watched key under a lease, as TiDB does to announce a new schema. */
   static void announce(Channel pd) throws StatusException, InterruptedException {
     KVGrpc.KVBlockingV2Stub etcd = KVGrpc.newBlockingV2Stub(pd);
     LeaseGrpc.LeaseBlockingV2Stub leases = LeaseGrpc.newBlockingV2Stub(pd);
@@ -54,7 +54,7 @@ final class TidbPdCalls {
     leases.leaseRevoke(LeaseRevokeRequest.newBuilder().setID(lease).build());
   }
 
-  /** As TiDB asks for the region of a key. */
+  /** Looks up the region of a key, as TiDB does. */
   static void locate(Channel pd, long clusterId) throws StatusException, InterruptedException {
     askOnce(
         PDGrpc.newBlockingV2Stub(pd).queryRegion(),

@@ -1,4 +1,4 @@
-/** How fast pushed-down queries run over stored rows, beside the storage engine's own iteration. */
+/** Benchmarks pushed-down queries against the storage engine's bare iteration. */
 @NullMarked
 package io.rutile.bench.copr;
 

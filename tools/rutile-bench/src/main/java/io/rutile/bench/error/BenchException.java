@@ -3,7 +3,7 @@ package io.rutile.bench.error;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/** The bench cannot go on; the message says why. */
+/** A failure that aborts a benchmark. */
 public final class BenchException extends RutileException {
   private static final String CODE = "KV:Bench:Failed";
 

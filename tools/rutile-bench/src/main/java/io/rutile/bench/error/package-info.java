@@ -1,4 +1,4 @@
-/** The failure that every benchmark reports. */
+/** The exception that all benchmarks share. */
 @NullMarked
 package io.rutile.bench.error;
 

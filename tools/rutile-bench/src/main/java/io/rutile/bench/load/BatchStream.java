@@ -12,12 +12,12 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One BatchCommands stream, shared by several lanes: a request's id is the lane's number and the
- * slot within the lane, so an answer finds its way without a table. Sending is serialised; answers
- * come on the channel's event loop.
+ * One BatchCommands stream, shared by several lanes. A request ID encodes the lane and the slot, so
+ * responses are routed without a lookup table. Sends are serialized, and responses arrive on the
+ * channel's event loop.
  */
 final class BatchStream implements StreamObserver<BatchCommandsResponse> {
-  /** Receives what comes over streams. */
+  /** Receives responses and stream failures. */
   interface Receiver {
     void answered(int lane, int slot, Response response);
 
@@ -27,7 +27,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
 
   private static final int SLOT_BITS = 16;
 
-  /** A frozen store breaks no connection, so its silence has to be noticed. */
+  /** A frozen store does not break its connections, so a timeout must detect it. */
   private static final int SILENT_SECONDS_MAX = 5;
 
   private final Receiver receiver;
@@ -74,7 +74,9 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     return failure != null;
   }
 
-  /** Cancels the stream if it has owed responses for too long. Call this once a second. */
+  /**
+   * Cancels the stream if no pending response has arrived for too long. Call this once a second.
+   */
   void checkSilence() {
     synchronized (requests) {
       long now = received;

@@ -23,7 +23,7 @@ import picocli.CommandLine.ParameterException;
 import picocli.CommandLine.Parameters;
 import picocli.CommandLine.Spec;
 
-/** {@code rutile bench}: load on a cluster beside its two limits. */
+/** {@code rutile bench}: runs a load against a cluster and two baselines. */
 @Command(
     name = "bench",
     mixinStandardHelpOptions = true,
@@ -43,7 +43,7 @@ import picocli.CommandLine.Spec;
             + " benchmarks a second cluster. Both the results and their ratios depend on the"
             + " hardware, so compare only runs from the same machine.")
 public final class BenchCommand implements Callable<Integer> {
-  /** Load before each measurement, so that queues are full and clocks of processors up. */
+  /** The warm-up before each measurement, which fills queues and raises CPU clock speeds. */
   private static final int SETTLE_SECONDS = 1;
 
   @Spec @Nullable CommandSpec spec;
@@ -234,9 +234,9 @@ public final class BenchCommand implements Callable<Integer> {
   }
 
   /**
-   * Warms up all targets, this process with them, and measures them in turn: so a machine that gets
-   * slower or faster meanwhile does so for each. Every other round goes backwards, so that nobody
-   * always comes first.
+   * Warms up all targets and this process, then measures the targets in interleaved rounds, so that
+   * changes in the machine's speed affect all alike. Every other round runs in reverse order, so
+   * that no target always goes first.
    */
   private void measure(LoadConfig config, List<Target> targets, Progress progress)
       throws InterruptedException {

@@ -13,7 +13,7 @@ import io.rutile.rpc.channel.ChannelPool;
 import java.time.Duration;
 import java.util.List;
 
-/** The cluster that some PD members know. */
+/** A cluster under test, found through its PD endpoints. */
 final class ClusterTarget implements Target {
   private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
 
@@ -25,9 +25,9 @@ final class ClusterTarget implements Target {
   private final Routes routes;
 
   /**
-   * Connects.
+   * Connects to the cluster.
    *
-   * @param name what the report calls it
+   * @param name its name in the report
    * @param endpoints addresses of PD members
    */
   ClusterTarget(String name, LoadConfig config, List<String> endpoints) {

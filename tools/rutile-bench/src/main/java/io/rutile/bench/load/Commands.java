@@ -17,14 +17,14 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
 import io.rutile.proto.tikvpb.BatchCommandsResponse.Response;
 import java.util.SplittableRandom;
 
-/** Builds requests and judges answers. Immutable. */
+/** Builds requests and classifies responses. Immutable. */
 final class Commands {
-  /** What an answer means for the loop. */
+  /** The outcome of a request. */
   enum Verdict {
     DONE,
     /** A region error: correct the route and send again. */
     REROUTE,
-    /** A lock or a newer write is in the way: a new transaction may do better. */
+    /** A lock or a write conflict. A new transaction may succeed. */
     CONFLICT,
     FAILED
   }
@@ -102,7 +102,7 @@ final class Commands {
     }
     switch (config.commit()) {
       case TWO_PHASE -> {
-        // Nothing more to say.
+        // Needs no extra fields.
       }
       case ASYNC -> {
         prewrite.setUseAsyncCommit(true).setMinCommitTs(startTs + 1);
@@ -152,7 +152,7 @@ final class Commands {
     };
   }
 
-  /** Returns the region error of a response that was judged {@code REROUTE}. */
+  /** Returns the region error of a response whose verdict is {@code REROUTE}. */
   static Error regionError(Response response) {
     return switch (response.getCmdCase()) {
       case RAWGET -> response.getRawGet().getRegionError();

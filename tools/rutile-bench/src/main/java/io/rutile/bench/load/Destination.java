@@ -5,7 +5,9 @@ import java.util.Arrays;
 
 /** A region, and the address of the store that is believed to lead it. */
 record Destination(Route route, String address) {
-  /** Returns those of the ascending keys that are in the region, which the first one is. */
+  /**
+   * Returns the prefix of the ascending keys that is in the region. The first key must be in it.
+   */
   byte[][] keysWithin(byte[][] keys) {
     int count = 1;
     while (count < keys.length && route.contains(keys[count])) {

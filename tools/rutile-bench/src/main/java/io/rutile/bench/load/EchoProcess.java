@@ -8,7 +8,9 @@ import java.nio.charset.StandardCharsets;
 import java.nio.file.Path;
 import java.util.List;
 
-/** An {@link EchoServer} in a process of its own, so that client and server do not share a heap. */
+/**
+ * Runs an {@link EchoServer} in a separate process, so that client and server do not share a heap.
+ */
 final class EchoProcess implements AutoCloseable {
   private final Process process;
   private final int port;

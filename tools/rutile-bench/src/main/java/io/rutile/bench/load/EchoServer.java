@@ -25,9 +25,9 @@ import java.io.IOException;
 import java.net.InetSocketAddress;
 
 /**
- * The network limit: a bare gRPC server that answers each BatchCommands frame at once with one
- * frame of answers of the sizes that a store would send, and does nothing else. A process of its
- * own; prints its port and lives until its standard input ends.
+ * The network baseline: a bare gRPC server that replies to each BatchCommands frame at once, with
+ * responses as large as a store's. It runs as a separate process, which prints its port and exits
+ * when its standard input closes.
  */
 public final class EchoServer extends TikvGrpc.TikvImplBase {
   private static final int WINDOW_BYTES = 8 << 20;
@@ -70,7 +70,7 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
     System.out.println(server.getPort());
     System.out.flush();
     while (System.in.read() >= 0) {
-      // Whoever started this process ends it by closing the pipe.
+      // The parent stops this process by closing the pipe.
     }
     server.shutdownNow();
   }
@@ -102,7 +102,7 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
 
       @Override
       public void onError(Throwable cause) {
-        // The client went away; there is nothing to undo.
+        // The client disconnected. There is nothing to clean up.
       }
 
       @Override
@@ -125,7 +125,7 @@ public final class EchoServer extends TikvGrpc.TikvImplBase {
     };
   }
 
-  /** What a store says that could do as it was asked to. */
+  /** The response to a successful prewrite, in the requested commit mode. */
   private static Response prewritten(PrewriteRequest request) {
     PrewriteResponse.Builder response = PrewriteResponse.newBuilder();
     if (request.getTryOnePc()) {

@@ -3,7 +3,7 @@ package io.rutile.bench.load;
 import io.rutile.rpc.channel.ChannelOptions;
 import io.rutile.rpc.channel.ChannelPool;
 
-/** The network limit: an {@link EchoServer} in a process of its own. */
+/** The network baseline: an {@link EchoServer} in a separate process. */
 final class EchoTarget implements Target {
   private final LoadConfig config;
   private final Measurement measurement = new Measurement("gRPC echo");

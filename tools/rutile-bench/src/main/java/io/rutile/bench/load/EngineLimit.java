@@ -17,10 +17,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The storage limit: the same operations on the bare engine in this process, without network, Raft
- * or transactions. Puts are synced one by one from as many threads as there are requests in flight
- * (at most {@value #THREADS_MAX}), so that the engine commits them in groups; reads come from as
- * many threads as there are processors.
+ * The storage baseline: the same operations on a bare engine in this process, without network, Raft
+ * or transactions. Puts are synced individually from one thread per request in flight (at most
+ * {@value #THREADS_MAX}), so that the engine group-commits them. Reads use one thread per CPU.
  */
 final class EngineLimit implements Target {
   private static final int THREADS_MAX = 256;
@@ -34,7 +33,7 @@ final class EngineLimit implements Target {
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
   private volatile boolean over;
 
-  /** Opens an engine in a new directory, with all keys written if they are to be read. */
+  /** Opens an engine in a new directory, and loads all keys if the workload reads them. */
   EngineLimit(LoadConfig config, Path directory) {
     this.config = config;
     this.value = new Commands(config).value().toByteArray();

@@ -4,18 +4,19 @@ import java.nio.charset.StandardCharsets;
 import java.util.SplittableRandom;
 
 /**
- * Chooses keys and operations of one loop from a seed. The zipfian choice is the one of Gray et
- * al., "Quickly generating billion-record synthetic databases" (SIGMOD 1994), with the exponent
- * 0.99 that YCSB made usual; ranks are scattered over the key space, so that hot keys are not
- * neighbours. Owned by one loop.
+ * Chooses a lane's keys and operations from a seed. The zipfian distribution follows Gray et al.,
+ * "Quickly generating billion-record synthetic databases" (SIGMOD 1994), with YCSB's exponent of
+ * 0.99. Ranks are scattered over the key space, so that hot keys are not adjacent.
+ *
+ * <p>Owned by: one lane.
  */
 final class KeyChooser {
-  /** Constants of the zipfian distribution over so many keys, made once for all loops. */
+  /** The constants of the zipfian distribution for a key count, computed once for all lanes. */
   record Zipf(long keys, double zetaN, double eta) {
     static final double THETA = 0.99;
     static final double ALPHA = 1 / (1 - THETA);
 
-    /** Beyond so many keys the sum is approximated by its integral. */
+    /** Beyond this many keys, the sum is approximated by its integral. */
     private static final long SUMMED_MAX = 1 << 20;
 
     static Zipf of(long keys) {
@@ -70,7 +71,7 @@ final class KeyChooser {
     };
   }
 
-  /** Neighbouring keys from a chosen one on; fewer when there are not as many. */
+  /** Returns consecutive keys from a random start; fewer if the key space is smaller. */
   byte[][] keys(int count) {
     int found = (int) Math.min(count, config.keys());
     long first = Math.min(index(), config.keys() - found);
@@ -88,7 +89,7 @@ final class KeyChooser {
     };
   }
 
-  /** The key of that number: 18 bytes, ascending with the number. */
+  /** The 18-byte key with this index. Keys sort by index. */
   static byte[] key(long index) {
     byte[] key = new byte[PREFIX.length + DIGITS];
     System.arraycopy(PREFIX, 0, key, 0, PREFIX.length);

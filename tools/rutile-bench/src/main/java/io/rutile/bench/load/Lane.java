@@ -16,27 +16,28 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One closed loop: it sends a frame of requests, waits for all answers, and sends the next, at a
- * fixed rate no sooner than that one is due. A frame that is late goes at once, and its latency
- * counts from the moment that it was due. In transactional mode the puts of a frame are each a
- * transaction of its own. It is done when its client would know that it is committed: after the
- * commit, or, when the store could commit in one phase or asynchronously, after the prewrite; the
- * commits that then remain nobody waits for.
+ * A closed-loop client: it sends a frame of requests, waits for all responses, and sends the next.
+ * At a fixed rate, a frame waits until it is due. A late frame is sent at once, and its latency
+ * counts from its due time.
+ *
+ * <p>In transactional mode, each put is a separate transaction. It completes when a client would
+ * know that it is committed: after the commit, or after the prewrite with 1PC or async commit. Any
+ * remaining commits run in the background.
  *
  * <p>A request that is lost with its stream counts as one error and is sent again until it gets a
  * response. All requests are idempotent, and giving one up could leave a lock behind.
  *
- * <p>Owned by whichever event loop brings its answers; the count of answers that are due passes it
- * on when there are several.
+ * <p>Owned by: the event loop that delivers its responses. If there are several, the count of
+ * outstanding responses hands over ownership.
  */
 final class Lane {
-  /** What one slot of the frame is about. */
+  /** The state of one request in the frame. */
   private static final class Slot {
     private Operation operation = Operation.GET;
     private byte[][] keys = {};
     private long startTs;
 
-    /** It is to be committed in a second round. */
+    /** Whether it still needs a commit request. */
     private boolean prewritten;
 
     private boolean countedAsError;
@@ -55,7 +56,7 @@ final class Lane {
   private long commitTs;
   private long sentNanos;
 
-  /** When the next frame is due; of use at a fixed rate only. */
+  /** When the next frame is due. Used only at a fixed rate. */
   private long dueNanos;
 
   Lane(int number, LoadRun run, KeyChooser chooser) {
@@ -64,7 +65,7 @@ final class Lane {
     this.chooser = chooser;
     this.slots = new Slot[run.config().batch()];
     Arrays.setAll(slots, i -> new Slot());
-    // The loops take turns.
+    // Stagger the lanes.
     this.dueNanos = System.nanoTime() + run.config().frameNanos() * number / run.config().threads();
   }
 
@@ -106,7 +107,7 @@ final class Lane {
     return run.config().mode() == LoadConfig.Mode.TXN;
   }
 
-  /** An answer came; called on an event loop. */
+  /** Handles a response. Called on an event loop. */
   void answered(int number, Response response) {
     slots[number].awaited.setRelease(null);
     switch (run.commands().judge(response)) {
@@ -135,7 +136,7 @@ final class Lane {
     }
   }
 
-  /** Sends again what a broken stream has left without a response. */
+  /** Resends the requests that a broken stream left without a response. */
   void recoverFrom(BatchStream broken, Throwable cause) {
     for (int i = 0; i < slots.length; i++) {
       int number = i;
@@ -240,7 +241,7 @@ final class Lane {
     byte[][] all = slot.keys;
     slot.keys = destination.keysWithin(all);
     if (committing) {
-      if (slot.keys.length < all.length) { // a split has come between them
+      if (slot.keys.length < all.length) { // the region has split since the prewrite
         run.lateCommits()
             .send(
                 number,

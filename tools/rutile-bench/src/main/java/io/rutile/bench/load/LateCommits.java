@@ -9,12 +9,12 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * The commits of a run that nobody waits for. They are sent again when their region has changed or
- * their stream broke: the bench resolves no locks, so one that is left would refuse every later use
- * of its key. Safe for use by any thread.
+ * A run's background commits. They are resent after a region error or a broken stream: the
+ * benchmark resolves no locks, so a leftover lock would block every later use of its key.
+ * Thread-safe.
  */
 final class LateCommits {
-  /** In the ids of requests, numbers from here on stand for these commits instead of slots. */
+  /** In request IDs, numbers from here up denote these commits rather than slots. */
   static final int FIRST_NUMBER = 1 << 15;
 
   private record Commit(int lane, byte[][] keys, long startTs, long commitTs) {}
@@ -29,7 +29,7 @@ final class LateCommits {
     this.run = run;
   }
 
-  /** Turns locks into records, region by region; the keys are in order. */
+  /** Commits the keys, which must be sorted, region by region. */
   void send(int lane, byte[][] keys, long startTs, long commitTs) {
     if (keys.length == 0) {
       return;
@@ -60,7 +60,7 @@ final class LateCommits {
     }
   }
 
-  /** Sends again what a broken stream has left without a response. */
+  /** Resends the commits that a broken stream left without a response. */
   void recoverFrom(BatchStream broken) {
     unanswered.forEach((id, request) -> {
       if (request.stream == broken && unanswered.remove(id, request)) {

@@ -1,25 +1,20 @@
 package io.rutile.bench.load;
 
 /**
- * What load to make.
+ * The parameters of a load.
  *
- * @param mode raw or transactional commands
- * @param workload which operations
- * @param threads closed loops that run at a time
+ * @param threads concurrent closed-loop clients
  * @param connections connections to each store
- * @param batch requests in one BatchCommands frame of a loop
- * @param valueBytes size of values
- * @param keys number of distinct keys
- * @param distribution how keys are chosen
- * @param readPercent share of gets in the mixed workload
- * @param scanLimit rows of one scan
- * @param txnKeys keys that one transaction writes
- * @param commit how transactions commit
- * @param rate operations a second in all; 0 for as many as the servers answer
- * @param warmupSeconds load before the first measurement
- * @param durationSeconds length of a measurement
- * @param rounds how often the cluster and its limits are measured in turn
- * @param seed of the choice of keys and operations
+ * @param batch requests per BatchCommands frame
+ * @param keys the number of distinct keys
+ * @param readPercent the share of gets in the mixed workload
+ * @param scanLimit rows per scan
+ * @param txnKeys keys written per transaction
+ * @param rate total operations per second; 0 for no limit
+ * @param warmupSeconds the warm-up before the first measurement
+ * @param durationSeconds the length of one measurement
+ * @param rounds the number of interleaved measurements of the cluster and its baselines
+ * @param seed seeds the choice of keys and operations
  */
 public record LoadConfig(
     Mode mode,
@@ -39,13 +34,13 @@ public record LoadConfig(
     int durationSeconds,
     int rounds,
     long seed) {
-  /** Which commands. */
+  /** The API to use. */
   public enum Mode {
     RAW,
     TXN
   }
 
-  /** Which operations. */
+  /** The mix of operations. */
   public enum Workload {
     GET,
     PUT,
@@ -55,11 +50,11 @@ public record LoadConfig(
 
   /** How transactions commit. */
   public enum Commit {
-    /** Prewrite, a timestamp, then commit: two rounds to the store and one to PD. */
+    /** Prewrite, get a timestamp, then commit: two round trips to the store and one to PD. */
     TWO_PHASE,
-    /** Committed once prewritten; the locks are turned into records afterwards. */
+    /** Committed once prewritten. The commit requests follow in the background. */
     ASYNC,
-    /** One round to the store writes the records at once. */
+    /** Committed in a single round trip to the store. */
     ONE_PHASE
   }
 
@@ -84,12 +79,12 @@ public record LoadConfig(
     requireIn("rounds", rounds, 1, 1000);
   }
 
-  /** Keys that one operation PUT writes. */
+  /** The number of keys that one PUT writes. */
   int keysOfPut() {
     return mode == Mode.TXN ? txnKeys : 1;
   }
 
-  /** Time from one frame of a loop to its next at a fixed rate; 0 without one. */
+  /** The interval between a lane's frames at a fixed rate; otherwise 0. */
   long frameNanos() {
     return rate == 0 ? 0 : Math.max(1, 1_000_000_000L * concurrency() / rate);
   }

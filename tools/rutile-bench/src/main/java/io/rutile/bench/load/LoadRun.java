@@ -15,14 +15,14 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One run of lanes against the servers of some routes: warm-up, measurement, end. It outlasts
- * failures of stores and PD, which it counts as errors.
+ * One run of all lanes against a target: warm-up, measurement and drain. It survives failures of
+ * stores and PD, which it counts as errors.
  */
 final class LoadRun implements BatchStream.Receiver {
   private static final long REROUTE_MILLIS = 10;
   private static final long FAILURE_BACKOFF_MILLIS = 100;
 
-  /** Loops that wait for their time look this often whether the run is over. */
+  /** A waiting lane checks this often whether the run is over. */
   private static final long WAIT_NANOS_MAX = TimeUnit.MILLISECONDS.toNanos(100);
 
   /** How long the lanes get to finish their frames. What is still in flight then is abandoned. */
@@ -72,7 +72,7 @@ final class LoadRun implements BatchStream.Receiver {
     }
   }
 
-  /** Runs to the end. */
+  /** Runs the load to completion. */
   void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
     try {
       timer.scheduleWithFixedDelay(
@@ -147,7 +147,7 @@ final class LoadRun implements BatchStream.Receiver {
         });
   }
 
-  /** Calls back after so long, or sooner: the caller looks at the clock again. */
+  /** Calls back after this delay or sooner, so the caller must check the clock again. */
   void after(long nanos, Runnable again) {
     timer.schedule(again, Math.min(nanos, WAIT_NANOS_MAX), TimeUnit.NANOSECONDS);
   }
@@ -181,7 +181,7 @@ final class LoadRun implements BatchStream.Receiver {
         });
   }
 
-  /** Calls back after a pause that suits a server that is down. */
+  /** Calls back after the backoff for a server that is down. */
   void afterFailure(Runnable again) {
     timer.schedule(again, FAILURE_BACKOFF_MILLIS, TimeUnit.MILLISECONDS);
   }

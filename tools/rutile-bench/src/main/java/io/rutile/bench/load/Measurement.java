@@ -14,8 +14,8 @@ import org.HdrHistogram.Histogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Latencies and counts of one or more runs. Any thread records; only what comes between a {@link
- * #start()} and its {@link #stop()} is kept.
+ * The latencies and counts of one or more runs. Any thread may record. Only operations between
+ * {@link #start()} and {@link #stop()} are kept.
  */
 final class Measurement {
   private static final long LATENCY_NANOS_MAX = 3_600_000_000_000L;
@@ -38,10 +38,10 @@ final class Measurement {
   private volatile @Nullable String lastError;
   private long startNanos;
 
-  /** Length of the measurements that have ended. */
+  /** The total duration of the finished measurements. */
   private long measuredNanos;
 
-  /** Processor time of the servers in the measurements that have ended, or NaN. */
+  /** The servers' CPU time in the finished measurements, or NaN. */
   private double usedSeconds;
 
   Measurement(String name) {
@@ -50,9 +50,9 @@ final class Measurement {
   }
 
   /**
-   * Measures the servers' processor time as well.
+   * Also measures the servers' CPU time.
    *
-   * @param serverSeconds what the servers have used so far; NaN when they do not tell
+   * @param serverSeconds their CPU time so far, or NaN if they do not report it
    */
   Measurement(String name, DoubleSupplier serverSeconds) {
     this.name = name;
@@ -63,7 +63,7 @@ final class Measurement {
     return name;
   }
 
-  /** Whether this is about servers of a cluster, not about a limit. */
+  /** Whether this measures a cluster rather than a baseline. */
   boolean isCluster() {
     return serverSeconds != null;
   }
@@ -133,7 +133,7 @@ final class Measurement {
     }
   }
 
-  /** A request was sent again, because its region moved or a lock was met. */
+  /** Records a retry after a region error or a lock conflict. */
   void retried() {
     if (running) {
       retries.increment();
@@ -152,7 +152,7 @@ final class Measurement {
     return operations() / seconds();
   }
 
-  /** Processor time of the servers for one operation; NaN when they do not tell. */
+  /** The servers' CPU time per operation, or NaN if they do not report it. */
   double serverMicros() {
     return usedSeconds * 1e6 / operations();
   }

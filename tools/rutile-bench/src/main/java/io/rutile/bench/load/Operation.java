@@ -1,6 +1,6 @@
 package io.rutile.bench.load;
 
-/** What one request of a load does. */
+/** The type of a request in a load. */
 enum Operation {
   GET,
   PUT,

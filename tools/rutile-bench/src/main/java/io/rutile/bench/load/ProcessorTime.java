@@ -15,8 +15,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.DoubleSupplier;
 
 /**
- * Seconds of processor time that the stores of a cluster have used, as their {@code /metrics} say;
- * NaN when one of them does not report it, or has restarted and so reset its counter.
+ * The CPU seconds that a cluster's stores have used, from their {@code /metrics}. NaN if a store
+ * does not report it, or has restarted and so reset its counter.
  */
 final class ProcessorTime implements DoubleSupplier {
   private static final String METRIC = "process_cpu_seconds_total ";

@@ -10,7 +10,7 @@ import me.tongfei.progressbar.ProgressBarBuilder;
 import me.tongfei.progressbar.ProgressBarStyle;
 import org.jspecify.annotations.Nullable;
 
-/** Shows how far a run is, on standard error, and lets the time of a run pass. */
+/** Waits out the phases of a run, showing progress on standard error. */
 final class Progress {
   private static final long STEP_MILLIS = 200;
 
@@ -19,7 +19,7 @@ final class Progress {
 
   /**
    * @param shown whether there is a terminal for progress bars
-   * @param phases without one, gets a line as each phase begins
+   * @param phases without a terminal, receives a line at the start of each phase
    */
   Progress(boolean shown, Consumer<String> phases) {
     this.shown = shown;
@@ -30,7 +30,7 @@ final class Progress {
     phases.accept(phase);
   }
 
-  /** Warm-up and measurement of a run, if there is one; returns early when the run is aborted. */
+  /** Waits out the warm-up and the measurement, if any. Returns early if the run is aborted. */
   void watch(Measurement measurement, int warmupSeconds, int seconds, BooleanSupplier aborted)
       throws InterruptedException {
     long total = TimeUnit.SECONDS.toMillis(warmupSeconds + seconds);

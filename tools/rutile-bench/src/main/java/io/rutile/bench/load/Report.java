@@ -7,8 +7,8 @@ import java.util.Map;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The result of one bench: the cluster's figures first, then those of the cluster beside it and the
- * limits', and the cluster's share of each.
+ * The results of a benchmark: the cluster's figures, then the second cluster's and the baselines',
+ * and the cluster's ratio to each.
  */
 record Report(LoadConfig config, List<Measurement> measurements) {
   String toText() {
@@ -75,7 +75,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValueAsString(root);
   }
 
-  /** The cluster's throughput as a share of each limit's, by the limit's name. */
+  /** The cluster's throughput relative to each other target's, by name. */
   Map<String, Double> ratios() {
     Map<String, Double> ratios = new LinkedHashMap<>();
     double cluster = measurements.getFirst().perSecond();
@@ -89,7 +89,7 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return measurements.size() > 1 && measurements.get(1).isCluster();
   }
 
-  /** The cluster's figures as shares of the other cluster's; a smaller latency is a better one. */
+  /** The cluster's figures relative to the second cluster's. For latency, lower is better. */
   private Map<String, Double> besides() {
     Measurement cluster = measurements.getFirst();
     Measurement other = measurements.get(1);

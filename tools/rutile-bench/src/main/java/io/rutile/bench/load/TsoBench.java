@@ -30,8 +30,8 @@ import picocli.CommandLine.Spec;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * {@code rutile bench tso}: timestamps from PD over one connection. Callers wait for each answer;
- * the client puts what they ask for at the same time into one request.
+ * {@code rutile bench tso}: requests timestamps from PD over one connection. Callers run in a
+ * closed loop, and the client batches their concurrent requests.
  */
 @Command(
     name = "tso",

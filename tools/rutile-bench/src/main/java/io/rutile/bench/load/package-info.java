@@ -1,10 +1,10 @@
 /**
- * The load tool behind {@code rutile bench}: closed-loop load on a cluster and, in the same call,
- * on two limits (a bare gRPC echo of the same messages, a bare storage engine), so that results can
+ * The load tool behind {@code rutile bench}. It runs a closed-loop load against a cluster and two
+ * baselines (a bare gRPC echo of the same messages, and a bare storage engine), so that results can
  * be read as ratios on any machine.
  *
- * <p>Threads: lanes run on the channels' event loops and never block; the engine limit has a thread
- * for each request in flight. It measures the real world, so it reads the real clock.
+ * <p>Threads: lanes run on the channels' event loops and never block; the engine baseline has a
+ * thread per request in flight. It measures real time, so it reads the system clock.
  */
 @NullMarked
 package io.rutile.bench.load;

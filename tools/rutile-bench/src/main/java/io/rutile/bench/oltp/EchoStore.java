@@ -30,9 +30,9 @@ import java.util.concurrent.LinkedBlockingQueue;
 import java.util.stream.Collectors;
 
 /**
- * The floor under a store's cost: a plain gRPC server that answers each request with a canned
- * response of the usual size, and a write only after a group commit to a file. It has no conflicts
- * and no replicas. Runs as a process of its own until its standard input ends.
+ * A lower bound on a store's cost: a plain gRPC server that returns a canned response of typical
+ * size for each request, and acknowledges a write only after a group commit to a file. It has no
+ * conflicts and no replicas. Runs as a separate process until its standard input closes.
  */
 public final class EchoStore extends TikvGrpc.TikvImplBase {
   private static final int LOG_BYTES = 16 << 20;
@@ -51,7 +51,7 @@ public final class EchoStore extends TikvGrpc.TikvImplBase {
 
   private EchoStore() {}
 
-  /** Starts one that keeps its log in that file; its first line of output is its port. */
+  /** Starts a process that logs writes to this file. Its first line of output is its port. */
   static Process spawn(Path log) throws IOException {
     return new ProcessBuilder(
             Path.of(System.getProperty("java.home"), "bin", "java").toString(),

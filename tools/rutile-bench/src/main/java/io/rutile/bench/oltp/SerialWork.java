@@ -16,7 +16,7 @@ import java.util.regex.Pattern;
  */
 record SerialWork(double totalMicros, Map<String, Double> micros) {
   /**
-   * A profile does not show which locks are held, so they are known by the methods that hold them.
+   * A profile does not show which locks are held, so they are identified by their holders' methods.
    */
   private static final Map<String, Pattern> LOCKS =
       Map.of(
@@ -28,7 +28,7 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
           "lock: lock waits", Pattern.compile("LockManager[.$]"),
           "lock: dead ranges", Pattern.compile("DeadRangeIndex.(numberWrite|endWrite|cut|learn)"));
 
-  /** Pools whose threads take any task, so that the busiest one is no limit. */
+  /** Pools whose threads can run any task, so that the busiest one is not a bottleneck. */
   private static final Pattern UNPINNED =
       Pattern.compile("GC Thread|G1 |rocksdb|read-|query-|scheduler-|ForkJoin");
 
@@ -69,7 +69,8 @@ record SerialWork(double totalMicros, Map<String, Double> micros) {
   }
 
   /**
-   * The parts above half a percent, largest first, and the number of cores that this one allows.
+   * Lists the parts above half a percent, largest first, and the core count that the largest
+   * allows.
    */
   List<String> report(long transactions) {
     List<String> lines = new ArrayList<>();

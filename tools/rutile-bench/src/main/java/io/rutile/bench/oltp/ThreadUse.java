@@ -8,7 +8,7 @@ import java.util.HashMap;
 import java.util.Map;
 import java.util.stream.Stream;
 
-/** What one thread of a process has used, from Linux's {@code /proc}. */
+/** The CPU time and context switches of one thread, from Linux's {@code /proc}. */
 record ThreadUse(String name, double cpuMicros, long contextSwitches) {
   /** The live threads, by their IDs. */
   static Map<String, ThreadUse> of(long pid) throws IOException {

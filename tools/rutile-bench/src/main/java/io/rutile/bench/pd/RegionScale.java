@@ -32,9 +32,9 @@ import java.util.SplittableRandom;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * The cluster loop with everything that runs on it, fed with the reports of many regions: how much
- * heap the map takes, how fast reports are taken in, keys are found and ranges are read, and how
- * long a round of checkers and schedulers takes. Prints {@code RESULT RegionScale ...} lines.
+ * Benchmarks PD's cluster loop with the heartbeats of many regions: the heap used by the region
+ * map, heartbeat throughput, key lookups, range scans, and the duration of a round of checkers and
+ * schedulers. Prints {@code RESULT RegionScale ...} lines.
  *
  * <p>{@code java -Xmx3g -cp 'rutile-cli/target/rutile/lib/*' io.rutile.bench.pd.RegionScale
  * 1000000}
@@ -144,7 +144,7 @@ public final class RegionScale {
         .build();
   }
 
-  /** Reports per second that the loop takes in; making them is not counted. */
+  /** Returns the heartbeats processed per second, excluding the time to build them. */
   private double reportAll(int round) {
     long nanos = 0;
     for (long id = 1; id <= regions; id += BATCH) {
@@ -191,7 +191,7 @@ public final class RegionScale {
         Locale.ROOT, "RESULT RegionScale scan_regions=%d scan_us=%.0f%n", SCAN, micros);
   }
 
-  /** Rounds of a PD that has just begun to lead, and later ones, when its code is compiled. */
+  /** Times scheduling rounds on a new leader, and again once the JIT has compiled them. */
   private void decide() {
     decide("first", 500);
     decide("later", 5000);
@@ -216,7 +216,7 @@ public final class RegionScale {
         scheduling.operators().all().size());
   }
 
-  /** Time that passes only between two scheduling rounds, however long a round takes. */
+  /** A clock that advances only between scheduling rounds, however long a round takes. */
   private static final class SteppedClock implements Clock {
     long millis = 1_700_000_000_000L;
 

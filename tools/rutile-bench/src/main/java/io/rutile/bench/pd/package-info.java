@@ -1,4 +1,4 @@
-/** What PD's map and decisions cost with a million regions. Runs on the main thread. */
+/** Benchmarks PD's region map and scheduling with a million regions. Runs on the main thread. */
 @NullMarked
 package io.rutile.bench.pd;
 

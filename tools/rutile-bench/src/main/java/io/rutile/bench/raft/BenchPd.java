@@ -31,8 +31,8 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Stands in for PD in the replication benchmark, whose regions split but never merge. It answers at
- * once and schedules nothing by itself. Safe for use by any thread.
+ * A fake PD for the replication benchmark, whose regions split but never merge. It responds at once
+ * and schedules nothing by itself. Thread-safe.
  */
 final class BenchPd {
   private final Clock clock;

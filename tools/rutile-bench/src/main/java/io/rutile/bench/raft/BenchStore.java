@@ -39,7 +39,7 @@ import java.util.Optional;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** One store on its own port and disk. Opened and closed by one thread. */
+/** A store with its own port and data directory. Opened and closed by one thread. */
 final class BenchStore implements AutoCloseable {
   private final ThreadTimers timers = new ThreadTimers("bench-timer");
   private final OnePortServer server;
@@ -116,7 +116,7 @@ final class BenchStore implements AutoCloseable {
     engine.close();
   }
 
-  /** What other stores send. Runs on event loops; snapshots here are empty or small. */
+  /** Receives Raft messages and snapshots. Runs on event loops, since snapshots here are small. */
   private static final class Inbox implements TikvGrpc.AsyncService, BindableService {
     private final AtomicReference<Store> store;
 

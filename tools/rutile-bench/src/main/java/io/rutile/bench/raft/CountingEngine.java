@@ -17,14 +17,14 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A state machine that counts values instead of keeping them, so that what is measured is
- * replication. What the store keeps of itself goes to the engine below; how far each region has
- * come, which every write changes, only when somebody reads. Safe for use by any thread.
+ * An engine that counts values instead of storing them, so that the benchmark measures only
+ * replication. The store's own metadata goes to the underlying engine. Apply states, which change
+ * with every write, are buffered until a read or another metadata write. Thread-safe.
  */
 final class CountingEngine extends ForwardingEngine {
   private final KvEngine engine;
 
-  /** Puts to {@link Cf#RAFT} that the engine below does not have. Guarded by this. */
+  /** Buffered puts to {@link Cf#RAFT}. Guarded by this. */
   private final Map<ByteBuffer, byte[]> states = new HashMap<>();
 
   /** Guarded by this. */
@@ -112,7 +112,7 @@ final class CountingEngine extends ForwardingEngine {
   private static final class CountingBatch implements WriteBatch {
     private final WriteBatch batch;
 
-    /** Keys and values by turns, after everything in {@link #batch}. */
+    /** Alternating keys and values, ordered after everything in {@link #batch}. */
     private final List<byte[]> states = new ArrayList<>();
 
     private int values;
@@ -141,7 +141,7 @@ final class CountingEngine extends ForwardingEngine {
       }
     }
 
-    /** The batch below, once all that came before is in it. */
+    /** Returns the underlying batch, after adding the buffered puts to preserve their order. */
     private WriteBatch ordered() {
       for (int i = 0; i < states.size(); i += 2) {
         batch.put(Cf.RAFT, states.get(i), states.get(i + 1));

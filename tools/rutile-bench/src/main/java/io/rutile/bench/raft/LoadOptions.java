@@ -3,7 +3,7 @@ package io.rutile.bench.raft;
 import io.rutile.bench.flags.Seconds;
 import picocli.CommandLine.Option;
 
-/** How {@link RaftLoad} loads whatever replicates. */
+/** The command-line options of {@link RaftLoad}. */
 final class LoadOptions {
   @Option(
       names = "--in-flight",

@@ -21,11 +21,11 @@ import picocli.CommandLine.Option;
 import picocli.CommandLine.Spec;
 
 /**
- * {@code rutile bench raft}: what replication costs by itself, and what idle regions cost.
+ * {@code rutile bench raft}: measures the cost of replication alone, and of idle regions.
  *
- * <p>A fixed number of writes is in flight, over all regions in turn: each that is acknowledged,
- * which it is when a majority has synced it and the leader has applied it, starts the next one, on
- * the thread that says so. So the load has no thread of its own that would have to be woken up.
+ * <p>A fixed number of writes is in flight, round-robin over all regions. A write is acknowledged
+ * once a majority has synced it and the leader has applied it, and the acknowledging thread starts
+ * the next one. So the load has no thread of its own to wake up.
  */
 @Command(
     name = "raft",
@@ -129,7 +129,7 @@ public final class RaftBench implements Callable<Integer> {
 
   private void idle(RaftCluster cluster, PrintWriter out) throws IOException {
     cluster.awaitSleep();
-    System.gc(); // what the load left behind is not what idle regions need
+    System.gc(); // excludes the load's garbage from the idle footprint
     long cpu = RaftLoad.cpuNanos();
     long until = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);
     clock.awaitMonotonic(until);

@@ -33,16 +33,16 @@ import java.util.function.BooleanSupplier;
 import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
-/** Some stores, every region on all of them, leaders spread. Used by one thread. */
+/** In-process stores that each hold every region, with leaders spread evenly. Not thread-safe. */
 final class RaftCluster implements AutoCloseable {
   private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
   private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int SPLIT_KEYS = 96;
 
-  /** What surrounds the value of a write in its log entry. */
+  /** The overhead of a log entry beyond its value. */
   private static final int OVERHEAD_BYTES = 40;
 
-  /** One region with where to write to it. */
+  /** A region, its leader's store, and a key prefix within it. */
   private record Target(RegionContext context, Store store, byte[] keyPrefix) {}
 
   private final Clock clock = Clock.system();
@@ -59,7 +59,7 @@ final class RaftCluster implements AutoCloseable {
     }
   }
 
-  /** Makes so many regions, each with a leader on another store than the one before. */
+  /** Creates the regions, and assigns their leaders to the stores round-robin. */
   void populate(int regions) {
     await("the first leader election", () -> pd.reports().size() == 1);
     long first = pd.reports().getFirst().getRegion().getId();
@@ -183,9 +183,9 @@ final class RaftCluster implements AutoCloseable {
   }
 
   /**
-   * What {@link RaftLoad} needs: each write is a put of a new key, on the next region.
+   * Returns the writes for {@link RaftLoad}: puts of new keys, round-robin over the regions.
    *
-   * @param entryBytes size of a write in the log
+   * @param entryBytes the size of a write in the log
    */
   LongFunction<CompletableFuture<Applied>> writes(int entryBytes) {
     List<Target> targets = targets();
@@ -223,7 +223,7 @@ final class RaftCluster implements AutoCloseable {
     return targets;
   }
 
-  /** Waits until every peer of every region sleeps. */
+  /** Waits until every peer is hibernating. */
   void awaitSleep() {
     await(
         "sleep",

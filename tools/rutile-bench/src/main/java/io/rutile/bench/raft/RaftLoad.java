@@ -13,8 +13,8 @@ import org.HdrHistogram.ConcurrentHistogram;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Keeps the bench's number of writes in flight for its time. A lane is one of them: it writes again
- * when it is acknowledged, on the thread that tells it so; a lane is used by one thread at a time.
+ * Keeps a fixed number of writes in flight for the benchmark's duration. Each lane starts its next
+ * write on the thread that acknowledges the previous one, so one thread uses it at a time.
  */
 final class RaftLoad {
   private static final double NANOS_PER_MICRO = 1e3;
@@ -32,8 +32,8 @@ final class RaftLoad {
   private final long end;
 
   /**
-   * @param writes starts the write of that number, counted from 0; what it returns completes when
-   *     the write is acknowledged
+   * @param writes starts the write with the given sequence number, from 0, and returns a future of
+   *     its acknowledgement
    */
   RaftLoad(LoadOptions options, Clock clock, LongFunction<? extends CompletableFuture<?>> writes) {
     this.options = options;
@@ -44,7 +44,7 @@ final class RaftLoad {
     this.end = warm + TimeUnit.SECONDS.toNanos(options.durationSeconds);
   }
 
-  /** What the whole process used in the time that counts. */
+  /** The resources that the whole process used during the measurement. */
   private record Cost(long cpuNanos, long allocatedBytes) {
     static Cost soFar() {
       return new Cost(RaftLoad.cpuNanos(), RaftLoad.allocatedBytes());
@@ -56,9 +56,9 @@ final class RaftLoad {
   }
 
   /**
-   * What came of a load.
+   * The result of a load.
    *
-   * @param failed writes that were refused, also while it warmed up
+   * @param failed the number of failed writes, including the warm-up
    * @param text all figures, as {@code name=value}
    */
   record Result(long failed, String text) {
@@ -68,7 +68,7 @@ final class RaftLoad {
     }
   }
 
-  /** Runs to the end of all lanes. */
+  /** Runs until all lanes have finished. */
   Result run() {
     for (int i = 0; i < options.inFlight; i++) {
       writeUntilOneIsAwaited();
@@ -109,7 +109,7 @@ final class RaftLoad {
             ManagementFactory.getThreadMXBean().getThreadCount()));
   }
 
-  /** Goes on in a loop, not deeper, while writes are answered at once, as refused ones are. */
+  /** Loops rather than recurses while writes complete immediately, as rejected ones do. */
   private void writeUntilOneIsAwaited() {
     while (true) {
       long sent = clock.monotonicNanos();

@@ -5,9 +5,9 @@ import io.rutile.engine.rocks.RocksConfig;
 import io.rutile.engine.rocks.RocksKvEngine;
 import java.nio.file.Path;
 
-/** What committed entries are applied to. */
+/** The state machine that committed entries are applied to. */
 enum StateMachine {
-  /** Counts them: what remains is the core, the shared log and the transport. */
+  /** Only counts entries, so the cost is that of the Raft core, the log and the transport. */
   COUNTING {
     @Override
     KvEngine open(Path directory) {
@@ -15,7 +15,7 @@ enum StateMachine {
     }
   },
 
-  /** Keeps them as a store does. */
+  /** Writes entries to RocksDB, as a store does. */
   ROCKSDB {
     @Override
     KvEngine open(Path directory) {
@@ -23,6 +23,6 @@ enum StateMachine {
     }
   };
 
-  /** An engine of its own in that directory; the caller closes it. */
+  /** Opens an engine in the directory. The caller closes it. */
   abstract KvEngine open(Path directory);
 }

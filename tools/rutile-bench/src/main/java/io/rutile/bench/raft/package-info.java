@@ -1,6 +1,6 @@
 /**
- * Replication alone under load: three stores in this process, with their real Raft log, data engine
- * and gRPC transport, but without clients, transactions and a real placement driver.
+ * Benchmarks replication alone: in-process stores with a real Raft log, engine and gRPC transport,
+ * but without clients, transactions or a real PD.
  */
 @NullMarked
 package io.rutile.bench.raft;

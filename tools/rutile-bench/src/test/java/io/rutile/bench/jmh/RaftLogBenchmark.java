@@ -32,8 +32,8 @@ import org.openjdk.jmh.annotations.TearDown;
 import org.openjdk.jmh.annotations.Warmup;
 
 /**
- * One durable append of a batch of groups, against a write and fdatasync of as many bytes into a
- * file whose blocks exist: the speed of the device.
+ * Measures one durable append for a batch of groups. The baseline is the device's speed: a write
+ * and fdatasync of as many bytes to a preallocated file.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -47,7 +47,7 @@ public class RaftLogBenchmark {
   private static final long YARDSTICK_BYTES = 64L << 20;
   private static final int PURGE_INTERVAL = 1 << 10;
 
-  /** Groups that have one entry in each batch. */
+  /** The number of groups, each with one entry per batch. */
   @Param({"1", "64"})
   public int groups;
 

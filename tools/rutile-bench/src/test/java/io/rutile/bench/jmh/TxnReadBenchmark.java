@@ -49,8 +49,8 @@ import org.rocksdb.RocksDBException;
 import org.rocksdb.RocksIterator;
 
 /**
- * Transactional reads of rows with one version from cache, against RocksJava called bare on the
- * same records: the difference is the lock check, the search for the version, and the decoding.
+ * Measures transactional reads of cached, single-version rows against bare RocksJava on the same
+ * records. The difference is the lock check, the version lookup and decoding.
  */
 @State(Scope.Thread)
 @BenchmarkMode(Mode.AverageTime)
@@ -126,7 +126,7 @@ public class TxnReadBenchmark {
     }
   }
 
-  /** A row that is not there, among others that are. */
+  /** Reads a missing key between existing ones. */
   @Benchmark
   public @Nullable KvRow pointGetOfMissing() {
     byte[] key = missingKeys[random.nextInt(KEYS)];

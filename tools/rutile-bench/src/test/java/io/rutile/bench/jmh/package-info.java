@@ -1,6 +1,6 @@
 /**
- * JMH benchmarks of hot paths. Each has a yardstick in the same class, so that the ratio can be
- * read on any machine. Run one with {@code bin/jmh RaftLogBenchmark}.
+ * JMH benchmarks of hot paths. Each has a baseline in the same class, so that the ratio is
+ * meaningful on any machine. Run one with {@code bin/jmh RaftLogBenchmark}.
  */
 @NullMarked
 package io.rutile.bench.jmh;

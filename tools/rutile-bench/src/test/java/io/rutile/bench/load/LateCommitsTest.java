@@ -23,7 +23,7 @@ import org.junit.jupiter.api.Test;
 class LateCommitsTest {
   private final BlockingQueue<CommitRequest> commits = new LinkedBlockingQueue<>();
 
-  /** Refuses the first commit of a stream, as a region does that has split. */
+  /** Rejects the first commit on a stream, as a region does after a split. */
   private final class SplittingStore extends TikvGrpc.TikvImplBase {
     @Override
     public StreamObserver<BatchCommandsRequest> batchCommands(

@@ -48,7 +48,7 @@ class LoadToolTest {
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       Routes routes = new SingleServer("127.0.0.1:" + echo.getPort());
       Measurement result = new Measurement("echo");
-      // The first run has a cold start within its only second.
+      // A cold start may use up the first run's only second.
       for (int attempt = 0; attempt < 10 && result.operations() == 0; attempt++) {
         new LoadRun(result, config, routes, null, channels).run(0, 1, QUIET);
       }
@@ -256,7 +256,7 @@ class LoadToolTest {
         1);
   }
 
-  /** 400 operations a second, one at a time from each loop. */
+  /** 400 operations per second, with one in flight per lane. */
   private static LoadConfig slow() {
     return new LoadConfig(
         Mode.RAW,

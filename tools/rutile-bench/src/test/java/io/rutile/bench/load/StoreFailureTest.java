@@ -115,7 +115,7 @@ class StoreFailureTest {
               }
             });
     for (int second = 0; second < 10; second++) {
-      stream.checkSilence(); // It owes nothing yet.
+      stream.checkSilence(); // No response is pending yet.
     }
     assertThat(stream.isBroken()).isFalse();
 
