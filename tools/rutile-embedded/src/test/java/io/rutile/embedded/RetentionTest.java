@@ -49,7 +49,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("night")
 class RetentionTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final int CHECKSUM = 105;
 
   private Router router;
@@ -61,7 +61,7 @@ class RetentionTest {
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         PdClient pd =
             GrpcPdClient.connect(
-                channels, List.of(cluster.pdEndpoint()), Clock.system(), PATIENCE)) {
+                channels, List.of(cluster.pdEndpoint()), Clock.system(), TIMEOUT)) {
       router = new Router(new Cluster(channels, pd, Clock.system()), Keyspace.TXN_V1);
       db.update(txn -> txn.put(Bytes.of("kept"), Bytes.of("value")));
       long abandoned = db.timestamp();
@@ -77,8 +77,8 @@ class RetentionTest {
       assertThat(setRetention(cluster, "1s")).isEqualTo(400);
       assertThat(setRetention(cluster, "10s")).isEqualTo(200);
 
-      await().atMost(PATIENCE).until(() -> PdClient.await(pd.getGcSafePoint()) == running);
-      await().atMost(PATIENCE).until(() -> get("kept", abandoned).hasError());
+      await().atMost(TIMEOUT).until(() -> PdClient.await(pd.getGcSafePoint()) == running);
+      await().atMost(TIMEOUT).until(() -> get("kept", abandoned).hasError());
       assertThat(get("kept", abandoned).getError().getAbort()).contains("below the GC safe point");
       assertThat(prewrite("late", abandoned, 1).getErrors(0).getAbort())
           .contains("below the GC safe point");
@@ -100,7 +100,7 @@ class RetentionTest {
       assertThat(get("running", db.timestamp()).getError().hasLocked()).isTrue();
 
       assertThat(setRetention(cluster, "0s")).isEqualTo(200);
-      await().atMost(PATIENCE).until(() -> !get("kept", abandoned).hasError());
+      await().atMost(TIMEOUT).until(() -> !get("kept", abandoned).hasError());
     }
   }
 
@@ -112,7 +112,7 @@ class RetentionTest {
             bytes.toByteArray(),
             Rpc.GET,
             context -> request.setContext(context).build(),
-            router.backoff(PATIENCE)));
+            router.backoff(TIMEOUT)));
   }
 
   private PrewriteResponse prewrite(String key, long startTs, long ttlMillis) {
@@ -128,13 +128,13 @@ class RetentionTest {
             bytes.toByteArray(),
             Rpc.PREWRITE,
             context -> request.setContext(context).build(),
-            router.backoff(PATIENCE)));
+            router.backoff(TIMEOUT)));
   }
 
   private FlushResponse flush(ChannelPool channels, RutileCluster cluster, long startTs) {
     ByteString key = ByteString.copyFromUtf8("late");
     Route route =
-        Futures.await(router.regions().locate(key.toByteArray(), router.backoff(PATIENCE)));
+        Futures.await(router.regions().locate(key.toByteArray(), router.backoff(TIMEOUT)));
     return TikvGrpc.newBlockingStub(channels.channel(cluster.storeAddresses().getFirst()))
         .kvFlush(
             FlushRequest.newBuilder()
@@ -150,7 +150,7 @@ class RetentionTest {
   private Response checksum(ChannelPool channels, RutileCluster cluster, long startTs) {
     ByteString start = ByteString.copyFromUtf8("k");
     Route route =
-        Futures.await(router.regions().locate(start.toByteArray(), router.backoff(PATIENCE)));
+        Futures.await(router.regions().locate(start.toByteArray(), router.backoff(TIMEOUT)));
     Request.Builder request =
         Request.newBuilder().setContext(route.context()).setTp(CHECKSUM).setStartTs(startTs);
     request.addRangesBuilder().setStart(start).setEnd(ByteString.copyFromUtf8("l"));

@@ -28,7 +28,7 @@ class RutileClusterTest {
   }
 
   @Test
-  void storesComeAndGo(RutileCluster cluster) {
+  void addsAndStopsStores(RutileCluster cluster) {
     String address = cluster.addStore();
     assertThat(cluster.storeAddresses()).hasSize(2).contains(address);
     cluster.stopStore(address);

@@ -71,10 +71,11 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
               .asRuntimeException());
       return;
     }
-    Answers answers = new Answers((ServerCallStreamObserver<SearchLogResponse>) observer);
+    ResponseBatcher responses =
+        new ResponseBatcher((ServerCallStreamObserver<SearchLogResponse>) observer);
     blocking.execute(() -> {
       try {
-        search(request, observer, answers);
+        search(request, observer, responses);
       } finally {
         searches.release();
       }
@@ -82,17 +83,19 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   }
 
   private void search(
-      SearchLogRequest request, StreamObserver<SearchLogResponse> observer, Answers answers) {
+      SearchLogRequest request,
+      StreamObserver<SearchLogResponse> observer,
+      ResponseBatcher responses) {
     Optional<Path> file = logFile.get();
     try {
       LogSearch search = new LogSearch(request);
       boolean wanted = file.isPresent() && request.getTarget() == SearchLogRequest.Target.Normal;
       for (Path one : wanted ? LogSearch.files(file.orElseThrow()) : List.<Path>of()) {
-        if (!search.run(one, answers::add)) {
+        if (!search.run(one, responses::add)) {
           return;
         }
       }
-      answers.end();
+      responses.end();
     } catch (PatternSyntaxException e) {
       observer.onError(
           Status.INVALID_ARGUMENT.withDescription(e.getMessage()).asRuntimeException());
@@ -102,12 +105,12 @@ public final class DiagnosticsService extends DiagnosticsGrpc.DiagnosticsImplBas
   }
 
   /** Sends log messages in batches, no faster than the client reads them. */
-  private static final class Answers {
+  private static final class ResponseBatcher {
     private final ServerCallStreamObserver<SearchLogResponse> out;
     private final List<LogMessage> batch = new ArrayList<>(BATCH);
     private long batchBytes;
 
-    private Answers(ServerCallStreamObserver<SearchLogResponse> out) {
+    private ResponseBatcher(ServerCallStreamObserver<SearchLogResponse> out) {
       this.out = out;
       out.setOnCancelHandler(() -> {});
     }

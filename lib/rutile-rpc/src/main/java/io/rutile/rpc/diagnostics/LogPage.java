@@ -25,7 +25,7 @@ import java.util.regex.Pattern;
  */
 public final class LogPage implements HttpHandler {
   private static final int MAX_LINES = 500;
-  private static final List<LogLevel> RISING =
+  private static final List<LogLevel> LEVELS =
       List.of(
           LogLevel.Trace,
           LogLevel.Debug,
@@ -76,12 +76,12 @@ public final class LogPage implements HttpHandler {
             .setEndTime(request.longQueryParameter("to", 0));
     String level = request.queryParameter("level", "trace").toLowerCase(Locale.ROOT);
     int lowest = 0;
-    while (!RISING.get(lowest).name().toLowerCase(Locale.ROOT).equals(level)) {
-      if (++lowest == RISING.size()) {
+    while (!LEVELS.get(lowest).name().toLowerCase(Locale.ROOT).equals(level)) {
+      if (++lowest == LEVELS.size()) {
         throw new HttpException(400, "level: unknown log level " + level);
       }
     }
-    search.addAllLevels(RISING.subList(lowest, RISING.size()));
+    search.addAllLevels(LEVELS.subList(lowest, LEVELS.size()));
     if (lowest == 0) {
       search.clearLevels();
     }

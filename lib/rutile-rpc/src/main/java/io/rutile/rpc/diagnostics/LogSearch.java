@@ -49,7 +49,7 @@ final class LogSearch {
     List<Path> files = new ArrayList<>();
     Path directory = active.toAbsolutePath().getParent();
     try (Stream<Path> all = Files.list(directory)) {
-      all.filter(file -> isClosed(file.getFileName().toString(), stem, extension))
+      all.filter(file -> isRotated(file.getFileName().toString(), stem, extension))
           .sorted(Comparator.comparing(Path::getFileName))
           .forEach(files::add);
     }
@@ -57,7 +57,7 @@ final class LogSearch {
     return files;
   }
 
-  private static boolean isClosed(String name, String stem, String extension) {
+  private static boolean isRotated(String name, String stem, String extension) {
     return name.startsWith(stem + "-")
         && name.endsWith(extension)
         && name.length() > stem.length() + 1 + extension.length()

@@ -172,7 +172,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
     answeringHead = exchange.head.method().equals(HttpMethod.HEAD);
     executor.execute(() -> {
       HttpResponse response =
-          exchange.refusal == null ? answerOrStream(ctx, exchange) : exchange.refusal;
+          exchange.refusal == null ? handleOrStream(ctx, exchange) : exchange.refusal;
       long bytes = response == null ? 0 : buffers.chargeFor(response);
       if (bytes == 0 || buffers.responses().tryAcquire(bytes)) {
         ctx.executor().execute(() -> finish(ctx, exchange, response, bytes));
@@ -208,7 +208,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
   }
 
   /** The response to send, or null if it has been streamed. */
-  private @Nullable HttpResponse answerOrStream(ChannelHandlerContext ctx, Exchange exchange) {
+  private @Nullable HttpResponse handleOrStream(ChannelHandlerContext ctx, Exchange exchange) {
     HttpRequest request;
     try {
       request = toRequest(exchange.head, exchange.body.take());
@@ -216,7 +216,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
       exchange.keepAlive = false;
       return HttpResponse.text(400, "not a valid URL: " + exchange.head.uri());
     }
-    HttpResponse response = answer(request);
+    HttpResponse response = dispatch(request);
     HttpResponse.BodyWriter writer = response.writer();
     boolean chunked = exchange.head.protocolVersion().equals(HttpVersion.HTTP_1_1);
     return writer == null
@@ -225,7 +225,7 @@ final class HttpConnectionHandler extends SimpleChannelInboundHandler<HttpObject
             .send(writer, request.path());
   }
 
-  private HttpResponse answer(HttpRequest request) {
+  private HttpResponse dispatch(HttpRequest request) {
     HttpResponse refusal = guard.refusal(router, request);
     return refusal == null ? GzipResponses.encode(request, router.handle(request)) : refusal;
   }

@@ -47,7 +47,7 @@ public final class Router {
   }
 
   /** Adds a GET route that is exempt from the check of allowed certificate names. */
-  public Router getByAnybody(String path, HttpHandler handler) {
+  public Router getOpen(String path, HttpHandler handler) {
     get(path, handler);
     openPaths.add(path);
     return this;

@@ -40,43 +40,43 @@ public final class CallProxy {
       ServerCall<Q, R> call, Metadata headers, Channel target, int windowBytes) {
     CallMemory memory = CallMemory.current();
     Buffers partial = new Buffers(memory.buffers);
-    ClientCall<Q, R> onward =
+    ClientCall<Q, R> outgoing =
         target.newCall(
             call.getMethodDescriptor(),
             CallOptions.DEFAULT
                 .withOnReadyThreshold(READY_BYTES)
                 .withStreamTracerFactory(new Receiving(partial)));
-    Answers<Q, R> answers = new Answers<>(call, onward, memory, partial, windowBytes);
+    Responses<Q, R> relay = new Responses<>(call, outgoing, memory, partial, windowBytes);
     CallerChain.append(headers, call);
-    onward.start(answers, headers);
-    onward.request(1);
+    outgoing.start(relay, headers);
+    outgoing.request(1);
     if (call.getMethodDescriptor().getType().clientSendsOneMessage()) {
       call.request(1);
     } else {
       // Until it has a connection, the onward call would keep a decoded message on the heap.
-      answers.requests.sent();
+      relay.requests.sent();
     }
-    return new Requests<>(onward, answers);
+    return new Requests<>(outgoing, relay);
   }
 
   /** Relays requests from the caller to the target. */
   private static final class Requests<Q, R> extends ServerCall.Listener<Q> {
-    private final ClientCall<Q, R> onward;
-    private final Answers<Q, R> answers;
+    private final ClientCall<Q, R> outgoing;
+    private final Responses<Q, R> relay;
     private boolean refused;
 
-    Requests(ClientCall<Q, R> onward, Answers<Q, R> answers) {
-      this.onward = onward;
-      this.answers = answers;
+    Requests(ClientCall<Q, R> outgoing, Responses<Q, R> relay) {
+      this.outgoing = outgoing;
+      this.relay = relay;
     }
 
     @Override
     public void onMessage(Q message) {
-      MethodDescriptor<Q, R> method = answers.call.getMethodDescriptor();
+      MethodDescriptor<Q, R> method = relay.call.getMethodDescriptor();
       long bytes = MemoryQuotaInterceptor.sizeOf(message, method.getRequestMarshaller());
-      if (answers.requests.buffers.reserve(bytes)) {
-        onward.sendMessage(message);
-        answers.requests.sent();
+      if (relay.requests.buffers.reserve(bytes)) {
+        outgoing.sendMessage(message);
+        relay.requests.sent();
       } else {
         refused = true;
       }
@@ -85,7 +85,7 @@ public final class CallProxy {
     @Override
     public void onHalfClose() {
       if (!refused) {
-        onward.halfClose();
+        outgoing.halfClose();
       }
     }
 
@@ -100,33 +100,33 @@ public final class CallProxy {
     }
 
     private void abandon() {
-      if (!answers.ended) {
-        answers.ended = true;
-        onward.cancel("the caller cancelled", null);
+      if (!relay.ended) {
+        relay.ended = true;
+        outgoing.cancel("the caller cancelled", null);
         // If the connection is lost, gRPC frees what it has received only by delivering it.
-        onward.request(Integer.MAX_VALUE);
+        outgoing.request(Integer.MAX_VALUE);
       }
     }
 
     @Override
     public void onReady() {
-      answers.responses.ready();
+      relay.responses.ready();
     }
   }
 
   /** Relays responses from the target to the caller. */
-  private static final class Answers<Q, R> extends ClientCall.Listener<R> {
+  private static final class Responses<Q, R> extends ClientCall.Listener<R> {
     private final ServerCall<Q, R> call;
     private final Buffers partial;
     private final CallMemory memory;
     private final int windowBytes;
-    final Pace requests;
-    final Pace responses;
+    final FlowControl requests;
+    final FlowControl responses;
     volatile boolean ended;
 
-    Answers(
+    Responses(
         ServerCall<Q, R> call,
-        ClientCall<Q, R> onward,
+        ClientCall<Q, R> outgoing,
         CallMemory memory,
         Buffers partial,
         int windowBytes) {
@@ -134,8 +134,8 @@ public final class CallProxy {
       this.windowBytes = windowBytes;
       this.call = call;
       this.partial = partial;
-      this.requests = new Pace(memory.buffers, onward::isReady, () -> call.request(1));
-      this.responses = new Pace(memory.buffers, call::isReady, () -> onward.request(1));
+      this.requests = new FlowControl(memory.buffers, outgoing::isReady, () -> call.request(1));
+      this.responses = new FlowControl(memory.buffers, call::isReady, () -> outgoing.request(1));
     }
 
     @Override
@@ -178,18 +178,18 @@ public final class CallProxy {
   }
 
   /** Flow control for one direction: requests the next message once the receiver is ready. */
-  private static final class Pace {
+  private static final class FlowControl {
     /** Held until the receiving end is ready. */
     final Buffers buffers;
 
     private final BooleanSupplier receiverReady;
-    private final Runnable askNext;
+    private final Runnable requestNext;
     private boolean owed;
 
-    Pace(BufferAccount account, BooleanSupplier receiverReady, Runnable askNext) {
+    FlowControl(BufferAccount account, BooleanSupplier receiverReady, Runnable requestNext) {
       this.buffers = new Buffers(account);
       this.receiverReady = receiverReady;
-      this.askNext = askNext;
+      this.requestNext = requestNext;
     }
 
     synchronized void sent() {
@@ -202,7 +202,7 @@ public final class CallProxy {
       if (owed && receiverReady.getAsBoolean()) {
         owed = false;
         buffers.release();
-        askNext.run();
+        requestNext.run();
       }
     }
   }

@@ -37,7 +37,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private static final int FREE_RETAINED_BYTES = 512 << 10;
 
   /** Consumes the chunks of one stream. */
-  public interface Taker<Q, R> extends AutoCloseable {
+  public interface Sink<Q, R> extends AutoCloseable {
     void take(Q chunk);
 
     /** The size to which this chunk grows native buffers that are kept until the stream ends. */
@@ -59,7 +59,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   }
 
   private final PrototypeMarshaller<Q> type;
-  private final Taker<Q, R> taker;
+  private final Sink<Q, R> sink;
   private final ServerCallStreamObserver<R> call;
   private final Executor executor;
   private final MemoryQuota memory;
@@ -86,7 +86,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
    */
   public static <Q extends Message, R> ServerMethodDefinition<byte[], R> serve(
       MethodDescriptor<Q, R> method,
-      Supplier<Taker<Q, R>> takers,
+      Supplier<Sink<Q, R>> sinks,
       Executor executor,
       MemoryQuota memory,
       StreamLimit streams) {
@@ -96,7 +96,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
             .setSchemaDescriptor(method.getSchemaDescriptor())
             .build(),
         ServerCalls.asyncClientStreamingCall(
-            call -> new ChunkStream<>(type, takers.get(), call, executor, memory, streams).open()));
+            call -> new ChunkStream<>(type, sinks.get(), call, executor, memory, streams).open()));
   }
 
   private static final class Undecoded implements MethodDescriptor.Marshaller<byte[]> {
@@ -120,13 +120,13 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
 
   private ChunkStream(
       PrototypeMarshaller<Q> type,
-      Taker<Q, R> taker,
+      Sink<Q, R> sink,
       StreamObserver<R> call,
       Executor executor,
       MemoryQuota memory,
       StreamLimit streams) {
     this.type = type;
-    this.taker = taker;
+    this.sink = sink;
     this.call = (ServerCallStreamObserver<R>) call;
     this.executor = executor;
     this.memory = memory;
@@ -139,7 +139,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     // gRPC runs exactly one of the two, however the call ends.
     call.setOnCancelHandler(this::onCallEnded);
     call.setOnCloseHandler(this::onCallEnded);
-    if (taker.allowsProbes() || admit()) {
+    if (sink.allowsProbes() || admit()) {
       onQueueChanged(0, 0);
     }
     return this;
@@ -225,7 +225,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   }
 
   private void take(Q chunk) {
-    long bytes = taker.retainedBytes(chunk);
+    long bytes = sink.retainedBytes(chunk);
     if (bytes > Math.max(retainedBytes, FREE_RETAINED_BYTES)) {
       if (!streams.tryRetain(retainedBytes, bytes - retainedBytes)) {
         throw Status.RESOURCE_EXHAUSTED
@@ -236,7 +236,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
       }
       retainedBytes = bytes;
     }
-    taker.take(chunk);
+    sink.take(chunk);
   }
 
   /** Fails the stream after the chunks before this one. */
@@ -294,7 +294,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
   private void close() {
     if (closed.compareAndSet(false, true)) {
       try {
-        taker.close();
+        sink.close();
       } finally {
         releaseAdmission();
       }
@@ -326,7 +326,7 @@ public final class ChunkStream<Q extends Message, R> implements StreamObserver<b
     work =
         work.thenRunAsync(
             () -> {
-              R response = taker.finish();
+              R response = sink.finish();
               close();
               call.onNext(response);
               call.onCompleted();

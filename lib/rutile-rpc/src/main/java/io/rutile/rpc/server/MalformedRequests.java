@@ -30,9 +30,9 @@ final class MalformedRequests implements Filter {
   private final Clock clock;
   private final Consumer<String> line;
   private final @Nullable Filter next;
-  private boolean begun;
+  private boolean hasLogged;
   private long lastNanos;
-  private long untold;
+  private long suppressed;
 
   /**
    * @param next the filter for all other records, or null to let them pass
@@ -56,22 +56,22 @@ final class MalformedRequests implements Filter {
   public boolean isLoggable(LogRecord event) {
     if (event.getThrown() instanceof StatusRuntimeException failure
         && failure.getCause() instanceof InvalidProtocolBufferException reason) {
-      tell(reason);
+      logThrottled(reason);
       return false;
     }
     return next == null || next.isLoggable(event);
   }
 
-  private synchronized void tell(InvalidProtocolBufferException reason) {
+  private synchronized void logThrottled(InvalidProtocolBufferException reason) {
     long now = clock.monotonicNanos();
-    if (begun && now - lastNanos < QUIET_NANOS) {
-      untold++;
+    if (hasLogged && now - lastNanos < QUIET_NANOS) {
+      suppressed++;
       return;
     }
-    String others = untold == 0 ? "" : " (" + untold + " similar messages suppressed)";
+    String others = suppressed == 0 ? "" : " (" + suppressed + " similar messages suppressed)";
     line.accept("rejected malformed gRPC request: " + reason.getMessage() + others);
-    begun = true;
+    hasLogged = true;
     lastNanos = now;
-    untold = 0;
+    suppressed = 0;
   }
 }

@@ -350,7 +350,7 @@ public final class OnePortServer implements AutoCloseable {
      */
     public OnePortServer start() {
       MalformedRequests.install();
-      DepartedClients.install();
+      DisconnectLogFilter.install();
       MemoryQuota limit = quota == null ? new MemoryQuota(config.memoryQuotaBytes()) : quota;
       HealthStatusManager health = new HealthStatusManager();
       LateServices late = new LateServices(serving);
@@ -417,8 +417,8 @@ public final class OnePortServer implements AutoCloseable {
 
     /** A message is on the heap before it can be refused, so it gets less than a large quota. */
     private int messageBytesMax(MemoryQuota limit) {
-      long most = Math.min(limit.messageLimitBytes(), limit.limitBytes());
-      return Math.clamp(most, 1, maxRequestBytes);
+      long maxBytes = Math.min(limit.messageLimitBytes(), limit.limitBytes());
+      return Math.clamp(maxBytes, 1, maxRequestBytes);
     }
 
     private void limits(NettyServerBuilder builder, MemoryQuota limit) {

@@ -35,7 +35,7 @@ import org.jspecify.annotations.Nullable;
  */
 final class ProtocolSniffer extends ByteToMessageDecoder {
   static final int SILENCE_SECONDS = 30;
-  private static final int LOOK_AT = 3;
+  private static final int SNIFFED_BYTES = 3;
 
   private final GrpcHttp2ConnectionHandler grpc;
   private final OnePortNegotiator port;
@@ -77,7 +77,7 @@ final class ProtocolSniffer extends ByteToMessageDecoder {
 
   @Override
   protected void decode(ChannelHandlerContext ctx, ByteBuf in, List<Object> out) {
-    if (in.readableBytes() < LOOK_AT) {
+    if (in.readableBytes() < SNIFFED_BYTES) {
       return;
     }
     int at = in.readerIndex();

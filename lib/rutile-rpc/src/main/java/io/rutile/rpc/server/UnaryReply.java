@@ -18,14 +18,14 @@ public final class UnaryReply {
       StreamObserver<R> out,
       Supplier<R> call,
       Function<? super RuntimeException, StatusRuntimeException> status) {
-    R answer;
+    R response;
     try {
-      answer = call.get();
+      response = call.get();
     } catch (RuntimeException e) {
       out.onError(status.apply(e));
       return;
     }
-    out.onNext(answer);
+    out.onNext(response);
     out.onCompleted();
   }
 }

@@ -50,7 +50,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void requestsAreNoProgressWhileResponsesGoUnread() {
+  void requestsDoNotCountAsProgressWhileResponsesAreUnread() {
     BufferAccount unread = call(connect(), "unread", 4 * MB);
     unread.setUnreadNanos(1_000_000_000);
     unread.buffer(100).release();
@@ -59,7 +59,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void thenTheLargestConnectionLosesItsNewestLargeCall() {
+  void theLargestConnectionLosesItsNewestLargeCall() {
     BufferAccount greedy = connect();
     call(greedy, "old", 6 * MB);
     call(greedy, "new", 4 * MB);
@@ -69,7 +69,7 @@ class NetworkBuffersTest {
   }
 
   @Test
-  void aPauseDoesNotCondemnSmallCalls() {
+  void aPauseDoesNotEvictSmallCalls() {
     call(connect(), "small", 100);
     clock.advanceMillis(1000);
     assertThat(call(connect(), "huge", 13 * MB).admit()).isFalse();

@@ -66,8 +66,8 @@ class DiagnosticsServiceTest {
   private List<String> search(SearchLogRequest.Builder request) {
     List<String> found = new ArrayList<>();
     stub.searchLog(request.build())
-        .forEachRemaining(answer ->
-            answer.getMessagesList().stream().map(LogMessage::getMessage).forEach(found::add));
+        .forEachRemaining(response ->
+            response.getMessagesList().stream().map(LogMessage::getMessage).forEach(found::add));
     return found;
   }
 
@@ -99,7 +99,7 @@ class DiagnosticsServiceTest {
   }
 
   @Test
-  void aLongAnswerComesInPieces() throws Exception {
+  void streamsALargeResultInBatches() throws Exception {
     StringBuilder lines = new StringBuilder();
     for (int i = 0; i < 5000; i++) {
       lines.append("[2024/01/03 00:00:00.000 +00:00] [DEBUG] [\"").append(i).append("\"]\n");
@@ -111,7 +111,7 @@ class DiagnosticsServiceTest {
   }
 
   @Test
-  void tellsTheMachine() {
+  void reportsHardwareInfo() {
     List<ServerInfoItem> items =
         stub.serverInfo(ServerInfoRequest.newBuilder().setTp(ServerInfoType.HardwareInfo).build())
             .getItemsList();
@@ -125,7 +125,7 @@ class DiagnosticsServiceTest {
   }
 
   @Test
-  void readsLinuxsFiles() throws Exception {
+  void readsProcFiles() throws Exception {
     Path proc = Files.createDirectories(directory.resolve("proc/sys/vm"));
     Files.writeString(proc.resolve("swappiness"), "60\n");
     Files.writeString(directory.resolve("proc/loadavg"), "0.5 0.25 0.1 1/100 7\n");

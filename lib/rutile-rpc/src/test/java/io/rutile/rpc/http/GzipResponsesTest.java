@@ -28,18 +28,18 @@ class GzipResponsesTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"", "identity", "br, zstd", "gzip;q=0", "*, gzip; q=0.000", "*;q=0"})
-  void otherClientsGetTheAnswerAsItIs(String accepted) {
+  void otherClientsGetAnUncompressedResponse(String accepted) {
     assertThat(GzipResponses.encode(request(Map.of("accept-encoding", accepted)), LONG))
         .isSameAs(LONG);
   }
 
   @Test
-  void aClientThatSaysNothingGetsTheAnswerAsItIs() {
+  void doesNotCompressWithoutAcceptEncoding() {
     assertThat(GzipResponses.encode(request(Map.of()), LONG)).isSameAs(LONG);
   }
 
   @Test
-  void aShortAnswerStaysAsItIs() {
+  void doesNotCompressAShortResponse() {
     HttpResponse brief = HttpResponse.text(200, "ok");
 
     assertThat(GzipResponses.encode(request(Map.of("accept-encoding", "gzip")), brief))

@@ -36,7 +36,7 @@ class RouterTest {
   }
 
   @Test
-  void findsFixedNamedAndTrailingParts() {
+  void matchesLiteralParameterAndTrailingSegments() {
     assertThat(body("GET", "/stores")).isEqualTo("all");
     assertThat(body("GET", "/stores/")).isEqualTo("all");
     assertThat(body("GET", "/store/5")).isEqualTo("store 5");
@@ -47,7 +47,7 @@ class RouterTest {
   }
 
   @Test
-  void saysWhatIsWrong() {
+  void mapsFailuresToStatusCodes() {
     assertThat(handle("GET", "/store").status()).isEqualTo(404);
     assertThat(handle("POST", "/store/5").status()).isEqualTo(405);
     assertThat(handle("POST", "/store/5").headers()).containsEntry("allow", "DELETE, GET");
@@ -64,7 +64,7 @@ class RouterTest {
   }
 
   @Test
-  void describesItself() {
+  void listsItsRoutes() {
     assertThat(router.describe()).contains("GET /store/{}", "DELETE /store/{}", "GET /stores");
   }
 

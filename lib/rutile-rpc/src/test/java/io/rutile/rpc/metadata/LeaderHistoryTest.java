@@ -18,7 +18,7 @@ class LeaderHistoryTest {
   }
 
   @Test
-  void aStoreThatMissedManyLeadersIsNoSignOfLoss() {
+  void missingManyLeadersIsNotMistakenForDataLoss() {
     LeaderHistory history = first;
     for (int leader = 1; leader <= 100; leader++) {
       history = LeaderHistory.parse(history.succeededBy(leader, leader * 1_000L).text());

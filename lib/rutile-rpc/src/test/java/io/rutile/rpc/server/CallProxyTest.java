@@ -45,7 +45,7 @@ class CallProxyTest {
         return new ServerCall.Listener<>() {};
       });
   private final OnePortServer proxy =
-      serve((call, headers) -> CallProxy.start(call, headers, onward(), WINDOW_BYTES));
+      serve((call, headers) -> CallProxy.start(call, headers, outgoing(), WINDOW_BYTES));
 
   @AfterEach
   void stop() {
@@ -70,9 +70,9 @@ class CallProxyTest {
     try (FrameClient unread = new FrameClient(proxy)) {
       fill(unread, 40_000);
       assertThat(allocatedBytes() - before).isGreaterThan(12 * MB);
-      ManagedChannel onward = onward();
+      ManagedChannel outgoing = outgoing();
       target.close();
-      await().until(() -> onward.getState(false) != ConnectivityState.READY);
+      await().until(() -> outgoing.getState(false) != ConnectivityState.READY);
     }
     await().until(() -> allocatedBytes() - before < 8 * MB);
   }
@@ -83,7 +83,7 @@ class CallProxyTest {
   private void fill(FrameClient unread, int responseBytes) throws Exception {
     unread.open();
     ServerCall<byte[], byte[]> paused = calls.take();
-    ClientCall<byte[], byte[]> other = onward().newCall(STREAM, CallOptions.DEFAULT);
+    ClientCall<byte[], byte[]> other = outgoing().newCall(STREAM, CallOptions.DEFAULT);
     other.start(
         new ClientCall.Listener<>() {
           @Override
@@ -101,7 +101,7 @@ class CallProxyTest {
     }
   }
 
-  private ManagedChannel onward() {
+  private ManagedChannel outgoing() {
     DirectMemory.markServerProcess();
     return pool.channel("127.0.0.1:" + target.port());
   }

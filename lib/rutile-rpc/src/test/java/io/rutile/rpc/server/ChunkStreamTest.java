@@ -33,7 +33,7 @@ class ChunkStreamTest {
 
   private final ManualClock clock = new ManualClock(0);
   private final StreamLimit oneStream = new StreamLimit(0, 2 * MB, clock);
-  private final AtomicInteger openTakers = new AtomicInteger();
+  private final AtomicInteger openSinks = new AtomicInteger();
   private volatile boolean probes;
   private OnePortServer server;
   private ManagedChannel channel;
@@ -49,7 +49,7 @@ class ChunkStreamTest {
                     .addMethod(
                         ChunkStream.serve(
                             UPLOAD,
-                            Sink::new,
+                            CountingSink::new,
                             Thread::startVirtualThread,
                             MemoryQuota.unlimited(),
                             oneStream))
@@ -95,7 +95,7 @@ class ChunkStreamTest {
   }
 
   @Test
-  void everyWayToEndAStreamFreesItsPlace() throws Exception {
+  void everyWayToEndAStreamFreesItsSlot() throws Exception {
     admitted().call.cancel("gone", null);
     awaitIdle();
     assertThat(admitted().send(0).status.get()).isEqualTo(Code.UNKNOWN);
@@ -130,12 +130,12 @@ class ChunkStreamTest {
   }
 
   private void awaitIdle() {
-    await().until(() -> oneStream.available() == 1 && openTakers.get() == 0);
+    await().until(() -> oneStream.available() == 1 && openSinks.get() == 0);
   }
 
-  private final class Sink implements ChunkStream.Taker<UploadRequest, UploadResponse> {
-    Sink() {
-      openTakers.incrementAndGet();
+  private final class CountingSink implements ChunkStream.Sink<UploadRequest, UploadResponse> {
+    CountingSink() {
+      openSinks.incrementAndGet();
     }
 
     @Override
@@ -162,7 +162,7 @@ class ChunkStreamTest {
 
     @Override
     public void close() {
-      openTakers.decrementAndGet();
+      openSinks.decrementAndGet();
     }
   }
 

@@ -44,7 +44,7 @@ class DirectStreamTest {
 
   final AtomicInteger receivedDirectly = new AtomicInteger();
   final AtomicInteger sentDirectly = new AtomicInteger();
-  volatile Runnable beforeAnswer = () -> {};
+  volatile Runnable beforeResponse = () -> {};
   ManagedChannel channel;
   private OnePortServer server;
 
@@ -109,7 +109,7 @@ class DirectStreamTest {
     }
 
     private void answer(BytesValue message) {
-      beforeAnswer.run();
+      beforeResponse.run();
       if (direct.trySend(message.getSerializedSize(), message::toByteArray)) {
         sentDirectly.incrementAndGet();
       } else {
@@ -131,7 +131,7 @@ class DirectStreamTest {
   }
 
   @Test
-  void smallMessagesTakeTheShortcutAndTheWindowsAreRefilled() throws Exception {
+  void smallMessagesTakeTheFastPathAndTheWindowsAreRefilled() throws Exception {
     channel = client().flowControlWindow(WINDOW_BYTES).build();
 
     int messages = 1000;

@@ -40,21 +40,21 @@ class GzipTest {
   private final AtomicLong received = new AtomicLong();
 
   @Test
-  void bothSidesCompressWhatPays() {
+  void bothSidesCompressLargeMessages() {
     assertThat(echo(GZIP, GZIP, 100_000)).isEqualTo(100_000);
     assertThat(sent.get()).isBetween(1L, 10_000L);
     assertThat(received.get()).isBetween(1L, 10_000L);
   }
 
   @Test
-  void smallMessagesGoAsTheyAre() {
+  void smallMessagesAreNotCompressed() {
     assertThat(echo(GZIP, GZIP, 4000)).isEqualTo(4000);
     assertThat(sent.get()).isGreaterThanOrEqualTo(4000);
     assertThat(received.get()).isGreaterThanOrEqualTo(4000);
   }
 
   @Test
-  void whoDoesNotCompressUnderstandsTheOther() {
+  void aSideWithoutCompressionStillDecompresses() {
     assertThat(echo(null, GZIP, 100_000)).isEqualTo(100_000);
     assertThat(sent.get()).isGreaterThanOrEqualTo(100_000);
     assertThat(received.get()).isLessThan(10_000);
@@ -64,7 +64,7 @@ class GzipTest {
   }
 
   /** Echoes a compressible message of this size, and returns the size of the response. */
-  private int echo(@Nullable Gzip requests, @Nullable Gzip answers, int size) {
+  private int echo(@Nullable Gzip requests, @Nullable Gzip responses, int size) {
     sent.set(0);
     received.set(0);
     ServerServiceDefinition service =
@@ -79,13 +79,13 @@ class GzipTest {
     ChannelOptions options =
         requests == null ? ChannelOptions.DEFAULT : ChannelOptions.DEFAULT.withGzip(requests);
     Map<String, Object> compression =
-        answers == null
+        responses == null
             ? Map.of()
             : Map.of(
                 "server.grpc-compression-type",
                 "gzip",
                 "server.grpc-min-message-size-to-compress",
-                answers.fromBytes());
+                responses.fromBytes());
     GrpcServerConfig config = ConfigRecords.with(GrpcServerConfig.defaults(), compression);
     try (OnePortServer server = OnePortServer.builder().config(config).service(service).start();
         ChannelPool channels = new ChannelPool(options)) {

@@ -17,7 +17,7 @@ class MalformedRequestsTest {
   private final MalformedRequests filter = new MalformedRequests(clock, lines::add, null);
 
   @Test
-  void oneLineStandsForMany() {
+  void logsOneThrottledLine() {
     for (int i = 0; i < 4; i++) {
       assertThat(filter.isLoggable(malformed())).isFalse();
     }

@@ -101,7 +101,7 @@ class OnePortServerTest {
   }
 
   @Test
-  void compressesHttpAnswersForThoseWhoTakeIt() throws Exception {
+  void compressesHttpResponsesIfTheClientAcceptsGzip() throws Exception {
     Router router = new Router().get("/long", r -> HttpResponse.text(200, "x".repeat(10_000)));
     try (OnePortServer server = start(OnePortServer.builder().routes(router))) {
       var answer =
@@ -254,7 +254,7 @@ class OnePortServerTest {
   }
 
   @Test
-  void letsCallsEndBeforeItStops() throws Exception {
+  void shutdownWaitsForCallsInFlight() throws Exception {
     LinkedBlockingQueue<StreamObserver<byte[]>> held = new LinkedBlockingQueue<>();
     OnePortServer server =
         start(
@@ -271,7 +271,7 @@ class OnePortServerTest {
   }
 
   @Test
-  void callsBeforeTheServerServesAreToComeAgain() {
+  void callsAreUnavailableUntilTheServerServes() {
     try (OnePortServer server = start(OnePortServer.builder().notServingYet())) {
       ManagedChannel channel = channel(server);
       assertThatThrownBy(() -> call(channel, 1).get(10, TimeUnit.SECONDS))
@@ -283,7 +283,7 @@ class OnePortServerTest {
   }
 
   @Test
-  void servicesMayComeLater() {
+  void addsAServiceToARunningServer() {
     try (OnePortServer server = start(OnePortServer.builder())) {
       ManagedChannel channel = channel(server);
       assertThatThrownBy(() -> call(channel, 1).get(10, TimeUnit.SECONDS))

@@ -65,7 +65,7 @@ class TlsDirectStreamTest extends DirectStreamTest {
   }
 
   @Test
-  void aTenantTakesTheShortcutWhereTheServiceChecksItsKeys() throws Exception {
+  void aTenantTakesTheFastPathIfTheServiceChecksItsKeys() throws Exception {
     exchange(open(Role.TENANT, FOR_CLIENTS), REQUEST);
 
     assertThat(receivedDirectly).hasValueGreaterThan(MESSAGES / 2);
@@ -84,7 +84,7 @@ class TlsDirectStreamTest extends DirectStreamTest {
     exchange(call, REQUEST);
     assertThat(sentDirectly).hasValueGreaterThan(MESSAGES / 2);
 
-    beforeAnswer = () -> grant(Role.ADMIN);
+    beforeResponse = () -> grant(Role.ADMIN);
     call.write(REQUEST);
 
     assertThatThrownBy(call::read).hasMessageContaining("PERMISSION_DENIED");

@@ -197,7 +197,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void ofTooManyUploadsTheOldestFinishes() throws Exception {
+  void theOldestOfTooManyUploadsFinishes() throws Exception {
     try (OnePortServer echo = serving((call, _) -> echo(call)).start()) {
       ManagedChannel busy = connect(echo);
       Call multiplexed = new Call(busy, 1);
@@ -311,7 +311,7 @@ class TransportMemoryTest {
   }
 
   @Test
-  void aProxyCountsWhatItsOnwardCallsHold() throws Exception {
+  void aProxyCountsTheBuffersOfItsOutgoingCalls() throws Exception {
     NetworkBuffers proxied = new NetworkBuffers(16 * MB, clock);
     ManagedChannel target = connect();
     try (OnePortServer proxy =

@@ -169,7 +169,7 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
   private static AggregateCall extreme(Expression argument, FieldType type, int sign) {
     EvalType evalType = argument.type().evalType();
     checkResult(type, evalType);
-    Chosen.Choice choice;
+    SelectedValue.Choice choice;
     if (evalType == EvalType.ENUM) {
       choice =
           (values, row, chosen, place) ->
@@ -186,13 +186,15 @@ public record AggregateCall(Expression argument, List<FieldType> results, Aggreg
       ValueOrder order = new ValueOrder(evalType == EvalType.BYTES ? type : argument.type());
       choice = (values, row, chosen, place) -> sign * order.compare(values, row, chosen, place) > 0;
     }
-    return new AggregateCall(argument, List.of(type), new Chosen(evalType, false, choice));
+    return new AggregateCall(argument, List.of(type), new SelectedValue(evalType, false, choice));
   }
 
   private static AggregateCall first(Expression argument, FieldType type) {
     EvalType evalType = argument.type().evalType();
     checkResult(type, evalType);
     return new AggregateCall(
-        argument, List.of(type), new Chosen(evalType, true, (values, row, chosen, place) -> false));
+        argument,
+        List.of(type),
+        new SelectedValue(evalType, true, (values, row, chosen, place) -> false));
   }
 }

@@ -7,12 +7,12 @@ import java.util.function.LongBinaryOperator;
 
 /** BIT_AND, BIT_OR and BIT_XOR. An empty group yields the operator's identity. */
 final class Bits implements Aggregate {
-  private final long neutral;
+  private final long identity;
   private final LongBinaryOperator operator;
   private long[] results = new long[1];
 
-  Bits(long neutral, LongBinaryOperator operator) {
-    this.neutral = neutral;
+  Bits(long identity, LongBinaryOperator operator) {
+    this.identity = identity;
     this.operator = operator;
   }
 
@@ -21,7 +21,7 @@ final class Bits implements Aggregate {
     if (group == results.length) {
       results = Arrays.copyOf(results, group * 2);
     }
-    results[group] = neutral;
+    results[group] = identity;
   }
 
   @Override

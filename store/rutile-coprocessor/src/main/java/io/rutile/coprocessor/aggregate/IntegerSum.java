@@ -8,7 +8,7 @@ import java.util.Arrays;
 /** SUM_INT: an integer sum that fails on overflow. */
 final class IntegerSum implements Aggregate {
   private final boolean unsigned;
-  private boolean[] some = new boolean[1];
+  private boolean[] hasValue = new boolean[1];
   private long[] sums = new long[1];
 
   IntegerSum(boolean unsigned) {
@@ -17,11 +17,11 @@ final class IntegerSum implements Aggregate {
 
   @Override
   public void open(int group) {
-    if (group == some.length) {
-      some = Arrays.copyOf(some, group * 2);
+    if (group == hasValue.length) {
+      hasValue = Arrays.copyOf(hasValue, group * 2);
       sums = Arrays.copyOf(sums, group * 2);
     }
-    some[group] = false;
+    hasValue[group] = false;
     sums[group] = 0;
   }
 
@@ -29,7 +29,7 @@ final class IntegerSum implements Aggregate {
   public void update(EvalContext context, int[] groups, int rows, Column values) {
     for (int row = 0; row < rows; row++) {
       if (!values.isNull(row)) {
-        some[groups[row]] = true;
+        hasValue[groups[row]] = true;
         sums[groups[row]] = add(sums[groups[row]], values.longAt(row));
       }
     }
@@ -51,13 +51,13 @@ final class IntegerSum implements Aggregate {
 
   @Override
   public void move(int from, int to) {
-    some[to] = some[from];
+    hasValue[to] = hasValue[from];
     sums[to] = sums[from];
   }
 
   @Override
   public void write(int group, Column[] columns, int first) {
-    if (some[group]) {
+    if (hasValue[group]) {
       columns[first].appendLong(sums[group]);
     } else {
       columns[first].appendNull();

@@ -46,7 +46,7 @@ public final class PackedRow {
 
   /** The column layout of all rows with the same header. */
   public static final class Shape {
-    private final byte[] beginning;
+    private final byte[] header;
     private final boolean big;
     private final int count;
     private final int[] places;
@@ -57,18 +57,18 @@ public final class PackedRow {
     /** The significant bits of the last word, for a header shorter than 8 bytes. */
     private final long mask;
 
-    private Shape(byte[] beginning, boolean big, int count, int[] places) {
-      this.beginning = beginning;
+    private Shape(byte[] header, boolean big, int count, int[] places) {
+      this.header = header;
       this.big = big;
       this.count = count;
       this.places = places;
-      this.words = new long[beginning.length / Long.BYTES + 1];
-      byte[] whole = Arrays.copyOf(beginning, Math.max(beginning.length, Long.BYTES));
+      this.words = new long[header.length / Long.BYTES + 1];
+      byte[] whole = Arrays.copyOf(header, Math.max(header.length, Long.BYTES));
       for (int i = 0; i < words.length; i++) {
         int at = Math.min(i * Long.BYTES, whole.length - Long.BYTES);
         words[i] = Long.reverseBytes(Numbers.getLong(whole, at));
       }
-      int unused = whole.length - beginning.length;
+      int unused = whole.length - header.length;
       this.mask = -1L >>> unused * Byte.SIZE;
     }
 
@@ -78,11 +78,11 @@ public final class PackedRow {
 
     /** The position of the end offsets in a row. */
     int endsOffset() {
-      return beginning.length;
+      return header.length;
     }
 
     int valuesOffset() {
-      return beginning.length + count * (big ? Integer.BYTES : Short.BYTES);
+      return header.length + count * (big ? Integer.BYTES : Short.BYTES);
     }
 
     /**
@@ -94,7 +94,7 @@ public final class PackedRow {
         return false;
       }
       int last = words.length - 1;
-      long ending = OffHeap.getLong(row + Math.max(0, beginning.length - Long.BYTES));
+      long ending = OffHeap.getLong(row + Math.max(0, header.length - Long.BYTES));
       if (((ending ^ words[last]) & mask) != 0) {
         return false;
       }
@@ -112,21 +112,21 @@ public final class PackedRow {
     }
 
     private boolean fits(byte[] bytes, int from, int to) {
-      int last = beginning.length - Long.BYTES;
-      if (to - from < beginning.length || last < 0) {
+      int last = header.length - Long.BYTES;
+      if (to - from < header.length || last < 0) {
         return last < 0 && startsWith(bytes, from, to);
       }
       for (int i = 0; i < last; i += Long.BYTES) {
-        if (Numbers.getLong(bytes, from + i) != Numbers.getLong(beginning, i)) {
+        if (Numbers.getLong(bytes, from + i) != Numbers.getLong(header, i)) {
           return false;
         }
       }
-      return Numbers.getLong(bytes, from + last) == Numbers.getLong(beginning, last);
+      return Numbers.getLong(bytes, from + last) == Numbers.getLong(header, last);
     }
 
     private boolean startsWith(byte[] bytes, int from, int to) {
-      return to - from >= beginning.length
-          && Arrays.equals(bytes, from, from + beginning.length, beginning, 0, beginning.length);
+      return to - from >= header.length
+          && Arrays.equals(bytes, from, from + header.length, header, 0, header.length);
     }
   }
 
@@ -178,7 +178,7 @@ public final class PackedRow {
     shape = known;
     bytes = row;
     limit = to;
-    ends = from + shape.beginning.length;
+    ends = from + shape.header.length;
     values = ends + shape.count * (shape.big ? Integer.BYTES : Short.BYTES);
     if (values > to) {
       throw corrupt("truncated before its values");

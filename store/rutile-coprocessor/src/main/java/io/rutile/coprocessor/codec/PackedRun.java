@@ -33,11 +33,10 @@ public final class PackedRun {
    * @param common their shape
    * @param addresses the addresses of the rows
    */
-  public void open(
-      PackedRow.Shape common, long[] addresses, int[] lengthsOfRows, int first, int end) {
+  public void open(PackedRow.Shape common, long[] addresses, int[] sizes, int first, int end) {
     shape = common;
     rows = addresses;
-    rowLengths = lengthsOfRows;
+    rowLengths = sizes;
     from = first;
     count = end - first;
     if (starts.length < count) {

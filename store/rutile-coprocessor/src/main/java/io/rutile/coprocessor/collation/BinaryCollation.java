@@ -49,7 +49,7 @@ final class BinaryCollation extends Collation {
   }
 
   @Override
-  boolean takesAnyBytes() {
+  boolean acceptsAnyBytes() {
     return anyBytes;
   }
 

@@ -26,15 +26,15 @@ final class CharacterCollation extends Collation {
   private final Malformed malformed;
 
   /** The minimum bytes per weight in a sort key. */
-  private final int leastWidth;
+  private final int minWidth;
 
   private final int[] ascii = new int[ASCII];
 
-  CharacterCollation(Characters characters, Weights weights, Malformed malformed, int leastWidth) {
+  CharacterCollation(Characters characters, Weights weights, Malformed malformed, int minWidth) {
     super(characters);
     this.weights = weights;
     this.malformed = malformed;
-    this.leastWidth = leastWidth;
+    this.minWidth = minWidth;
     Arrays.setAll(ascii, weights::of);
   }
 
@@ -103,7 +103,7 @@ final class CharacterCollation extends Collation {
       }
       int weight = character < 0 ? '?' : weight(character);
       at += width(character);
-      int bits = Math.max(leastWidth * 8, weight >>> 16 != 0 ? 32 : weight > 0xFF ? 16 : 8);
+      int bits = Math.max(minWidth * 8, weight >>> 16 != 0 ? 32 : weight > 0xFF ? 16 : 8);
       while (bits > 0) {
         bits -= 8;
         key[length++] = (byte) (weight >>> bits);

@@ -28,7 +28,7 @@ public enum CharacterSet {
   GB18030;
 
   private static final int CANNOT_CONVERT = 3854;
-  private static final int MOST_SHOWN = 6;
+  private static final int MAX_QUOTED_BYTES = 6;
 
   /** Throws {@link PlanException} for a name that TiKV does not support. */
   public static CharacterSet of(String name) {
@@ -139,7 +139,7 @@ public enum CharacterSet {
   private EvalException cannotConvert(byte[] bytes, int from, int to) {
     StringBuilder shown = new StringBuilder("'");
     for (int i = from; i < to; i++) {
-      if (i == from + MOST_SHOWN) {
+      if (i == from + MAX_QUOTED_BYTES) {
         shown.append("...");
         break;
       }

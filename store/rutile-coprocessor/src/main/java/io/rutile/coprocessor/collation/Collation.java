@@ -18,7 +18,7 @@ public abstract class Collation {
     /** UTF-8 code points, compared exactly. */
     RUNES,
     /** UTF-8 code points, compared by {@link #fold}. */
-    WEIGHED
+    WEIGHTED
   }
 
   private final Characters characters;
@@ -78,23 +78,23 @@ public abstract class Collation {
   }
 
   public boolean isCaseInsensitive() {
-    return characters == Characters.WEIGHED;
+    return characters == Characters.WEIGHTED;
   }
 
   /** Whether every byte sequence is valid in this collation. */
-  boolean takesAnyBytes() {
+  boolean acceptsAnyBytes() {
     return false;
   }
 
   /** The length in bytes of the character at {@code at}, or 1 if it is invalid. */
   public final int width(byte[] text, int at, int end) {
-    int character = takesAnyBytes() ? 0 : Utf8.codePoint(text, at, end);
+    int character = acceptsAnyBytes() ? 0 : Utf8.codePoint(text, at, end);
     return character == Utf8.INVALID ? 1 : Utf8.width(character);
   }
 
   /** Throws if the bytes are invalid in this collation's character set. */
   public final void validate(byte[] text, int from, int to) {
-    if (!takesAnyBytes()) {
+    if (!acceptsAnyBytes()) {
       Utf8.require(text, from, to);
     }
   }

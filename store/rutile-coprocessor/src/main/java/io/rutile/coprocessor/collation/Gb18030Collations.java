@@ -34,20 +34,20 @@ final class Gb18030Collations {
 
   private static final class Chinese {
     /** The pinyin rank of each character, or 0 if it has none. */
-    private static final char[] PLACES = new char[END];
+    private static final char[] RANKS = new char[END];
 
     static final Collation COLLATION;
 
     static {
-      WeightFile.readOrder("pinyin.txt", (character, place) -> PLACES[character] = (char) place);
+      WeightFile.readOrder("pinyin.txt", (character, place) -> RANKS[character] = (char) place);
       COLLATION =
           new CharacterCollation(
-              Collation.Characters.WEIGHED, Chinese::weight, Malformed.ENDS_TEXT, 1);
+              Collation.Characters.WEIGHTED, Chinese::weight, Malformed.ENDS_TEXT, 1);
     }
 
     private static int weight(int character) {
-      if (character < END && PLACES[character] != 0) {
-        return CHINESE + PLACES[character];
+      if (character < END && RANKS[character] != 0) {
+        return CHINESE + RANKS[character];
       }
       int code = GbCodes.gb18030(LetterCase.UPPER.convert(CharacterSet.GB18030, character));
       return code >>> 16 == 0 ? code : LONG_CODES + GbCodes.index(code);

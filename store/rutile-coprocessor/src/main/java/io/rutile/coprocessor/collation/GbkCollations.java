@@ -41,7 +41,7 @@ final class GbkCollations {
       WeightFile.readOrder(
           "gbk-chinese-ci.txt", (character, weight) -> weights[character] = (char) weight);
       return new CharacterCollation(
-          Collation.Characters.WEIGHED,
+          Collation.Characters.WEIGHTED,
           character -> character < weights.length ? weights[character] : '?',
           Malformed.ENDS_TEXT,
           1);

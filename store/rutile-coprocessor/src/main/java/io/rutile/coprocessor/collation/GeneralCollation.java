@@ -7,7 +7,7 @@ import java.util.HexFormat;
 final class GeneralCollation {
   static final Collation INSTANCE = create();
 
-  private static final int OTHER_PLANES = 0xFFFD;
+  private static final int SUPPLEMENTARY_WEIGHT = 0xFFFD;
 
   private GeneralCollation() {}
 
@@ -26,8 +26,8 @@ final class GeneralCollation {
           }
         });
     return new CharacterCollation(
-        Collation.Characters.WEIGHED,
-        character -> character < weights.length ? weights[character] : OTHER_PLANES,
+        Collation.Characters.WEIGHTED,
+        character -> character < weights.length ? weights[character] : SUPPLEMENTARY_WEIGHT,
         Malformed.ENDS_TEXT,
         2);
   }

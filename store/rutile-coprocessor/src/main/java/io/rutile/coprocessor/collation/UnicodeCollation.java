@@ -15,21 +15,21 @@ final class UnicodeCollation extends Collation {
   private static final int INVALID = -2;
 
   /** The weight of every supplementary character in {@code utf8mb4_unicode_ci}. */
-  private static final int OTHER_PLANES = 0xFFFD;
+  private static final int SUPPLEMENTARY_WEIGHT = 0xFFFD;
 
   /** In LIKE, a character with more extra weights than this matches only itself. */
-  private static final int MOST_FURTHER_IN_LIKE = 3;
+  private static final int MAX_EXTRA_WEIGHTS_IN_LIKE = 3;
 
   private final UnicodeWeights weights;
-  private final boolean firstPlaneOnly;
+  private final boolean bmpOnly;
 
   /** The weight of each ASCII character; 0 when it has none. */
   private final char[] ascii = new char[ASCII];
 
-  private UnicodeCollation(UnicodeWeights weights, boolean firstPlaneOnly) {
-    super(Characters.WEIGHED);
+  private UnicodeCollation(UnicodeWeights weights, boolean bmpOnly) {
+    super(Characters.WEIGHTED);
     this.weights = weights;
-    this.firstPlaneOnly = firstPlaneOnly;
+    this.bmpOnly = bmpOnly;
     for (int character = 0; character < ASCII; character++) {
       ascii[character] = (char) weights.of(character);
     }
@@ -127,19 +127,19 @@ final class UnicodeCollation extends Collation {
       return ascii[character];
     }
     // Negative numbers stand for the characters themselves.
-    if (firstPlaneOnly && character > 0xFFFF) {
+    if (bmpOnly && character > 0xFFFF) {
       return ~character;
     }
     int all = weights.of(character);
-    return firstPlaneOnly
+    return bmpOnly
             && UnicodeWeights.moreThanOne(all)
-            && weights.further(all) > MOST_FURTHER_IN_LIKE
+            && weights.extra(all) > MAX_EXTRA_WEIGHTS_IN_LIKE
         ? ~character
         : all;
   }
 
   private int end(byte[] text, int from, int to) {
-    return firstPlaneOnly ? withoutPadding(text, from, to) : to;
+    return bmpOnly ? withoutPadding(text, from, to) : to;
   }
 
   /** Iterates over the weights of a string. */
@@ -148,7 +148,7 @@ final class UnicodeCollation extends Collation {
     private final int end;
     private int at;
     private int current;
-    private int further;
+    private int extra;
     private int taken;
 
     Cursor(byte[] text, int at, int end) {
@@ -158,8 +158,8 @@ final class UnicodeCollation extends Collation {
     }
 
     int next() {
-      if (taken < further) {
-        return weights.further(current, ++taken);
+      if (taken < extra) {
+        return weights.extra(current, ++taken);
       }
       while (at < end) {
         int character = Utf8.codePoint(text, at, end);
@@ -167,13 +167,13 @@ final class UnicodeCollation extends Collation {
           return INVALID;
         }
         at += Utf8.width(character);
-        if (firstPlaneOnly && character > 0xFFFF) {
-          further = 0;
+        if (bmpOnly && character > 0xFFFF) {
+          extra = 0;
           taken = 0;
-          return OTHER_PLANES;
+          return SUPPLEMENTARY_WEIGHT;
         }
         current = weights.of(character);
-        further = UnicodeWeights.moreThanOne(current) ? weights.further(current) : 0;
+        extra = UnicodeWeights.moreThanOne(current) ? weights.extra(current) : 0;
         taken = 0;
         if (current != 0) {
           return UnicodeWeights.first(current);

@@ -25,10 +25,10 @@ final class UnicodeWeights {
   private static final int LEAST_BASE = 0xFB00;
 
   /** A range of characters whose implicit weights do not start at {@link #USUAL_BASE}. */
-  private record Based(int first, int last, int base) {}
+  private record BaseRange(int first, int last, int base) {}
 
   private final int[][] pages;
-  private final List<Based> based = new ArrayList<>();
+  private final List<BaseRange> baseRanges = new ArrayList<>();
 
   /** The concatenated tails, each a count followed by that many weights. */
   private final char[] tails;
@@ -41,7 +41,8 @@ final class UnicodeWeights {
         file,
         (first, last, rule) -> {
           if (rule.startsWith("@")) {
-            based.add(new Based(first, last, HexFormat.fromHexDigits(rule, 1, rule.length())));
+            baseRanges.add(
+                new BaseRange(first, last, HexFormat.fromHexDigits(rule, 1, rule.length())));
             return;
           }
           boolean grows = rule.indexOf('+') >= 0;
@@ -109,7 +110,7 @@ final class UnicodeWeights {
     int entry =
         page < pages.length && pages[page] != null ? pages[page][character % PAGE] : UNLISTED;
     if (entry == UNLISTED) {
-      return calculated(character);
+      return implicitWeights(character);
     }
     int tail = entry >>> 16;
     // Some characters are listed with the implicit weights of an unlisted one.
@@ -120,7 +121,7 @@ final class UnicodeWeights {
 
   /** The character's first weight; 0 when it has none. */
   static int first(int weights) {
-    return isCalculated(weights) ? weights >>> 16 : weights & 0xFFFF;
+    return isImplicit(weights) ? weights >>> 16 : weights & 0xFFFF;
   }
 
   static boolean moreThanOne(int weights) {
@@ -128,23 +129,23 @@ final class UnicodeWeights {
   }
 
   /** How many weights follow the first. */
-  int further(int weights) {
-    return isCalculated(weights) ? 1 : tails[weights >>> 16];
+  int extra(int weights) {
+    return isImplicit(weights) ? 1 : tails[weights >>> 16];
   }
 
   /** The weight at {@code index} in the tail, counting from 1. */
-  int further(int weights, int index) {
-    return isCalculated(weights) ? weights & 0xFFFF : tails[(weights >>> 16) + index];
+  int extra(int weights, int index) {
+    return isImplicit(weights) ? weights & 0xFFFF : tails[(weights >>> 16) + index];
   }
 
   /** Implicit weights are stored inline. The first is larger than any tail offset. */
-  private static boolean isCalculated(int weights) {
+  private static boolean isImplicit(int weights) {
     return weights >>> 16 >= LEAST_BASE;
   }
 
-  private int calculated(int character) {
+  private int implicitWeights(int character) {
     int base = USUAL_BASE;
-    for (Based range : based) {
+    for (BaseRange range : baseRanges) {
       if (character >= range.first && character <= range.last) {
         base = range.base;
         break;

@@ -38,12 +38,12 @@ final class WeightFile {
 
   /** Receives a character and its weight. */
   @FunctionalInterface
-  interface Weighed {
+  interface WeightConsumer {
     void accept(int character, int weight);
   }
 
   /** Reads a file whose lines begin with the weight of their first character. */
-  static void readOrder(String name, Weighed characters) {
+  static void readOrder(String name, WeightConsumer characters) {
     for (String line : read(name)) {
       int space = line.indexOf(' ');
       int weight = HexFormat.fromHexDigits(line, 0, space);

@@ -84,7 +84,7 @@ final class Groups {
     values.spread(rows);
     long[] longs = values.longs();
     boolean[] nulls = values.nulls();
-    table.look(longs, rows, groups);
+    table.probe(longs, rows, groups);
     for (int row = 0; row < rows; row++) {
       if (groups[row] < 0 || nulls[row]) {
         int group = nulls[row] ? table.findNull(count) : table.find(longs[row], count);

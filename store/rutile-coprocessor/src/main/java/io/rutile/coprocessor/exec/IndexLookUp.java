@@ -12,7 +12,7 @@ final class IndexLookUp extends Executor {
   private final Executor source;
   private final RowsByKey rows;
   private final EntryKeys keys;
-  private @Nullable Consumer<Batch> left;
+  private @Nullable Consumer<Batch> unresolved;
   private Batch.End end = Batch.End.MORE;
   private @Nullable RuntimeException failure;
 
@@ -42,16 +42,16 @@ final class IndexLookUp extends Executor {
   /**
    * Sets the consumer of the entries that are not looked up. A batch is valid only during the call.
    */
-  void giveLeftTo(Consumer<Batch> taker) {
-    if (left != null) {
+  void setUnresolvedConsumer(Consumer<Batch> consumer) {
+    if (unresolved != null) {
       throw new PlanException(
           "IndexLookup should have exactly one intermediate output channel, but got 2");
     }
-    left = taker;
+    unresolved = consumer;
   }
 
-  boolean givesLeft() {
-    return left != null;
+  boolean hasUnresolvedConsumer() {
+    return unresolved != null;
   }
 
   @Override
@@ -60,9 +60,9 @@ final class IndexLookUp extends Executor {
       Batch entries = source.next(wanted);
       end = entries.end();
       failure = entries.failure();
-      rows.look(keys.take(entries));
-      if (entries.size() > 0 && left != null) {
-        left.accept(entries);
+      rows.enqueue(keys.take(entries));
+      if (entries.size() > 0 && unresolved != null) {
+        unresolved.accept(entries);
       }
     }
     Batch found = rows.next(wanted);

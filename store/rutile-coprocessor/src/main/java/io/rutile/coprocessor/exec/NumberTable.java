@@ -27,10 +27,10 @@ final class NumberTable {
    *
    * @param groups receives each key's group, or -1 if the caller must use {@link #find}
    */
-  void look(long[] numbers, int count, int[] groups) {
+  void probe(long[] numbers, int count, int[] groups) {
     long[] table = slots;
     for (int i = 0; i < count; i++) {
-      int at = place(numbers[i], table);
+      int at = homeSlot(numbers[i], table);
       long difference = table[at] ^ numbers[i];
       int other = (int) ((difference | -difference) >> Long.SIZE - 1);
       groups[i] = (int) table[at + 1] - 1 | other;
@@ -45,7 +45,7 @@ final class NumberTable {
   int find(long number, int next) {
     long[] table = slots;
     int mask = table.length - 1;
-    int at = place(number, table);
+    int at = homeSlot(number, table);
     while (table[at + 1] != 0) {
       if (table[at] == number) {
         return (int) table[at + 1] - 1;
@@ -68,7 +68,7 @@ final class NumberTable {
     return nullGroup;
   }
 
-  private static int place(long number, long[] table) {
+  private static int homeSlot(long number, long[] table) {
     return (int) (number * SPREAD >>> Long.numberOfLeadingZeros(table.length) + 2) << 1;
   }
 
@@ -79,7 +79,7 @@ final class NumberTable {
     long[] table = new long[old.length * 2];
     for (int from = 0; from < old.length; from += 2) {
       if (old[from + 1] != 0) {
-        int at = place(old[from], table);
+        int at = homeSlot(old[from], table);
         while (table[at + 1] != 0) {
           at = at + 2 & table.length - 1;
         }

@@ -18,7 +18,7 @@ final class PartitionTopN extends Executor {
   private final ValueOrder[] orders;
   private final Column[] last;
   private final Column[] values;
-  private final FirstRows first;
+  private final TopNHeap first;
   private final Batch output;
 
   PartitionTopN(
@@ -41,7 +41,7 @@ final class PartitionTopN extends Executor {
             .map(term -> Column.of(term.type().evalType()))
             .toArray(Column[]::new);
     this.values = new Column[last.length];
-    this.first = new FirstRows(execution, source.schema(), order, limit);
+    this.first = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
 

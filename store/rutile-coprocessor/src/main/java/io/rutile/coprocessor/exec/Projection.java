@@ -13,7 +13,7 @@ final class Projection extends Executor {
   private final Term[] terms;
   private final Batch output;
 
-  private final OwnWarnings warnings = new OwnWarnings();
+  private final ExecutorWarnings warnings = new ExecutorWarnings();
 
   /**
    * The source's column offsets if the expressions are all distinct column references; else empty.

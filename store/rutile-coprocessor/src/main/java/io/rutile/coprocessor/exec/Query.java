@@ -123,7 +123,7 @@ public final class Query {
       channels.add(channel(channel, chunks));
     }
     for (Executor executor : executors) {
-      if (executor instanceof IndexLookUp lookUp && !lookUp.givesLeft()) {
+      if (executor instanceof IndexLookUp lookUp && !lookUp.hasUnresolvedConsumer()) {
         throw new PlanException(
             "IndexLookup should have exactly one intermediate output channel, but got 0");
       }
@@ -156,7 +156,7 @@ public final class Query {
     Output entries =
         new Output(context, source.source().schema(), channel.getOutputOffsetsList(), chunks);
     Channel made = new Channel(entries);
-    source.giveLeftTo(made::write);
+    source.setUnresolvedConsumer(made::write);
     return made;
   }
 
@@ -179,7 +179,7 @@ public final class Query {
    */
   public Result run(Checkpoint checkpoint) {
     try {
-      return answer(checkpoint);
+      return buildResponse(checkpoint);
     } catch (EvalException e) {
       return failed(e.mysqlCode(), e);
     } catch (CorruptionException e) {
@@ -219,22 +219,22 @@ public final class Query {
         && channels.isEmpty();
   }
 
-  private Result answer(Checkpoint checkpoint) {
+  private Result buildResponse(Checkpoint checkpoint) {
     SelectResponse.Builder response = SelectResponse.newBuilder();
-    long answered = 0;
+    long returnedRows = 0;
     for (int rows = FIRST_ROWS; ; rows = Math.min(rows * 2, Executor.ROWS_MAX)) {
       checkpoint.pass();
       Batch batch = root.next(rows);
       batch.check();
       if (batch.size() > 0) {
         response.addChunks(output.encode(batch));
-        answered += batch.size();
+        returnedRows += batch.size();
       }
       long entries = 0;
       for (Channel channel : channels) {
         entries += channel.rows;
       }
-      if (batch.end() != Batch.End.MORE || isPageFull(answered + entries)) {
+      if (batch.end() != Batch.End.MORE || isPageFull(returnedRows + entries)) {
         boolean partial = batch.end() != Batch.End.LAST && page.isLimited();
         finish(response);
         return result(response, partial ? scan.takeScanned() : null);
@@ -242,8 +242,8 @@ public final class Query {
     }
   }
 
-  private boolean isPageFull(long answered) {
-    return (page.rows() > 0 && answered >= page.rows())
+  private boolean isPageFull(long returnedRows) {
+    return (page.rows() > 0 && returnedRows >= page.rows())
         || (page.bytes() > 0 && scan.bytes() >= page.bytes());
   }
 

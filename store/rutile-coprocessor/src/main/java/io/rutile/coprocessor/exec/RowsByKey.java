@@ -30,7 +30,7 @@ final class RowsByKey extends Executor {
   }
 
   /** Queues these rows for reading. */
-  void look(List<Group> groups) {
+  void enqueue(List<Group> groups) {
     for (Group group : groups) {
       scans.add(
           new RangeScan(

@@ -12,7 +12,7 @@ import java.util.List;
 final class Selection extends Executor {
   private final Executor source;
   private final Term[] conditions;
-  private final OwnWarnings warnings = new OwnWarnings();
+  private final ExecutorWarnings warnings = new ExecutorWarnings();
   private int[] kept = {};
 
   Selection(Execution execution, Executor source, List<Expr> conditions) {

@@ -7,14 +7,14 @@ import java.util.List;
 final class TopN extends Executor {
   private final Executor source;
   private final long limit;
-  private final FirstRows first;
+  private final TopNHeap first;
   private final Batch output;
 
   TopN(Execution execution, Executor source, List<ByItem> order, long limit) {
     super(execution, source.schema());
     this.source = source;
     this.limit = limit;
-    this.first = new FirstRows(execution, source.schema(), order, limit);
+    this.first = new TopNHeap(execution, source.schema(), order, limit);
     this.output = new Batch(source.schema());
   }
 

@@ -69,13 +69,14 @@ public final class ArithmeticFunctions {
   private static void defineInts(FunctionTable table) {
     Signature.Factory signedPlus = site -> ArithmeticLoops::plusInt;
     Signature.Factory mixedPlus = each((a, b, result) -> result.appendLong(plusMixed(a, b)));
-    Signature.Factory mixedPlusTurned = each((a, b, result) -> result.appendLong(plusMixed(b, a)));
+    Signature.Factory mixedPlusSwapped = each((a, b, result) -> result.appendLong(plusMixed(b, a)));
     Signature.Factory unsignedPlus = each((a, b, result) -> result.appendLong(plusUnsigned(a, b)));
     table.define(
-        ScalarFuncSig.PlusInt, ints(bySigns(signedPlus, mixedPlus, mixedPlusTurned, unsignedPlus)));
+        ScalarFuncSig.PlusInt,
+        ints(bySigns(signedPlus, mixedPlus, mixedPlusSwapped, unsignedPlus)));
     table.define(ScalarFuncSig.PlusIntSignedSigned, ints(signedPlus));
     table.define(ScalarFuncSig.PlusIntSignedUnsigned, ints(mixedPlus));
-    table.define(ScalarFuncSig.PlusIntUnsignedSigned, ints(mixedPlusTurned));
+    table.define(ScalarFuncSig.PlusIntUnsignedSigned, ints(mixedPlusSwapped));
     table.define(ScalarFuncSig.PlusIntUnsignedUnsigned, ints(unsignedPlus));
 
     table.define(
@@ -112,13 +113,13 @@ public final class ArithmeticFunctions {
     Signature.Factory mixedMod =
         divisor((a, b) ->
             a > 0 ? Long.remainderUnsigned(a, b) : -Long.remainderUnsigned(Math.abs(a), b));
-    Signature.Factory mixedModTurned = divisor((a, b) -> Long.remainderUnsigned(a, Math.abs(b)));
+    Signature.Factory mixedModSwapped = divisor((a, b) -> Long.remainderUnsigned(a, Math.abs(b)));
     Signature.Factory unsignedMod = divisor(Long::remainderUnsigned);
     table.define(
-        ScalarFuncSig.ModInt, ints(bySigns(signedMod, mixedMod, mixedModTurned, unsignedMod)));
+        ScalarFuncSig.ModInt, ints(bySigns(signedMod, mixedMod, mixedModSwapped, unsignedMod)));
     table.define(ScalarFuncSig.ModIntSignedSigned, ints(signedMod));
     table.define(ScalarFuncSig.ModIntSignedUnsigned, ints(mixedMod));
-    table.define(ScalarFuncSig.ModIntUnsignedSigned, ints(mixedModTurned));
+    table.define(ScalarFuncSig.ModIntUnsignedSigned, ints(mixedModSwapped));
     table.define(ScalarFuncSig.ModIntUnsignedUnsigned, ints(unsignedMod));
   }
 

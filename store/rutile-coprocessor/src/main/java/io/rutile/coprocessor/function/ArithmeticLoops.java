@@ -26,15 +26,15 @@ final class ArithmeticLoops {
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] sums = result.longs();
-    long lost = 0;
+    long overflow = 0;
     for (int row = 0; row < rows; row++) {
       long a = left[row];
       long b = right[row];
       long sum = a + b;
       sums[row] = sum;
-      lost |= (a ^ sum) & (b ^ sum);
+      overflow |= (a ^ sum) & (b ^ sum);
     }
-    if (lost < 0) {
+    if (overflow < 0) {
       check(
           arguments,
           rows,
@@ -53,15 +53,15 @@ final class ArithmeticLoops {
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] differences = result.longs();
-    long lost = 0;
+    long overflow = 0;
     for (int row = 0; row < rows; row++) {
       long a = left[row];
       long b = right[row];
       long difference = a - b;
       differences[row] = difference;
-      lost |= (a ^ b) & (a ^ difference);
+      overflow |= (a ^ b) & (a ^ difference);
     }
-    if (lost < 0) {
+    if (overflow < 0) {
       check(
           arguments,
           rows,
@@ -80,15 +80,15 @@ final class ArithmeticLoops {
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
     long[] products = result.longs();
-    long lost = 0;
+    long overflow = 0;
     for (int row = 0; row < rows; row++) {
       long a = left[row];
       long b = right[row];
       long product = a * b;
       products[row] = product;
-      lost |= Math.multiplyHigh(a, b) ^ (product >> 63);
+      overflow |= Math.multiplyHigh(a, b) ^ (product >> 63);
     }
-    if (lost != 0) {
+    if (overflow != 0) {
       check(
           arguments,
           rows,
@@ -107,13 +107,13 @@ final class ArithmeticLoops {
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] sums = result.doubles();
-    boolean lost = false;
+    boolean overflow = false;
     for (int row = 0; row < rows; row++) {
       double sum = left[row] + right[row];
       sums[row] = sum;
-      lost |= !Double.isFinite(sum);
+      overflow |= !Double.isFinite(sum);
     }
-    if (lost) {
+    if (overflow) {
       checkReals("DOUBLE", '+', arguments, rows, result);
     }
   }
@@ -123,13 +123,13 @@ final class ArithmeticLoops {
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] differences = result.doubles();
-    boolean lost = false;
+    boolean overflow = false;
     for (int row = 0; row < rows; row++) {
       double difference = left[row] - right[row];
       differences[row] = difference;
-      lost |= !Double.isFinite(difference);
+      overflow |= !Double.isFinite(difference);
     }
-    if (lost) {
+    if (overflow) {
       checkReals("DOUBLE", '-', arguments, rows, result);
     }
   }
@@ -139,13 +139,13 @@ final class ArithmeticLoops {
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
     double[] products = result.doubles();
-    boolean lost = false;
+    boolean overflow = false;
     for (int row = 0; row < rows; row++) {
       double product = left[row] * right[row];
       products[row] = product;
-      lost |= !Double.isFinite(product);
+      overflow |= !Double.isFinite(product);
     }
-    if (lost) {
+    if (overflow) {
       checkReals("REAL", '*', arguments, rows, result);
     }
   }

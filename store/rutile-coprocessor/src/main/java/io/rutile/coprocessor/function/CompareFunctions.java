@@ -55,10 +55,10 @@ public final class CompareFunctions {
   /** Defines the signatures from {@code LTInt} to {@code NullEQVectorFloat32}. */
   public static void define(FunctionTable table) {
     TYPES.forEach((name, type) -> {
-      COMPARISONS.forEach((comparison, answers) ->
+      COMPARISONS.forEach((comparison, outcomes) ->
           table.define(
               ScalarFuncSig.valueOf(comparison + name),
-              of(type, site -> compare(type, site, answers))));
+              of(type, site -> compare(type, site, outcomes))));
       table.define(
           ScalarFuncSig.valueOf("NullEQ" + name),
           of(type, site -> equalOrBothNull(order(type, site))));
@@ -75,23 +75,23 @@ public final class CompareFunctions {
         : Order.of(type, site.type().collate());
   }
 
-  private static Function compare(EvalType type, CallSite site, int answers) {
+  private static Function compare(EvalType type, CallSite site, int outcomes) {
     Order order = order(type, site);
     if (order instanceof Order.OfLongs longs) {
       return (context, arguments, rows, result) ->
-          compareLongs(arguments, rows, result, answers, longs);
+          compareLongs(arguments, rows, result, outcomes, longs);
     }
     if (order == Order.REAL) {
-      return (context, arguments, rows, result) -> compareReals(arguments, rows, result, answers);
+      return (context, arguments, rows, result) -> compareReals(arguments, rows, result, outcomes);
     }
     return Signature.strict((context, arguments, row, result) -> {
-      int answer = Integer.signum(order.compare(arguments[0], row, arguments[1], row));
-      result.appendLong(answers >> (answer + 1) & 1);
+      int outcome = Integer.signum(order.compare(arguments[0], row, arguments[1], row));
+      result.appendLong(outcomes >> (outcome + 1) & 1);
     });
   }
 
   private static void compareLongs(
-      Column[] arguments, int rows, Column result, int answers, Order.OfLongs order) {
+      Column[] arguments, int rows, Column result, int outcomes, Order.OfLongs order) {
     ArithmeticLoops.nulls(arguments, rows, result);
     long[] left = arguments[0].longs();
     long[] right = arguments[1].longs();
@@ -99,11 +99,11 @@ public final class CompareFunctions {
     for (int row = 0; row < rows; row++) {
       long a = order.key(left[row]);
       long b = order.key(right[row]);
-      values[row] = answers >> (a < b ? 0 : a == b ? 1 : 2) & 1;
+      values[row] = outcomes >> (a < b ? 0 : a == b ? 1 : 2) & 1;
     }
   }
 
-  private static void compareReals(Column[] arguments, int rows, Column result, int answers) {
+  private static void compareReals(Column[] arguments, int rows, Column result, int outcomes) {
     ArithmeticLoops.nulls(arguments, rows, result);
     double[] left = arguments[0].doubles();
     double[] right = arguments[1].doubles();
@@ -111,7 +111,7 @@ public final class CompareFunctions {
     for (int row = 0; row < rows; row++) {
       double a = left[row];
       double b = right[row];
-      values[row] = answers >> (a < b ? 0 : a == b ? 1 : 2) & 1;
+      values[row] = outcomes >> (a < b ? 0 : a == b ? 1 : 2) & 1;
     }
   }
 

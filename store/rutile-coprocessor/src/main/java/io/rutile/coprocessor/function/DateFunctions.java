@@ -33,8 +33,8 @@ public final class DateFunctions {
     parts(table);
     days(table);
     weeks(table);
-    distances(table);
-    present(table);
+    differences(table);
+    currentTime(table);
   }
 
   private static void parts(FunctionTable table) {
@@ -80,7 +80,7 @@ public final class DateFunctions {
             (context, arguments, row, result) -> {
               long time = arguments[0].longAt(row);
               if (Times.isZero(time) && context.hasMode(EvalContext.NO_ZERO_DATE)) {
-                refuse(context, time);
+                reportInvalid(context, time);
                 result.appendNull();
               } else {
                 result.appendLong(part.applyAsLong(time));
@@ -111,7 +111,7 @@ public final class DateFunctions {
             TimeColumns.values((context, arguments, row) -> {
               long time = arguments[0].longAt(row);
               if (Times.month(time) == 0) {
-                refuse(context, time);
+                reportInvalid(context, time);
                 return Times.INVALID;
               }
               return TimeMath.lastDay(time);
@@ -126,7 +126,7 @@ public final class DateFunctions {
   private static Signature.RowFunction ofDay(LongUnaryOperator function) {
     return (context, arguments, row, result) -> {
       long time = arguments[0].longAt(row);
-      if (refuses(context, time)) {
+      if (reportIfZeroInDate(context, time)) {
         result.appendNull();
       } else {
         result.appendLong(function.applyAsLong(time));
@@ -147,20 +147,20 @@ public final class DateFunctions {
             List.of(DATETIME),
             TimeColumns.texts((context, arguments, row) -> {
               long time = arguments[0].longAt(row);
-              return refuses(context, time) ? null : name.of(time);
+              return reportIfZeroInDate(context, time) ? null : name.of(time);
             })));
   }
 
   /** Reports an invalid time and returns true if the month or day is 0. */
-  static boolean refuses(EvalContext context, long time) {
-    boolean refuses = Times.hasNoDay(time);
-    if (refuses) {
-      refuse(context, time);
+  static boolean reportIfZeroInDate(EvalContext context, long time) {
+    boolean reportIfZeroInDate = Times.hasNoDay(time);
+    if (reportIfZeroInDate) {
+      reportInvalid(context, time);
     }
-    return refuses;
+    return reportIfZeroInDate;
   }
 
-  private static void refuse(EvalContext context, long time) {
+  private static void reportInvalid(EvalContext context, long time) {
     context.invalidTime(EvalException.incorrectTime(Times.toText(time)));
   }
 
@@ -182,7 +182,8 @@ public final class DateFunctions {
             site ->
                 (context, arguments, rows, result) -> {
                   for (int row = 0; row < rows; row++) {
-                    if (arguments[0].isNull(row) || refuses(context, arguments[0].longAt(row))) {
+                    if (arguments[0].isNull(row)
+                        || reportIfZeroInDate(context, arguments[0].longAt(row))) {
                       result.appendNull();
                     } else {
                       long mode = arguments[1].isNull(row) ? 0 : arguments[1].longAt(row);
@@ -192,7 +193,7 @@ public final class DateFunctions {
                 }));
   }
 
-  private static void distances(FunctionTable table) {
+  private static void differences(FunctionTable table) {
     table.define(
         ScalarFuncSig.DateDiff,
         Signature.strict(
@@ -214,7 +215,7 @@ public final class DateFunctions {
             List.of(BYTES, DATETIME, DATETIME),
             site -> {
               IntervalUnit unit = IntervalUnit.of(site.constants().get(0));
-              if (unit.isRange()) {
+              if (unit.isCompound()) {
                 throw new PlanException("wrong unit " + unit + " for timestamp_diff");
               }
               return Signature.strict((context, arguments, row, result) ->
@@ -226,7 +227,7 @@ public final class DateFunctions {
       EvalContext context, IntervalUnit unit, Column[] arguments, int row, Column result) {
     long from = arguments[1].longAt(row);
     long to = arguments[2].longAt(row);
-    if (refuses(context, from) || refuses(context, to)) {
+    if (reportIfZeroInDate(context, from) || reportIfZeroInDate(context, to)) {
       result.appendNull();
     } else if (unit.months > 0) {
       result.appendLong(TimeMath.monthsBetween(from, to) / unit.months);
@@ -236,7 +237,7 @@ public final class DateFunctions {
     }
   }
 
-  private static void present(FunctionTable table) {
+  private static void currentTime(FunctionTable table) {
     table.define(
         ScalarFuncSig.SysDateWithoutFsp,
         Signature.strict(

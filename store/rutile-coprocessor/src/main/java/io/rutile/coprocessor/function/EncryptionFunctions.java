@@ -29,7 +29,7 @@ public final class EncryptionFunctions {
   private static final int DATA_CORRUPTED = 1259;
   private static final int INCORRECT_PARAMETERS = 1583;
   private static final int UNKNOWN_WARNING = 1105;
-  private static final int MOST_RANDOM_BYTES = 1024;
+  private static final int MAX_RANDOM_BYTES = 1024;
 
   /** Compressed data starts with its uncompressed length. */
   private static final int HEAD = 4;
@@ -62,7 +62,7 @@ public final class EncryptionFunctions {
             List.of(INT),
             (context, arguments, row, result) -> {
               long length = arguments[0].longAt(row);
-              if (length < 1 || length > MOST_RANDOM_BYTES) {
+              if (length < 1 || length > MAX_RANDOM_BYTES) {
                 throw EvalException.outOfRange("length", "random_bytes");
               }
               context.markNondeterministic();
@@ -183,10 +183,10 @@ public final class EncryptionFunctions {
   }
 
   /**
-   * Inflates the data, keeping at most {@code most} bytes. Returns its length, or 0 if it is
+   * Inflates the data, keeping at most {@code max} bytes. Returns its length, or 0 if it is
    * corrupt.
    */
-  private static long inflate(byte[] text, int from, int to, long most, ByteWriter all) {
+  private static long inflate(byte[] text, int from, int to, long max, ByteWriter all) {
     try (Inflater inflater = new Inflater()) {
       inflater.setInput(text, from, to - from);
       byte[] piece = new byte[PIECE];
@@ -201,7 +201,7 @@ public final class EncryptionFunctions {
           return total;
         }
         total += length;
-        if (total <= most) {
+        if (total <= max) {
           all.write(piece, 0, length);
         }
       }

@@ -28,7 +28,7 @@ public final class Functions {
 
     // Times and durations.
     DateFunctions.define(table);
-    DateMakingFunctions.define(table);
+    DateConstructorFunctions.define(table);
     TimeSumFunctions.define(table);
     IntervalFunctions.define(table);
     TimeFormatFunctions.define(table);

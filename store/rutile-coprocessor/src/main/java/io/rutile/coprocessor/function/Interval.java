@@ -51,14 +51,14 @@ final class Interval {
 
   /** Reads an integer. Returns false if the result is NULL. */
   boolean read(EvalContext context, long value) {
-    return unit.isRange() || value == Long.MIN_VALUE
+    return unit.isCompound() || value == Long.MIN_VALUE
         ? read(context, Long.toString(value))
         : keep(context, value, value, 0, 0);
   }
 
   /** Returns false if the result is NULL. */
   boolean read(EvalContext context, String text) {
-    return unit.isRange() ? readRange(context, text) : readOne(context, text);
+    return unit.isCompound() ? readCompound(context, text) : readOne(context, text);
   }
 
   /** Reads a number for a simple unit. Only SECOND keeps a fraction. */
@@ -68,7 +68,7 @@ final class Interval {
     int sign = text.startsWith("-") ? -1 : 1;
     long whole = parse(text.substring(sign < 0 ? 1 : 0, end));
     if (whole < 0) {
-      if (!passOver(context, text)) {
+      if (!reportInvalid(context, text)) {
         return false;
       }
       whole = 0;
@@ -85,7 +85,7 @@ final class Interval {
     }
     long fraction = microseconds(text.substring(start, stop));
     long rounded = whole + (fraction >= MICROS_PER_SECOND / 2 ? 1 : 0);
-    if (unit != IntervalUnit.SECOND && !passOver(context, text)) {
+    if (unit != IntervalUnit.SECOND && !reportInvalid(context, text)) {
       return false;
     }
     return keep(context, sign * whole, sign * rounded, sign * fraction, stop - start);
@@ -94,7 +94,7 @@ final class Interval {
   private boolean keep(EvalContext context, long whole, long rounded, long fraction, int digits) {
     boolean second = unit == IntervalUnit.SECOND;
     long count = second ? whole : rounded;
-    if (forTime && (count > mostForTime() || count < -mostForTime())) {
+    if (forTime && (count > maxCountForTime() || count < -maxCountForTime())) {
       return overflow(context);
     }
     months = 0;
@@ -116,7 +116,7 @@ final class Interval {
     }
   }
 
-  private long mostForTime() {
+  private long maxCountForTime() {
     if (unit == IntervalUnit.MICROSECOND) {
       return Durations.MAX_SECONDS * 1000;
     }
@@ -127,13 +127,13 @@ final class Interval {
   }
 
   /** Reads digit groups with any separators for a compound unit, aligned to its last field. */
-  private boolean readRange(EvalContext context, String text) {
+  private boolean readCompound(EvalContext context, String text) {
     List<String> groups = new ArrayList<>();
     for (Matcher matcher = DIGITS.matcher(text); groups.size() <= unit.parts && matcher.find(); ) {
       groups.add(matcher.group());
     }
     boolean tooMany = groups.size() > unit.parts;
-    if (tooMany && !passOver(context, text)) {
+    if (tooMany && !reportInvalid(context, text)) {
       return false;
     }
     long[] parts = new long[Part.values().length];
@@ -142,7 +142,7 @@ final class Interval {
       boolean fraction = place == Part.MICROSECOND.ordinal();
       parts[place] = fraction ? microseconds(groups.get(i)) : parse(groups.get(i));
       if (parts[place] < 0) {
-        if (!passOver(context, text)) {
+        if (!reportInvalid(context, text)) {
           return false;
         }
         parts[place] = 0;
@@ -182,7 +182,7 @@ final class Interval {
   }
 
   /** Reports an invalid value. Returns false if that makes the result NULL. */
-  private boolean passOver(EvalContext context, String text) {
+  private boolean reportInvalid(EvalContext context, String text) {
     context.invalidTime(EvalException.incorrectTime(text));
     return !forTime;
   }

@@ -158,7 +158,7 @@ public final class IntervalFunctions {
     }
 
     private long withClock(long time) {
-      return unit.hasClock() || Times.isTimestamp(time)
+      return unit.hasTimeOfDay() || Times.isTimestamp(time)
           ? Times.withType(time, MysqlType.DATETIME)
           : time;
     }

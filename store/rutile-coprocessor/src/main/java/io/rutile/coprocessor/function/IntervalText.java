@@ -31,7 +31,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
     if (unit == IntervalUnit.SECOND) {
       return value.toString();
     }
-    if (!unit.isRange()) {
+    if (!unit.isCompound()) {
       return Long.toString(whole(context, value));
     }
     String text = value.abs().toString();
@@ -64,7 +64,7 @@ record IntervalText(IntervalUnit unit, FieldType type) {
    */
   String at(EvalContext context, Column texts, int row) {
     String text = TimeColumns.textAt(texts, row);
-    if (unit.isRange()) {
+    if (unit.isCompound()) {
       return text;
     }
     if (unit == IntervalUnit.SECOND) {

@@ -78,12 +78,12 @@ enum IntervalUnit {
     }
   }
 
-  boolean isRange() {
+  boolean isCompound() {
     return parts > 0;
   }
 
   /** Whether the unit has a time-of-day field, which turns a DATE into a DATETIME. */
-  boolean hasClock() {
-    return isRange() ? last.compareTo(Part.HOUR) >= 0 : this.compareTo(DAY) < 0;
+  boolean hasTimeOfDay() {
+    return isCompound() ? last.compareTo(Part.HOUR) >= 0 : this.compareTo(DAY) < 0;
   }
 }

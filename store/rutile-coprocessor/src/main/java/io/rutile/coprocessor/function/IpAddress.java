@@ -83,13 +83,13 @@ final class IpAddress {
   }
 
   /** Reads colon-separated groups and returns their count. The last two may be in IPv4 notation. */
-  private int groups(byte[] address, int most) {
-    for (int i = 0; i < most; i++) {
+  private int groups(byte[] address, int max) {
+    for (int i = 0; i < max; i++) {
       int start = at;
-      if (i < most - 1 && (i == 0 || take(':'))) {
-        byte[] old = v4();
-        if (old != null) {
-          System.arraycopy(old, 0, address, i * 2, V4_LENGTH);
+      if (i < max - 1 && (i == 0 || take(':'))) {
+        byte[] v4Bytes = v4();
+        if (v4Bytes != null) {
+          System.arraycopy(v4Bytes, 0, address, i * 2, V4_LENGTH);
           endsInV4 = true;
           return i + 2;
         }
@@ -103,7 +103,7 @@ final class IpAddress {
       address[i * 2] = (byte) (value >> 8);
       address[i * 2 + 1] = (byte) value;
     }
-    return most;
+    return max;
   }
 
   /** Formats an address of 4 or 16 bytes. Returns null for any other length. */

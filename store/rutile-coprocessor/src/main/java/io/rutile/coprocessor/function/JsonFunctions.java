@@ -272,13 +272,13 @@ public final class JsonFunctions {
             type == JSON || type == BYTES && Json.isValid(arguments[0].bytesAt(row))));
   }
 
-  private static void extract(Paths calls, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : calls.from(1, arguments, row);
+  private static void extract(Paths pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
     append(result, paths == null ? null : JsonPath.extract(json(arguments[0], row), paths));
   }
 
-  private static void remove(Paths calls, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : calls.from(1, arguments, row);
+  private static void remove(Paths pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
     if (paths == null) {
       result.appendNull();
       return;
@@ -293,8 +293,8 @@ public final class JsonFunctions {
     append(result, json);
   }
 
-  private static void keys(Paths calls, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : calls.from(1, arguments, row);
+  private static void keys(Paths pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
     if (paths == null) {
       result.appendNull();
       return;
@@ -310,8 +310,8 @@ public final class JsonFunctions {
     append(result, json == null || json.type() != Json.Type.OBJECT ? null : JsonSearch.keys(json));
   }
 
-  private static void length(Paths calls, Column[] arguments, int row, Column result) {
-    List<JsonPath> paths = arguments[0].isNull(row) ? null : calls.from(1, arguments, row);
+  private static void length(Paths pathCache, Column[] arguments, int row, Column result) {
+    List<JsonPath> paths = arguments[0].isNull(row) ? null : pathCache.from(1, arguments, row);
     Json json = paths == null ? null : part(json(arguments[0], row), paths);
     if (json == null) {
       result.appendNull();
@@ -321,12 +321,12 @@ public final class JsonFunctions {
     }
   }
 
-  private static void contains(Paths calls, Column[] arguments, int row, Column result) {
+  private static void contains(Paths pathCache, Column[] arguments, int row, Column result) {
     if (arguments[0].isNull(row) || arguments[1].isNull(row)) {
       result.appendNull();
       return;
     }
-    List<JsonPath> paths = calls.from(2, arguments, row);
+    List<JsonPath> paths = pathCache.from(2, arguments, row);
     Json json = paths == null ? null : part(json(arguments[0], row), paths);
     if (json == null) {
       result.appendNull();
@@ -346,10 +346,10 @@ public final class JsonFunctions {
   }
 
   private static RowCall write(JsonEdits.Mode mode) {
-    return (calls, arguments, row, result) -> {
+    return (pathCache, arguments, row, result) -> {
       List<JsonPath> paths = new ArrayList<>(arguments.length / 2);
       for (int i = 1; i < arguments.length; i += 2) {
-        JsonPath path = calls.at(arguments, i, row);
+        JsonPath path = pathCache.at(arguments, i, row);
         if (path == null) {
           result.appendNull();
           return;
@@ -366,14 +366,14 @@ public final class JsonFunctions {
     };
   }
 
-  private static void arrayAppend(Paths calls, Column[] arguments, int row, Column result) {
+  private static void arrayAppend(Paths pathCache, Column[] arguments, int row, Column result) {
     if (arguments[0].isNull(row)) {
       result.appendNull();
       return;
     }
     Json json = json(arguments[0], row);
     for (int i = 1; i < arguments.length; i += 2) {
-      JsonPath path = calls.at(arguments, i, row);
+      JsonPath path = pathCache.at(arguments, i, row);
       if (path == null) {
         result.appendNull();
         return;
@@ -399,11 +399,11 @@ public final class JsonFunctions {
     return values;
   }
 
-  private static void array(Paths calls, Column[] arguments, int row, Column result) {
+  private static void array(Paths pathCache, Column[] arguments, int row, Column result) {
     append(result, JsonBuilder.array(values(arguments, 0, row)));
   }
 
-  private static void object(Paths calls, Column[] arguments, int row, Column result) {
+  private static void object(Paths pathCache, Column[] arguments, int row, Column result) {
     TreeMap<byte[], Json> members = new TreeMap<>(Bytes.ORDER);
     for (int i = 0; i < arguments.length; i += 2) {
       if (arguments[i].isNull(row)) {
@@ -416,13 +416,13 @@ public final class JsonFunctions {
     append(result, JsonBuilder.object(members));
   }
 
-  private static void merge(Paths calls, Column[] arguments, int row, Column result) {
+  private static void merge(Paths pathCache, Column[] arguments, int row, Column result) {
     boolean none = arguments[0].isNull(row);
     append(result, none ? null : JsonEdits.merge(values(arguments, 0, row)));
   }
 
   /** Starts from the last argument that is not an object, since it replaces all before it. */
-  private static void mergePatch(Paths calls, Column[] arguments, int row, Column result) {
+  private static void mergePatch(Paths pathCache, Column[] arguments, int row, Column result) {
     int first = arguments.length - 1;
     while (first > 0
         && !arguments[first].isNull(row)

@@ -40,7 +40,7 @@ final class LikePattern {
   /** The parts as bytes, or empty if the pattern cannot be compared bytewise. */
   private final byte[][] literals;
 
-  private final int leastCharacters;
+  private final int minCharacters;
   private final int[] shortText = new int[64];
 
   /** The text being matched. A long one borrows the request's scratch array. */
@@ -80,7 +80,7 @@ final class LikePattern {
       borders[i] = borders(parts[i]);
       least += parts[i].length;
     }
-    leastCharacters = least;
+    minCharacters = least;
   }
 
   /** Roughly the memory that it takes to compile a pattern. */
@@ -96,7 +96,7 @@ final class LikePattern {
   private final class Reader {
     final List<int[]> parts = new ArrayList<>();
     final List<byte[]> literals = new ArrayList<>();
-    boolean isLiteral = collation.characters() != Characters.WEIGHED;
+    boolean isLiteral = collation.characters() != Characters.WEIGHTED;
     private int[] part = new int[16];
     private int length;
     private final ByteArrayOutputStream bytes = new ByteArrayOutputStream();
@@ -131,7 +131,7 @@ final class LikePattern {
     if (literals.length > 0) {
       return matchesBytes(text, from, to);
     }
-    boolean matches = to - from >= leastCharacters && matchesCharacters(read(text, from, to));
+    boolean matches = to - from >= minCharacters && matchesCharacters(read(text, from, to));
     characters = shortText;
     return matches;
   }
@@ -171,7 +171,10 @@ final class LikePattern {
       return false;
     }
     for (int i = 1; i < parts.length - 1; i++) {
-      start = borders[i].length == parts[i].length ? end(i, start, end) : endTrying(i, start, end);
+      start =
+          borders[i].length == parts[i].length
+              ? end(i, start, end)
+              : endByNaiveSearch(i, start, end);
       if (start < 0) {
         return false;
       }
@@ -208,7 +211,7 @@ final class LikePattern {
     return at;
   }
 
-  private int endTrying(int number, int from, int to) {
+  private int endByNaiveSearch(int number, int from, int to) {
     int[] part = parts[number];
     for (int at = from; at <= to - part.length; at++) {
       if (isAt(part, at)) {

@@ -105,7 +105,7 @@ public final class RegexpFunctions {
 
   /** Caches a call's compiled pattern: the constant one, or else the most recent. */
   private static final class Patterns {
-    private final boolean anyCase;
+    private final boolean caseInsensitiveCollation;
     private final int matchType;
     private final int positions;
     private final @Nullable Regexp constant;
@@ -114,7 +114,7 @@ public final class RegexpFunctions {
     private long reservedBytes;
 
     Patterns(CallSite site, int matchType, int positions) {
-      this.anyCase = Collation.of(site.type().collate()).isCaseInsensitive();
+      this.caseInsensitiveCollation = Collation.of(site.type().collate()).isCaseInsensitive();
       this.matchType = matchType;
       this.positions = positions;
       Column pattern = site.constants().get(1);
@@ -172,7 +172,7 @@ public final class RegexpFunctions {
     }
 
     private String flags(String type) {
-      boolean ignoresCase = anyCase;
+      boolean ignoresCase = caseInsensitiveCollation;
       for (int letter : type.codePoints().toArray()) {
         if ("icms".indexOf(letter) < 0) {
           throw error("Invalid match type: " + Character.toString(letter) + " in regexp");
@@ -251,10 +251,10 @@ public final class RegexpFunctions {
       throw error("Invalid regexp return option: " + end);
     }
     int[] found = new int[2];
-    boolean there =
+    boolean matched =
         new Matches(regexp, text.bytes(), start, text.endAt(row), found).next(occurrence);
     result.appendLong(
-        there ? Utf8.count(text.bytes(), text.startAt(row), found[(int) end]) + 1L : 0);
+        matched ? Utf8.count(text.bytes(), text.startAt(row), found[(int) end]) + 1L : 0);
   }
 
   private static void replace(Regexp regexp, Column[] arguments, int row, Column result) {
@@ -273,13 +273,13 @@ public final class RegexpFunctions {
     Matches matches = new Matches(regexp, text.bytes(), start, text.endAt(row), found);
     ByteWriter all = QueryMemory.scratchBuffer();
     int written = text.startAt(row);
-    boolean there = matches.next(occurrence == 0 ? 1 : Math.max(1, occurrence));
-    while (there) {
+    boolean matched = matches.next(occurrence == 0 ? 1 : Math.max(1, occurrence));
+    while (matched) {
       all.write(text.bytes(), written, found[0] - written);
       replacement(arguments[2], row, text.bytes(), found, all);
       Texts.checkLength(all.size());
       written = found[1];
-      there = occurrence == 0 && matches.next();
+      matched = occurrence == 0 && matches.next();
     }
     all.write(text.bytes(), written, text.endAt(row) - written);
     result.appendBytes(all.array(), 0, all.size());

@@ -19,7 +19,7 @@ import java.util.function.UnaryOperator;
 
 /** ABS, CEIL, FLOOR, ROUND and TRUNCATE. */
 public final class RoundFunctions {
-  private static final long MOST_DIGITS = 20;
+  private static final long MAX_DIGITS = 20;
 
   private RoundFunctions() {}
 
@@ -216,7 +216,7 @@ public final class RoundFunctions {
 
   /** The unsigned place value of the last digit kept (1, 10, ...), or 0 if it exceeds 64 bits. */
   private static long unit(long digits) {
-    if (digits <= -MOST_DIGITS) {
+    if (digits <= -MAX_DIGITS) {
       return 0;
     }
     long unit = 1;

@@ -53,14 +53,15 @@ final class Search {
       }
       cost += same;
       if (cost > (long) COST * i + FREE_COST) {
-        int found = findSurely(text, textAt + i * step, textLength - i, part, partAt, length, step);
+        int found =
+            findWithKmp(text, textAt + i * step, textLength - i, part, partAt, length, step);
         return found == NONE ? NONE : i + found;
       }
     }
     return NONE;
   }
 
-  private static int findSurely(
+  private static int findWithKmp(
       byte[] text, int textAt, int textLength, byte[] part, int partAt, int length, int step) {
     int[] borders = borders(part, partAt, length, step);
     int same = 0;

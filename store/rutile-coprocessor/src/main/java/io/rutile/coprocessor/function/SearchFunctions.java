@@ -34,7 +34,7 @@ public final class SearchFunctions {
             (part, partFrom, partTo, text, from, to, result) ->
                 position(text, from, to, part, partFrom, partTo, result)));
     table.define(ScalarFuncSig.Instr, ofTwoTexts(INT, SearchFunctions::position));
-    table.define(ScalarFuncSig.InstrUTF8, ofTwoTexts(INT, SearchFunctions::positionOfAnyCase));
+    table.define(ScalarFuncSig.InstrUTF8, ofTwoTexts(INT, SearchFunctions::positionIgnoringCase));
     table.define(
         ScalarFuncSig.Locate3Args,
         Signature.strict(INT, List.of(BYTES, BYTES, INT), SearchFunctions::locateFrom));
@@ -88,7 +88,7 @@ public final class SearchFunctions {
   }
 
   private static Function locateUtf8(CallSite site) {
-    boolean anyCase = Collation.of(site.type().collate()).isCaseInsensitive();
+    boolean ignoreCase = Collation.of(site.type().collate()).isCaseInsensitive();
     return Signature.strict((context, arguments, row, result) -> {
       Column text = arguments[1];
       long position = arguments.length > 2 ? arguments[2].longAt(row) : 1;
@@ -112,26 +112,26 @@ public final class SearchFunctions {
               part.bytes(),
               part.startAt(row),
               part.endAt(row),
-              anyCase);
+              ignoreCase);
       result.appendLong(found == 0 ? 0 : position - 1 + found);
     });
   }
 
-  private static void positionOfAnyCase(
+  private static void positionIgnoringCase(
       byte[] text, int from, int to, byte[] part, int partFrom, int partTo, Column result) {
     result.appendLong(characterPosition(text, from, to, part, partFrom, partTo, true));
   }
 
-  /** Returns the position in characters, counted in the lower-cased text if {@code anyCase}. */
+  /** Returns the position in characters, counted in the lower-cased text if {@code ignoreCase}. */
   private static long characterPosition(
-      byte[] text, int from, int to, byte[] part, int partFrom, int partTo, boolean anyCase) {
+      byte[] text, int from, int to, byte[] part, int partFrom, int partTo, boolean ignoreCase) {
     byte[] searched = text;
     int start = from;
     int end = to;
     byte[] wanted = part;
     int wantedStart = partFrom;
     int wantedEnd = partTo;
-    if (anyCase) {
+    if (ignoreCase) {
       searched = lower(text, from, to);
       start = 0;
       end = searched.length;

@@ -140,8 +140,8 @@ public final class StringFunctions {
             }));
   }
 
-  private static int clamp(long number, int most) {
-    return Math.clamp(number, 0, most);
+  private static int clamp(long number, int max) {
+    return Math.clamp(number, 0, max);
   }
 
   private static void leftUtf8(byte[] text, int from, int to, long number, Column result) {
@@ -311,8 +311,8 @@ public final class StringFunctions {
       return;
     }
     long replaced = arguments[2].longAt(row);
-    int most = length - (int) position + 1;
-    int rest = (int) position - 1 + (replaced < 0 || replaced > most ? most : (int) replaced);
+    int max = length - (int) position + 1;
+    int rest = (int) position - 1 + (replaced < 0 || replaced > max ? max : (int) replaced);
     Column inserted = arguments[3];
     int start = text.startAt(row);
     int end = text.endAt(row);

@@ -16,7 +16,7 @@ final class Texts {
   static final int MAX_BLOB_WIDTH = 16_777_216;
 
   /** Caps the results that TiKV does not limit, so that no call can exhaust memory. */
-  private static final long MOST_BYTES = 1L << 28;
+  private static final long MAX_RESULT_BYTES = 1L << 28;
 
   private Texts() {}
 
@@ -29,9 +29,10 @@ final class Texts {
 
   /** Fails for a result that is too long, whatever the memory quota. */
   static void checkLength(long length) {
-    if (length > MOST_BYTES) {
+    if (length > MAX_RESULT_BYTES) {
       throw new EvalException(
-          EvalException.UNKNOWN, "Result of " + length + " bytes is longer than " + MOST_BYTES);
+          EvalException.UNKNOWN,
+          "Result of " + length + " bytes is longer than " + MAX_RESULT_BYTES);
     }
   }
 

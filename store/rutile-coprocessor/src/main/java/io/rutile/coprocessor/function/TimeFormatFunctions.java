@@ -57,7 +57,7 @@ public final class TimeFormatFunctions {
     return Signature.strict(
         TimeColumns.texts((context, arguments, row) -> {
           long time = arguments[0].longAt(row);
-          return DateFunctions.refuses(context, time)
+          return DateFunctions.reportIfZeroInDate(context, time)
               ? null
               : TimeFormat.format(time, pattern.at(arguments, row));
         }));

@@ -16,10 +16,10 @@ final class TimeReader {
   private static final int HOUR = 3;
   private static final int HALF_DAY = 12;
   private static final char ASCII_END = 0x80;
-  private static final List<String> HALVES = List.of("AM", "PM");
+  private static final List<String> MERIDIEMS = List.of("AM", "PM");
 
   /** The pattern has {@code %p}, but the string ended before it. */
-  private static final char NO_HALF = '-';
+  private static final char MISSING_MERIDIEM = '-';
 
   private final String text;
   private int at;
@@ -31,7 +31,7 @@ final class TimeReader {
   private long hourOf12;
 
   /** {@code A} or {@code P} once AM or PM has been read. */
-  private char half;
+  private char meridiem;
 
   TimeReader(String text) {
     this.text = Whitespace.trim(text);
@@ -81,7 +81,7 @@ final class TimeReader {
   /** Handles a specifier that comes after the end of the string. */
   private void miss(char letter) {
     if (letter == 'p') {
-      half = NO_HALF;
+      meridiem = MISSING_MERIDIEM;
     } else if (letter == 'H') {
       hasHourOf24 = true;
     } else if (letter == 'h') {
@@ -91,7 +91,7 @@ final class TimeReader {
 
   /** Combines a 12-hour value with AM or PM. */
   private boolean finishHour() {
-    if (half == 0) {
+    if (meridiem == 0) {
       parts[HOUR] = hourOf12 == HALF_DAY ? 0 : parts[HOUR];
       return true;
     }
@@ -99,8 +99,8 @@ final class TimeReader {
       return false;
     }
     if (parts[HOUR] == HALF_DAY) {
-      parts[HOUR] = half == 'A' ? 0 : HALF_DAY;
-    } else if (half == 'P') {
+      parts[HOUR] = meridiem == 'A' ? 0 : HALF_DAY;
+    } else if (meridiem == 'P') {
       parts[HOUR] += HALF_DAY;
     }
     return true;
@@ -125,7 +125,7 @@ final class TimeReader {
       case 's', 'S' -> readNumber(5, 0, 59);
       case 'f' -> readMicroseconds();
       case 'j' -> digits(3) > 0;
-      case 'p' -> readHalf();
+      case 'p' -> readMeridiem();
       case 'T' -> readClock(true);
       case 'r' -> readClock(false);
       case 'M' -> readMonth(false);
@@ -144,9 +144,9 @@ final class TimeReader {
     return at > start;
   }
 
-  private boolean readNumber(int part, int least, int most) {
+  private boolean readNumber(int part, int min, int max) {
     long number = digits(2);
-    if (number < least || number > most) {
+    if (number < min || number > max) {
       return false;
     }
     parts[part] = number;
@@ -176,10 +176,10 @@ final class TimeReader {
     return false;
   }
 
-  private boolean readHalf() {
-    for (String name : HALVES) {
+  private boolean readMeridiem() {
+    for (String name : MERIDIEMS) {
       if (text.regionMatches(true, at, name, 0, name.length())) {
-        half = name.charAt(0);
+        meridiem = name.charAt(0);
         at += name.length();
         return true;
       }
@@ -209,27 +209,27 @@ final class TimeReader {
         return false;
       }
     }
-    return of24 || readHalfOfClock();
+    return of24 || readClockMeridiem();
   }
 
-  private boolean readHalfOfClock() {
+  private boolean readClockMeridiem() {
     skipSpace();
-    char before = half;
+    char before = meridiem;
     if (at < text.length()) {
-      if (!readHalf()) {
+      if (!readMeridiem()) {
         return false;
       }
-      parts[HOUR] += half == 'P' ? HALF_DAY : 0;
-      half = before;
+      parts[HOUR] += meridiem == 'P' ? HALF_DAY : 0;
+      meridiem = before;
     }
     return true;
   }
 
-  /** Reads a number of up to {@code most} digits, or returns -1 if there is none. */
-  private long digits(int most) {
+  /** Reads a number of up to {@code max} digits, or returns -1 if there is none. */
+  private long digits(int max) {
     int start = at;
     long number = 0;
-    while (at < text.length() && at - start < most && Characters.isDigit(text.charAt(at))) {
+    while (at < text.length() && at - start < max && Characters.isDigit(text.charAt(at))) {
       number = number * 10 + text.charAt(at++) - '0';
     }
     return at == start ? -1 : number;

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.regexp;
 
 import io.rutile.coprocessor.memory.QueryMemory;
-import io.rutile.coprocessor.regexp.Node.Place;
+import io.rutile.coprocessor.regexp.Node.Assertion;
 import io.rutile.coprocessor.type.Utf8;
 import java.nio.IntBuffer;
 import java.util.ArrayList;
@@ -29,11 +29,11 @@ final class Automaton {
   private static final int FULL = -2;
 
   /** Limits on table entries and state bits, which bound a pattern's memory. */
-  private static final int MOST_ENTRIES = 1 << 18;
+  private static final int MAX_ENTRIES = 1 << 18;
 
-  private static final long MOST_BITS = 1L << 24;
+  private static final long MAX_BITS = 1L << 24;
 
-  private static final int MOST_KINDS = 1 << 10;
+  private static final int MAX_CLASSES = 1 << 10;
 
   /** The objects of a state, without its bits and its row of the table. */
   private static final int STATE_BYTES = 128;
@@ -80,12 +80,12 @@ final class Automaton {
     TreeSet<Integer> changes = new TreeSet<>(List.of(0));
     Map<IntBuffer, CharacterClass> sets = new HashMap<>();
     for (int step = 0; step < program.length(); step++) {
-      if (program.kind(step) == Program.PLACE
-          && program.place(step) != Place.TEXT_START
-          && program.place(step) != Place.TEXT_END) {
+      if (program.kind(step) == Program.ASSERT
+          && program.assertion(step) != Assertion.TEXT_START
+          && program.assertion(step) != Assertion.TEXT_END) {
         return null;
       }
-      if (program.kind(step) == Program.TAKE) {
+      if (program.kind(step) == Program.CONSUME) {
         int[] ranges = program.set(step).ranges();
         sets.putIfAbsent(IntBuffer.wrap(ranges), program.set(step));
         for (int i = 0; i < ranges.length; i += 2) {
@@ -105,7 +105,7 @@ final class Automaton {
       }
       kindFrom[i] = kinds.computeIfAbsent(members, unused -> kinds.size());
     }
-    return kinds.size() > MOST_KINDS
+    return kinds.size() > MAX_CLASSES
         ? null
         : new Automaton(program, bounds, kindFrom, kinds.size());
   }
@@ -182,11 +182,11 @@ final class Automaton {
     }
     int number = states.size() + START;
     long bytes = STATE_BYTES + steps.size() / Byte.SIZE + 2L * Integer.BYTES * kinds;
-    if ((long) number * program.length() > MOST_BITS || !QueryMemory.tryReserveCache(bytes)) {
+    if ((long) number * program.length() > MAX_BITS || !QueryMemory.tryReserveCache(bytes)) {
       return FULL;
     }
     if ((number + 1) * kinds > table.length) {
-      if (table.length >= MOST_ENTRIES) {
+      if (table.length >= MAX_ENTRIES) {
         return FULL;
       }
       table = Arrays.copyOf(table, table.length * 2);
@@ -208,7 +208,7 @@ final class Automaton {
     while (size > 0) {
       int step = pending[--size];
       switch (program.kind(step)) {
-        case Program.TAKE -> {
+        case Program.CONSUME -> {
           takes.set(step);
           continue;
         }
@@ -216,8 +216,8 @@ final class Automaton {
           matched = true;
           continue;
         }
-        case Program.PLACE -> {
-          if (!(program.place(step) == Place.TEXT_START ? atStart : atEnd)) {
+        case Program.ASSERT -> {
+          if (!(program.assertion(step) == Assertion.TEXT_START ? atStart : atEnd)) {
             continue;
           }
         }

@@ -10,7 +10,7 @@ class ClassParser extends Escapes {
   private static final String UNCLOSED = "unclosed character class";
 
   /** The maximum nesting depth of groups and classes. */
-  static final int MOST_NESTED = 250;
+  static final int MAX_NESTING = 250;
 
   int depth;
 
@@ -19,11 +19,11 @@ class ClassParser extends Escapes {
   }
 
   void enter(int from) throws RegexpException {
-    if (++depth > MOST_NESTED) {
+    if (++depth > MAX_NESTING) {
       throw error(
           from,
           from + 1,
-          "exceed the maximum number of nested parentheses/brackets (" + MOST_NESTED + ")");
+          "exceed the maximum number of nested parentheses/brackets (" + MAX_NESTING + ")");
     }
   }
 
@@ -53,7 +53,7 @@ class ClassParser extends Escapes {
     CharacterClass all = operations(start, opened, set);
     depth--;
     if (negated && !has(UNICODE)) {
-      faultInMeaning(start, at, "pattern can match invalid UTF-8");
+      deferError(start, at, "pattern can match invalid UTF-8");
     }
     return negated ? all.negate() : all;
   }
@@ -113,7 +113,7 @@ class ClassParser extends Escapes {
     }
     int after = next() == '-' ? afterNextAndSpace() : ']';
     if (after == ']' || after == '-') {
-      if (first.place() != null) {
+      if (first.assertion() != null) {
         throw error(first.from(), first.to(), "invalid escape sequence found in character class");
       }
       checkLiteral(first);
@@ -139,7 +139,7 @@ class ClassParser extends Escapes {
 
   private void checkLiteral(Item item) {
     if (!has(UNICODE) && item.literal() >= 0x80) {
-      faultInMeaning(item.from(), item.to(), "Unicode not allowed here");
+      deferError(item.from(), item.to(), "Unicode not allowed here");
     }
   }
 
@@ -166,7 +166,7 @@ class ClassParser extends Escapes {
       if (take(":]") && set != null) {
         CharacterClass all = has(IGNORE_CASE) ? Classes.ignoringCase(set, has(UNICODE)) : set;
         if (negated && !has(UNICODE)) {
-          faultInMeaning(start, at, "pattern can match invalid UTF-8");
+          deferError(start, at, "pattern can match invalid UTF-8");
         }
         return negated ? all.negate() : all;
       }

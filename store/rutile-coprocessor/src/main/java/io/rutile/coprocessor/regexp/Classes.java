@@ -266,7 +266,7 @@ final class Classes {
   /** Groups of letters that differ only in case. */
   private static final class Cases {
     /** The Turkish dotted and dotless i, which are not folded. */
-    private static final String APART = "\u0130\u0131";
+    private static final String UNFOLDED = "\u0130\u0131";
 
     /** Case pairs that Unicode's simple case mappings miss. */
     private static final String[] PAIRS = {
@@ -289,7 +289,7 @@ final class Classes {
       for (int character = 0; character <= CharacterClass.LAST; character++) {
         int upper = Character.toUpperCase(character);
         boolean cased = upper != character || Character.toLowerCase(character) != character;
-        if (cased && APART.indexOf(character) < 0) {
+        if (cased && UNFOLDED.indexOf(character) < 0) {
           families
               .computeIfAbsent(Character.toLowerCase(upper), key -> new ArrayList<>())
               .add(character);

@@ -1,7 +1,7 @@
 package io.rutile.coprocessor.regexp;
 
+import io.rutile.coprocessor.regexp.Node.Assertion;
 import io.rutile.coprocessor.regexp.Node.At;
-import io.rutile.coprocessor.regexp.Node.Place;
 import java.util.HexFormat;
 import org.jspecify.annotations.Nullable;
 
@@ -36,9 +36,10 @@ class Escapes extends PatternText {
    *
    * @param literal the character, or -1 for a class or an assertion
    */
-  record Item(int from, int to, int literal, @Nullable CharacterClass set, @Nullable Place place) {
+  record Item(
+      int from, int to, int literal, @Nullable CharacterClass set, @Nullable Assertion assertion) {
     Node node() {
-      return place != null ? new At(place) : new Node.OneOf(characters());
+      return assertion != null ? new At(assertion) : new Node.OneOf(characters());
     }
 
     CharacterClass characters() {
@@ -60,8 +61,8 @@ class Escapes extends PatternText {
     return new Item(from, at, -1, set, null);
   }
 
-  Item place(int from, Place place) {
-    return new Item(from, at, -1, null, place);
+  Item assertion(int from, Assertion assertion) {
+    return new Item(from, at, -1, null, assertion);
   }
 
   Item escape() throws RegexpException {
@@ -77,7 +78,7 @@ class Escapes extends PatternText {
       case 'x', 'u', 'U' -> {
         int value = hex(character == 'x' ? 2 : character == 'u' ? 4 : 8);
         if (!has(UNICODE) && value > 0x7F && value <= 0xFF) {
-          faultInMeaning(start, at, NOT_UTF8);
+          deferError(start, at, NOT_UTF8);
         }
         return literal(start, value);
       }
@@ -99,12 +100,12 @@ class Escapes extends PatternText {
       case 'n' -> literal(start, '\n');
       case 'r' -> literal(start, '\r');
       case 'v' -> literal(start, 0x0B);
-      case 'A' -> place(start, Place.TEXT_START);
-      case 'z' -> place(start, Place.TEXT_END);
+      case 'A' -> assertion(start, Assertion.TEXT_START);
+      case 'z' -> assertion(start, Assertion.TEXT_END);
       case 'b' -> wordBoundary(start);
-      case 'B' -> word(start, Place.NO_WORD_BOUNDARY);
-      case '<' -> word(start, Place.WORD_START);
-      case '>' -> word(start, Place.WORD_END);
+      case 'B' -> word(start, Assertion.NO_WORD_BOUNDARY);
+      case '<' -> word(start, Assertion.WORD_START);
+      case '>' -> word(start, Assertion.WORD_END);
       default -> {
         if (META.indexOf(character) < 0
             && (character >= 0x80 || Character.isLetterOrDigit(character))) {
@@ -117,19 +118,19 @@ class Escapes extends PatternText {
 
   private Item otherThan(int start, CharacterClass characters) {
     if (!has(UNICODE)) {
-      faultInMeaning(start, at, NOT_UTF8);
+      deferError(start, at, NOT_UTF8);
     }
     return set(start, characters.negate());
   }
 
-  private Item word(int start, Place place) {
-    return place(start, has(UNICODE) ? place : place.ascii());
+  private Item word(int start, Assertion assertion) {
+    return assertion(start, has(UNICODE) ? assertion : assertion.ascii());
   }
 
   /** Parses {@code \b}, {@code \b{start}} and similar. {@code \b{2}} is a repeated {@code \b}. */
   private Item wordBoundary(int start) throws RegexpException {
     if (next() != '{') {
-      return word(start, Place.WORD_BOUNDARY);
+      return word(start, Assertion.WORD_BOUNDARY);
     }
     int brace = at;
     if (!advance()) {
@@ -142,7 +143,7 @@ class Escapes extends PatternText {
     int name = at;
     if (!isNameOfBoundary(next())) {
       at = brace;
-      return word(start, Place.WORD_BOUNDARY);
+      return word(start, Assertion.WORD_BOUNDARY);
     }
     StringBuilder letters = new StringBuilder();
     while (isNameOfBoundary(next())) {
@@ -157,10 +158,10 @@ class Escapes extends PatternText {
     }
     int end = at++;
     return switch (letters.toString()) {
-      case "start" -> word(start, Place.WORD_START);
-      case "end" -> word(start, Place.WORD_END);
-      case "start-half" -> word(start, Place.NOT_AFTER_WORD);
-      case "end-half" -> word(start, Place.NOT_BEFORE_WORD);
+      case "start" -> word(start, Assertion.WORD_START);
+      case "end" -> word(start, Assertion.WORD_END);
+      case "start-half" -> word(start, Assertion.NOT_AFTER_WORD);
+      case "end-half" -> word(start, Assertion.NOT_BEFORE_WORD);
       default ->
           throw error(
               name,
@@ -256,10 +257,10 @@ class Escapes extends PatternText {
       advance();
     }
     if (!has(UNICODE)) {
-      faultInMeaning(start, at, "Unicode not allowed here");
+      deferError(start, at, "Unicode not allowed here");
     }
     if (set == null) {
-      faultInMeaning(
+      deferError(
           start,
           at,
           isUnknownValue ? "Unicode property value not found" : "Unicode property not found");

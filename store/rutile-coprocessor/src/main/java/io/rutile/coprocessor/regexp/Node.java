@@ -8,7 +8,7 @@ sealed interface Node {
   record OneOf(CharacterClass characters) implements Node {}
 
   /** A zero-width assertion. */
-  record At(Place place) implements Node {}
+  record At(Assertion assertion) implements Node {}
 
   /** A concatenation. */
   record Sequence(List<Node> parts) implements Node {}
@@ -19,9 +19,9 @@ sealed interface Node {
   /**
    * A repetition.
    *
-   * @param most -1 if unbounded
+   * @param max -1 if unbounded
    */
-  record Repeat(Node part, int least, int most, boolean greedy) implements Node {}
+  record Repeat(Node part, int min, int max, boolean greedy) implements Node {}
 
   /** A group, which is non-capturing if its number is 0. */
   record Group(int number, Node part) implements Node {}
@@ -30,7 +30,7 @@ sealed interface Node {
   record Flags() implements Node {}
 
   /** The kinds of zero-width assertions. */
-  enum Place {
+  enum Assertion {
     TEXT_START,
     TEXT_END,
     LINE_START,
@@ -52,7 +52,7 @@ sealed interface Node {
     NOT_BEFORE_ASCII_WORD;
 
     /** The ASCII-only variant of a word assertion. */
-    Place ascii() {
+    Assertion ascii() {
       return values()[ordinal() + ASCII_WORD_BOUNDARY.ordinal() - WORD_BOUNDARY.ordinal()];
     }
   }

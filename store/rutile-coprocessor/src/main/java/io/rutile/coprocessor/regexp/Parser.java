@@ -1,11 +1,11 @@
 package io.rutile.coprocessor.regexp;
 
 import io.rutile.coprocessor.memory.QueryMemory;
+import io.rutile.coprocessor.regexp.Node.Assertion;
 import io.rutile.coprocessor.regexp.Node.Choice;
 import io.rutile.coprocessor.regexp.Node.Flags;
 import io.rutile.coprocessor.regexp.Node.Group;
 import io.rutile.coprocessor.regexp.Node.OneOf;
-import io.rutile.coprocessor.regexp.Node.Place;
 import io.rutile.coprocessor.regexp.Node.Repeat;
 import io.rutile.coprocessor.regexp.Node.Sequence;
 import java.util.ArrayList;
@@ -46,7 +46,7 @@ final class Parser extends ClassParser {
 
   Node parse() throws RegexpException {
     Node all = choice(-1);
-    checkMeaning();
+    throwDeferredError();
     return all;
   }
 
@@ -92,7 +92,7 @@ final class Parser extends ClassParser {
     return switch (pattern[start]) {
       case '.' -> {
         if (!has(UNICODE)) {
-          faultInMeaning(start, at, "pattern can match invalid UTF-8");
+          deferError(start, at, "pattern can match invalid UTF-8");
         }
         yield new OneOf(
             has(DOT_ALL)
@@ -102,11 +102,13 @@ final class Parser extends ClassParser {
       case '^' ->
           new Node.At(
               !has(MULTI_LINE)
-                  ? Place.TEXT_START
-                  : has(CRLF) ? Place.ANY_LINE_START : Place.LINE_START);
+                  ? Assertion.TEXT_START
+                  : has(CRLF) ? Assertion.ANY_LINE_START : Assertion.LINE_START);
       case '$' ->
           new Node.At(
-              !has(MULTI_LINE) ? Place.TEXT_END : has(CRLF) ? Place.ANY_LINE_END : Place.LINE_END);
+              !has(MULTI_LINE)
+                  ? Assertion.TEXT_END
+                  : has(CRLF) ? Assertion.ANY_LINE_END : Assertion.LINE_END);
       default -> literal(start, pattern[start]).node();
     };
   }
@@ -118,10 +120,10 @@ final class Parser extends ClassParser {
     return parts.removeLast();
   }
 
-  private void repeat(List<Node> parts, int least, int most) throws RegexpException {
+  private void repeat(List<Node> parts, int min, int max) throws RegexpException {
     Node part = repeated(parts);
     at++;
-    parts.add(new Repeat(part, least, most, greedy()));
+    parts.add(new Repeat(part, min, max, greedy()));
   }
 
   private boolean greedy() {
@@ -137,35 +139,35 @@ final class Parser extends ClassParser {
     Node part = repeated(parts);
     int start = at;
     requireMore(start);
-    Count least = count();
+    Count min = count();
     if (next() == END) {
       throw error(start, at, UNCLOSED_REPETITION);
     }
-    long most = least.number;
+    long max = min.number;
     if (next() == ',') {
       requireMore(start);
-      most = -1;
+      max = -1;
       if (next() != '}') {
-        require(least);
+        require(min);
         Count limit = count();
         require(limit);
-        most = limit.number;
+        max = limit.number;
       }
     }
-    require(least);
+    require(min);
     if (next() != '}') {
       throw error(start, at, UNCLOSED_REPETITION);
     }
     advance();
     boolean greedy = greedy();
-    if (most >= 0 && least.number > most) {
+    if (max >= 0 && min.number > max) {
       throw error(start, at, "invalid repetition count range, the start must be <= the end");
     }
     parts.add(
         new Repeat(
             part,
-            (int) Math.min(least.number, Integer.MAX_VALUE),
-            (int) Math.min(most, Integer.MAX_VALUE),
+            (int) Math.min(min.number, Integer.MAX_VALUE),
+            (int) Math.min(max, Integer.MAX_VALUE),
             greedy));
   }
 
@@ -324,7 +326,7 @@ final class Parser extends ClassParser {
     return alone;
   }
 
-  private RegexpException twice(int before, String fault) {
-    return RegexpException.at(pattern, at, at + 1, before, before + 1, fault);
+  private RegexpException twice(int before, String reason) {
+    return RegexpException.at(pattern, at, at + 1, before, before + 1, reason);
   }
 }

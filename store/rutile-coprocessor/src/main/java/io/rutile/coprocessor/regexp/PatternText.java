@@ -80,13 +80,13 @@ class PatternText {
     return error(at, Math.min(at + 1, pattern.length), fault);
   }
 
-  void faultInMeaning(int from, int to, String message) {
+  void deferError(int from, int to, String message) {
     if (fault == null) {
       fault = error(from, to, message);
     }
   }
 
-  void checkMeaning() throws RegexpException {
+  void throwDeferredError() throws RegexpException {
     if (fault != null) {
       throw fault;
     }

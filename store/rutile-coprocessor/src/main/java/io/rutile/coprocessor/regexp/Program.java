@@ -1,11 +1,11 @@
 package io.rutile.coprocessor.regexp;
 
+import io.rutile.coprocessor.regexp.Node.Assertion;
 import io.rutile.coprocessor.regexp.Node.At;
 import io.rutile.coprocessor.regexp.Node.Choice;
 import io.rutile.coprocessor.regexp.Node.Flags;
 import io.rutile.coprocessor.regexp.Node.Group;
 import io.rutile.coprocessor.regexp.Node.OneOf;
-import io.rutile.coprocessor.regexp.Node.Place;
 import io.rutile.coprocessor.regexp.Node.Repeat;
 import io.rutile.coprocessor.regexp.Node.Sequence;
 import java.util.ArrayDeque;
@@ -19,16 +19,16 @@ import java.util.List;
  * priority. Immutable once built.
  */
 final class Program {
-  static final byte TAKE = 0;
+  static final byte CONSUME = 0;
   static final byte BRANCH = 1;
   static final byte SAVE = 2;
-  static final byte PLACE = 3;
+  static final byte ASSERT = 3;
   static final byte MATCH = 4;
 
-  private static final Place[] PLACES = Place.values();
+  private static final Assertion[] ASSERTIONS = Assertion.values();
 
   /** TiKV's size limit for a compiled pattern, applied to an estimate of its size in TiKV. */
-  private static final int MOST_MEMORY = 10 << 20;
+  private static final int MAX_MEMORY = 10 << 20;
 
   private static final int STEP_MEMORY = 32;
 
@@ -44,7 +44,7 @@ final class Program {
   private int length;
   private long memory;
   private boolean anchored;
-  private CharacterClass beginnings = CharacterClass.ALL;
+  private CharacterClass firstCharacters = CharacterClass.ALL;
 
   private final long classBytes;
 
@@ -58,7 +58,7 @@ final class Program {
     Program program = new Program(parser.classBytes());
     program.addGroup(0, all);
     program.step(MATCH, 0);
-    program.beginnings = program.reachable(true);
+    program.firstCharacters = program.reachable(true);
     program.anchored = program.reachable(false).ranges().length == 0;
     return program;
   }
@@ -69,8 +69,8 @@ final class Program {
   }
 
   /** The characters that can start a match; all of them if a match may be empty. */
-  CharacterClass beginnings() {
-    return beginnings;
+  CharacterClass firstCharacters() {
+    return firstCharacters;
   }
 
   /**
@@ -87,10 +87,10 @@ final class Program {
       }
       seen.set(step);
       switch (kinds[step]) {
-        case TAKE -> all = all.union(sets[step]);
+        case CONSUME -> all = all.union(sets[step]);
         case MATCH -> all = CharacterClass.ALL;
         default -> {
-          if (kinds[step] == PLACE && place(step) == Place.TEXT_START && !atTextStart) {
+          if (kinds[step] == ASSERT && assertion(step) == Assertion.TEXT_START && !atTextStart) {
             continue;
           }
           if (kinds[step] == BRANCH) {
@@ -103,9 +103,9 @@ final class Program {
     return all;
   }
 
-  /** The memory of its character classes, including {@link #beginnings}. */
+  /** The memory of its character classes, including {@link #firstCharacters}. */
   long classBytes() {
-    return classBytes + (long) Integer.BYTES * beginnings.ranges().length;
+    return classBytes + (long) Integer.BYTES * firstCharacters.ranges().length;
   }
 
   int length() {
@@ -124,8 +124,8 @@ final class Program {
     return others[step];
   }
 
-  Place place(int step) {
-    return PLACES[others[step]];
+  Assertion assertion(int step) {
+    return ASSERTIONS[others[step]];
   }
 
   CharacterClass set(int step) {
@@ -134,8 +134,8 @@ final class Program {
 
   private int step(byte kind, int other) throws RegexpException {
     memory += STEP_MEMORY;
-    if (memory > MOST_MEMORY) {
-      throw new RegexpException("CompiledTooBig(" + MOST_MEMORY + ")");
+    if (memory > MAX_MEMORY) {
+      throw new RegexpException("CompiledTooBig(" + MAX_MEMORY + ")");
     }
     if (length == kinds.length) {
       kinds = Arrays.copyOf(kinds, length * 2);
@@ -155,10 +155,10 @@ final class Program {
       case OneOf(CharacterClass characters) -> {
         int ranges = characters.isAscii() ? 0 : characters.ranges().length / 2;
         memory += (long) ranges * STEP_MEMORY;
-        int step = step(TAKE, 0);
+        int step = step(CONSUME, 0);
         sets[step] = characters;
       }
-      case At(Place place) -> step(PLACE, place.ordinal());
+      case At(Assertion assertion) -> step(ASSERT, assertion.ordinal());
       case Sequence(List<Node> parts) -> {
         for (Node part : parts) {
           add(part);
@@ -200,15 +200,15 @@ final class Program {
   }
 
   private void addRepeat(Repeat repeat) throws RegexpException {
-    if (isNothing(repeat.part())) {
+    if (isEmpty(repeat.part())) {
       return;
     }
-    for (int i = 1; i < repeat.least(); i++) {
+    for (int i = 1; i < repeat.min(); i++) {
       add(repeat.part());
     }
-    if (repeat.most() < 0) {
+    if (repeat.max() < 0) {
       // Compile x* as (x+)?, which keeps the priorities right when x can match the empty string.
-      int skip = repeat.least() == 0 ? step(BRANCH, 0) : -1;
+      int skip = repeat.min() == 0 ? step(BRANCH, 0) : -1;
       int start = length;
       add(repeat.part());
       branch(step(BRANCH, 0), start, length, repeat.greedy());
@@ -217,11 +217,11 @@ final class Program {
       }
       return;
     }
-    if (repeat.least() > 0) {
+    if (repeat.min() > 0) {
       add(repeat.part());
     }
-    int optional = repeat.most() - repeat.least();
-    int[] skips = new int[Math.min(optional, MOST_MEMORY / STEP_MEMORY)];
+    int optional = repeat.max() - repeat.min();
+    int[] skips = new int[Math.min(optional, MAX_MEMORY / STEP_MEMORY)];
     for (int i = 0; i < optional; i++) {
       skips[i] = step(BRANCH, 0);
       add(repeat.part());
@@ -232,11 +232,11 @@ final class Program {
   }
 
   /** Whether the node compiles to no steps, however often it is repeated. */
-  private static boolean isNothing(Node node) {
+  private static boolean isEmpty(Node node) {
     return switch (node) {
-      case Sequence(List<Node> parts) -> parts.stream().allMatch(Program::isNothing);
-      case Repeat repeat -> repeat.most() == 0 || isNothing(repeat.part());
-      case Group(int number, Node part) -> number == 0 && isNothing(part);
+      case Sequence(List<Node> parts) -> parts.stream().allMatch(Program::isEmpty);
+      case Repeat repeat -> repeat.max() == 0 || isEmpty(repeat.part());
+      case Group(int number, Node part) -> number == 0 && isEmpty(part);
       case Flags flags -> true;
       case OneOf one -> false;
       case At at -> false;

@@ -1,6 +1,6 @@
 package io.rutile.coprocessor.regexp;
 
-import io.rutile.coprocessor.regexp.Node.Place;
+import io.rutile.coprocessor.regexp.Node.Assertion;
 import io.rutile.coprocessor.type.Utf8;
 import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
@@ -14,21 +14,21 @@ import org.jspecify.annotations.Nullable;
  */
 public final class Regexp {
   private static final int NONE = -1;
-  private static final int[] NOWHERE = {};
+  private static final int[] NO_POSITIONS = {};
 
   /** The number of texts after which an automaton is worth building. */
-  private static final long ASKED_OFTEN = 32;
+  private static final long AUTOMATON_AFTER_SEARCHES = 32;
 
   private final Program program;
   private final int positions;
-  private Ways current;
-  private Ways following;
+  private Threads current;
+  private Threads following;
 
   /** A stack of steps to visit and of capture positions to restore. */
   private int[] pending = new int[32];
 
   private final int[] saved;
-  private long asked;
+  private long searches;
   private @Nullable Automaton automaton;
   private byte[] text = {};
   private int from;
@@ -38,8 +38,8 @@ public final class Regexp {
     this.program = program;
     this.positions = positions;
     this.saved = new int[positions];
-    this.current = new Ways();
-    this.following = new Ways();
+    this.current = new Threads();
+    this.following = new Threads();
   }
 
   /**
@@ -54,7 +54,7 @@ public final class Regexp {
    * The NFA threads at one position in the text: the steps that consume a character or end the
    * match, each with its capture positions.
    */
-  private final class Ways {
+  private final class Threads {
     final int[] steps = new int[program.length()];
     final int[] saved = new int[Math.multiplyExact(program.length(), positions)];
     int size;
@@ -78,7 +78,7 @@ public final class Regexp {
 
   /** Whether the pattern matches anywhere in {@code text[from, to)}, which must be valid UTF-8. */
   public boolean isIn(byte[] text, int from, int to) {
-    if (++asked == ASKED_OFTEN) {
+    if (++searches == AUTOMATON_AFTER_SEARCHES) {
       automaton = Automaton.of(program);
     }
     Automaton fast = automaton;
@@ -89,7 +89,7 @@ public final class Regexp {
       }
       automaton = null;
     }
-    return find(text, from, to, from, NOWHERE);
+    return find(text, from, to, from, NO_POSITIONS);
   }
 
   /**
@@ -117,7 +117,7 @@ public final class Regexp {
       if (at == to || matched && found.length == 0) {
         return matched;
       }
-      Ways last = current;
+      Threads last = current;
       current = following;
       following = last;
       at += width;
@@ -126,9 +126,9 @@ public final class Regexp {
 
   /** Skips to the next character that can start a match. */
   private int skip(int at) {
-    CharacterClass beginnings = program.beginnings();
+    CharacterClass firstCharacters = program.firstCharacters();
     int next = at;
-    while (next < to && !beginnings.contains(characterAt(next))) {
+    while (next < to && !firstCharacters.contains(characterAt(next))) {
       next += width(next);
     }
     return next;
@@ -162,7 +162,7 @@ public final class Regexp {
   }
 
   /** Adds the epsilon closure of a step, in priority order. */
-  private void follow(int first, int at, Ways ways) {
+  private void follow(int first, int at, Threads threads) {
     int size = 0;
     pending[size++] = first;
     while (size > 0) {
@@ -171,7 +171,7 @@ public final class Regexp {
         saved[~step] = pending[--size];
         continue;
       }
-      if (!ways.reach(step)) {
+      if (!threads.reach(step)) {
         continue;
       }
       if (size + 3 > pending.length) {
@@ -191,21 +191,21 @@ public final class Regexp {
           }
           pending[size++] = program.next(step);
         }
-        case Program.PLACE -> {
-          if (isAt(program.place(step), at)) {
+        case Program.ASSERT -> {
+          if (isAt(program.assertion(step), at)) {
             pending[size++] = program.next(step);
           }
         }
         default -> {
-          System.arraycopy(saved, 0, ways.saved, ways.size * positions, positions);
-          ways.steps[ways.size++] = step;
+          System.arraycopy(saved, 0, threads.saved, threads.size * positions, positions);
+          threads.steps[threads.size++] = step;
         }
       }
     }
   }
 
-  private boolean isAt(Place place, int at) {
-    return switch (place) {
+  private boolean isAt(Assertion assertion, int at) {
+    return switch (assertion) {
       case TEXT_START -> at == from;
       case TEXT_END -> at == to;
       case LINE_START -> at == from || text[at - 1] == '\n';

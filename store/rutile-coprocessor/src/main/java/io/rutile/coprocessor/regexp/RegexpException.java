@@ -14,13 +14,13 @@ public final class RegexpException extends Exception {
   }
 
   /** An error at {@code pattern[from, to)}. */
-  static RegexpException at(int[] pattern, int from, int to, String fault) {
-    return at(pattern, from, to, -1, -1, fault);
+  static RegexpException at(int[] pattern, int from, int to, String reason) {
+    return at(pattern, from, to, -1, -1, reason);
   }
 
   /** An error that also marks a related span, unless {@code otherFrom} is -1. */
   static RegexpException at(
-      int[] pattern, int from, int to, int otherFrom, int otherTo, String fault) {
+      int[] pattern, int from, int to, int otherFrom, int otherTo, String reason) {
     String divider = "~".repeat(DIVIDER);
     StringBuilder text = new StringBuilder("Syntax(\n" + divider + "\nregex parse error:\n");
     List<String> lines = lines(pattern);
@@ -49,7 +49,12 @@ public final class RegexpException extends Exception {
       note(text, pattern, from, to);
     }
     return new RegexpException(
-        text.append("error: ").append(fault).append('\n').append(divider).append("\n)").toString());
+        text.append("error: ")
+            .append(reason)
+            .append('\n')
+            .append(divider)
+            .append("\n)")
+            .toString());
   }
 
   /** Describes the position of an error that spans several lines. */

@@ -95,18 +95,18 @@ final class BatchedTasks {
   }
 
   private static StoreBatchTaskResponse responseOf(StoreBatchTask task, Response response) {
-    StoreBatchTaskResponse.Builder answer =
+    StoreBatchTaskResponse.Builder result =
         StoreBatchTaskResponse.newBuilder()
             .setTaskId(task.getTaskId())
             .setData(response.getData())
             .setOtherError(response.getOtherError())
             .setExecDetailsV2(response.getExecDetailsV2());
     if (response.hasRegionError()) {
-      answer.setRegionError(response.getRegionError());
+      result.setRegionError(response.getRegionError());
     }
     if (response.hasLocked()) {
-      answer.setLocked(response.getLocked());
+      result.setLocked(response.getLocked());
     }
-    return answer.build();
+    return result.build();
   }
 }

@@ -138,7 +138,7 @@ public final class Coprocessor {
           plan.onRun(run.scannedRows(), run.scannedBytes());
           Response.Builder response =
               Response.newBuilder()
-                  .setData(AnswerBytes.of(result.response()))
+                  .setData(ResponseBytes.of(result.response()))
                   .setCanBeCached(result.cacheable());
           response
               .getExecDetailsV2Builder()

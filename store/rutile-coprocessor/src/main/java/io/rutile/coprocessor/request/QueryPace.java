@@ -19,7 +19,7 @@ final class QueryPace implements Checkpoint {
   private static final long LONG_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   /** Well below Linux's scheduler time slice. */
-  private static final long TURN_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
+  private static final long SLICE_NANOS = TimeUnit.MICROSECONDS.toNanos(200);
 
   private final Clock clock;
   private final long deadlineNanos;
@@ -52,7 +52,7 @@ final class QueryPace implements Checkpoint {
     if (now - nextYieldNanos >= 0 && !CacheOnlyReads.isActive()) {
       yielder.run();
       // The slice starts when the query has the CPU again, however long that took.
-      nextYieldNanos = clock.monotonicNanos() + TURN_NANOS;
+      nextYieldNanos = clock.monotonicNanos() + SLICE_NANOS;
     }
   }
 }

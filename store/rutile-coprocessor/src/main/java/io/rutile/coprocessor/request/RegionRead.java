@@ -65,10 +65,12 @@ final class RegionRead implements ReadCommand<Response> {
     this.work = work;
     this.further = further;
     this.clock = clock;
-    long asked = context.getMaxExecutionDurationMs();
+    long timeoutMillis = context.getMaxExecutionDurationMs();
     this.deadlineNanos =
         clock.monotonicNanos()
-            + (asked > 0 ? TimeUnit.MILLISECONDS.toNanos(asked) : settings.maxDuration().toNanos());
+            + (timeoutMillis > 0
+                ? TimeUnit.MILLISECONDS.toNanos(timeoutMillis)
+                : settings.maxDuration().toNanos());
   }
 
   private static KeyRange encode(KeyRange range) {

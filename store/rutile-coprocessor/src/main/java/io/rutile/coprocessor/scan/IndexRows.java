@@ -188,7 +188,7 @@ public final class IndexRows implements RowReader {
   private void locateLong(ByteReader key, ByteReader value, int row) {
     int tailLength = value.readUnsignedByte();
     if (tailLength > value.remaining()) {
-      throw damaged("`tail_len`: " + tailLength + " is corrupted");
+      throw corrupt("`tail_len`: " + tailLength + " is corrupted");
     }
     ByteReader tail = part(value, value.remaining() - tailLength, tailLength);
     ByteReader options = part(value, 0, value.remaining() - tailLength);
@@ -205,7 +205,7 @@ public final class IndexRows implements RowReader {
       commonHandle = part(options, 0, length);
       options.skip(length);
       if (handle != Handle.COMMON && length > 0) {
-        throw damaged(
+        throw corrupt(
             "Expect to decode index values with common handles in `DecodeCommonHandle` mode.");
       }
     }
@@ -220,7 +220,7 @@ public final class IndexRows implements RowReader {
     boolean hasRestored = options.hasRemaining() && (options.peek() & 0xff) == PackedRow.VERSION;
     if (!hasRestored) {
       if (options.hasRemaining()) {
-        throw damaged("Unexpected corrupted extra bytes");
+        throw corrupt("Unexpected corrupted extra bytes");
       }
       locateKeyDatums(whole, 0, indexed, row);
       return;
@@ -292,7 +292,7 @@ public final class IndexRows implements RowReader {
   /** Skips a datum and returns its start. */
   private static int begin(ByteReader in, int number) {
     if (!in.hasRemaining()) {
-      throw damaged(number + "th column is missing value");
+      throw corrupt(number + "th column is missing value");
     }
     int start = in.position();
     Datums.skip(in);
@@ -302,7 +302,7 @@ public final class IndexRows implements RowReader {
   /** A unique index stores the handle in the value's tail, as a plain integer. */
   private static long handleInTail(ByteReader tail) {
     if (tail.remaining() < Long.BYTES) {
-      throw damaged("Failed to decode handle in value as i64");
+      throw corrupt("Failed to decode handle in value as i64");
     }
     return Numbers.getLong(tail.array(), tail.position());
   }
@@ -320,7 +320,7 @@ public final class IndexRows implements RowReader {
     return switch (flag) {
       case INT -> key.readComparableLong();
       case UINT -> key.readLong();
-      default -> throw damaged("Unexpected handle flag " + flag);
+      default -> throw corrupt("Unexpected handle flag " + flag);
     };
   }
 
@@ -331,7 +331,7 @@ public final class IndexRows implements RowReader {
     } else if (place == PackedRow.NULL) {
       columns.setNull(column, row);
     } else {
-      throw damaged("Unexpected missing column " + scan.getColumns(column).getColumnId());
+      throw corrupt("Unexpected missing column " + scan.getColumns(column).getColumnId());
     }
   }
 
@@ -343,7 +343,7 @@ public final class IndexRows implements RowReader {
     }
     int place = restored.place(column);
     if (place < 0) {
-      throw damaged("Unexpected missing column " + scan.getColumns(column).getColumnId());
+      throw corrupt("Unexpected missing column " + scan.getColumns(column).getColumnId());
     }
     int start = restored.start(place);
     int end = restored.end(place);
@@ -356,13 +356,13 @@ public final class IndexRows implements RowReader {
 
   private static ByteReader part(ByteReader in, int from, int length) {
     if (length > in.remaining() - from) {
-      throw damaged("`handle_len` is corrupted: " + length);
+      throw corrupt("`handle_len` is corrupted: " + length);
     }
     int start = in.position() + from;
     return new ByteReader(in.array(), start, start + length);
   }
 
-  private static EvalException damaged(String what) {
+  private static EvalException corrupt(String what) {
     return new EvalException(EvalException.UNKNOWN, what);
   }
 }

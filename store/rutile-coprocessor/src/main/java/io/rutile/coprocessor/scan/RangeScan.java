@@ -81,7 +81,7 @@ public final class RangeScan {
     }
     KeyRange range = ranges.get(next++);
     counts.add(0L);
-    if (TableRanges.isOneKey(range) || (oneLength && TableRanges.isOneOfItsLength(range))) {
+    if (TableRanges.isOneKey(range) || (oneLength && TableRanges.isOneFixedLengthKey(range))) {
       scanner.get(range.start(), sink);
     } else {
       scanner.begin(range.start(), range.end());

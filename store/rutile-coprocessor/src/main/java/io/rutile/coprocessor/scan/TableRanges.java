@@ -66,7 +66,7 @@ public final class TableRanges {
    * Whether {@code end} is the next key of the same length, so that {@code start} is the only key
    * if all have one length.
    */
-  public static boolean isOneOfItsLength(KeyRange range) {
+  public static boolean isOneFixedLengthKey(KeyRange range) {
     byte[] start = range.start();
     byte[] end = range.end();
     if (end.length != start.length) {

@@ -44,7 +44,7 @@ public final class TableRows implements RowReader {
   /**
    * The index of each column that may be in the value, by ID. For a duplicate ID, the last wins.
    */
-  private final Map<Long, Integer> placeOfId = new HashMap<>();
+  private final Map<Long, Integer> columnById = new HashMap<>();
 
   private final int[] handles;
   private final int[] stored;
@@ -72,7 +72,7 @@ public final class TableRows implements RowReader {
       if (infos.get(i).getPkHandle()) {
         handleColumns[handleCount++] = i;
       } else {
-        placeOfId.put(infos.get(i).getColumnId(), i);
+        columnById.put(infos.get(i).getColumnId(), i);
       }
     }
     this.packed = new PackedRow(storedIds(infos));
@@ -80,13 +80,13 @@ public final class TableRows implements RowReader {
     this.keys = new RecordKeys(keyPrefix, handleCount > 0);
     this.primary = new int[scan.getPrimaryColumnIdsCount()];
     for (int i = 0; i < primary.length; i++) {
-      primary[i] = placeOfId.getOrDefault(scan.getPrimaryColumnIds(i), -1);
+      primary[i] = columnById.getOrDefault(scan.getPrimaryColumnIds(i), -1);
     }
-    this.tableIdColumn = placeOfId.getOrDefault(ScanColumns.PHYSICAL_TABLE_ID, -1);
-    this.commitTsColumn = placeOfId.getOrDefault(ScanColumns.COMMIT_TS, -1);
+    this.tableIdColumn = columnById.getOrDefault(ScanColumns.PHYSICAL_TABLE_ID, -1);
+    this.commitTsColumn = columnById.getOrDefault(ScanColumns.COMMIT_TS, -1);
     int[] storedColumns = new int[infos.size()];
     int storedCount = 0;
-    for (int column : placeOfId.values()) {
+    for (int column : columnById.values()) {
       if (column != tableIdColumn && column != commitTsColumn) {
         storedColumns[storedCount++] = column;
       }
@@ -99,7 +99,7 @@ public final class TableRows implements RowReader {
   private long[] storedIds(List<ColumnInfo> infos) {
     long[] ids = new long[infos.size()];
     Arrays.fill(ids, ScanColumns.NONE);
-    placeOfId.forEach((id, column) -> ids[column] = id);
+    columnById.forEach((id, column) -> ids[column] = id);
     return ids;
   }
 
@@ -125,7 +125,7 @@ public final class TableRows implements RowReader {
   public @Nullable DirectColumns direct(EvalContext context) {
     if (schema.isEmpty()
         || schema.size() > DIRECT_MAX
-        || (primary.length > 0 && placeOfId.size() < schema.size())) {
+        || (primary.length > 0 && columnById.size() < schema.size())) {
       return null;
     }
     int decimals = 0;
@@ -241,7 +241,7 @@ public final class TableRows implements RowReader {
   private void checkMissing(PackedRow.Shape shape) {
     for (int column : stored) {
       if (shape.place(column) == PackedRow.MISSING) {
-        requireMayMiss(column);
+        checkMayBeMissing(column);
       }
     }
   }
@@ -310,7 +310,7 @@ public final class TableRows implements RowReader {
         throw new EvalException(
             EvalException.UNKNOWN, "Unable to decode row: column id must be VAR_INT");
       }
-      Integer column = placeOfId.get(in.readSignedVarint());
+      Integer column = columnById.get(in.readSignedVarint());
       int start = in.position();
       Datums.skip(in);
       if (column != null && !columns.isSet(column, row)) {
@@ -362,7 +362,7 @@ public final class TableRows implements RowReader {
   }
 
   private void setMissing(int column, int row) {
-    requireMayMiss(column);
+    checkMayBeMissing(column);
     if (defaults[column].length > 0) {
       columns.setDefault(column, row);
     } else {
@@ -370,7 +370,7 @@ public final class TableRows implements RowReader {
     }
   }
 
-  private void requireMayMiss(int column) {
+  private void checkMayBeMissing(int column) {
     if (defaults[column].length == 0
         && (schema.get(column).flag() & MysqlType.NOT_NULL_FLAG) != 0) {
       throw new EvalException(

@@ -26,7 +26,7 @@ final class ColumnStatistics {
   private final TableColumns table;
   private final boolean hasHandle;
   private final int primaryColumns;
-  private final EqualDepth handles;
+  private final EquiDepthHistogram handles;
   private final @Nullable IndexStatistics primary;
   private final List<Samples> samples = new ArrayList<>();
   private final ByteWriter joined = new ByteWriter(QueryMemory.current().fixed());
@@ -97,7 +97,7 @@ final class ColumnStatistics {
     this.table = table;
     this.hasHandle = request.getColumnsInfo(0).getPkHandle();
     this.primaryColumns = request.getPrimaryColumnIdsCount();
-    this.handles = new EqualDepth(request.getBucketSize(), false);
+    this.handles = new EquiDepthHistogram(request.getBucketSize(), false);
     this.primary = primary;
     for (int i = hasHandle ? 1 : 0; i < table.count(); i++) {
       samples.add(new Samples(request, random));

@@ -47,7 +47,7 @@ final class CountSketch {
   }
 
   /** Moves a frequent value from the sketch to the TopN list. */
-  void list(byte[] value, int count) {
+  void moveToTopN(byte[] value, int count) {
     change(value, 0, value.length, -Integer.toUnsignedLong(count));
     proto.addTopN(
         CMSketchTopN.newBuilder()

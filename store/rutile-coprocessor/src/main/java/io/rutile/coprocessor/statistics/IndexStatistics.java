@@ -33,7 +33,7 @@ final class IndexStatistics {
   private static final int BATCH_ROWS = Threshold.of(1024);
 
   /** The statistics version that has a TopN list. */
-  private static final int LISTING_VERSION = 2;
+  private static final int TOP_N_VERSION = 2;
 
   /** A value and its frequency. */
   private record Frequent(byte[] value, int count) {
@@ -50,21 +50,21 @@ final class IndexStatistics {
   }
 
   private final MemoryAccount memory = QueryMemory.current().retained();
-  private final EqualDepth histogram;
+  private final EquiDepthHistogram histogram;
   private final @Nullable CountSketch counts;
   private final DistinctSketch distinct;
-  private final boolean lists;
-  private final int listed;
+  private final boolean hasTopN;
+  private final int topNSize;
   private final PriorityQueue<Frequent> frequent = new PriorityQueue<>(Frequent.ORDER);
   private byte[] current = {};
   private int repeats;
 
   IndexStatistics(AnalyzeIndexReq request) {
-    this.lists = request.getVersion() == LISTING_VERSION;
-    this.histogram = new EqualDepth(request.getBucketSize(), lists);
+    this.hasTopN = request.getVersion() == TOP_N_VERSION;
+    this.histogram = new EquiDepthHistogram(request.getBucketSize(), hasTopN);
     this.counts = sketch(request.getCmsketchDepth(), request.getCmsketchWidth());
     this.distinct = new DistinctSketch(request.getSketchSize());
-    this.listed = request.getTopNSize();
+    this.topNSize = request.getTopNSize();
   }
 
   /** Creates the statistics of a clustered primary key, with the same sizes as the columns'. */
@@ -133,7 +133,7 @@ final class IndexStatistics {
     distinct.add(in.array(), start, in.position());
     byte[] value = Arrays.copyOfRange(in.array(), start, in.position());
     histogram.add(value);
-    if (lists) {
+    if (hasTopN) {
       count(value);
     }
   }
@@ -153,7 +153,7 @@ final class IndexStatistics {
       Frequent ended = new Frequent(current, repeats);
       memory.reserve(ended.bytes());
       frequent.add(ended);
-      if (frequent.size() > listed) {
+      if (frequent.size() > topNSize) {
         memory.release(frequent.remove().bytes());
       }
     }
@@ -165,9 +165,9 @@ final class IndexStatistics {
             .setHist(histogram.toProto())
             .setCollector(SampleCollector.newBuilder().setFmSketch(distinct.toProto()));
     if (counts != null) {
-      if (lists) {
+      if (hasTopN) {
         endCurrent();
-        frequent.forEach(value -> counts.list(value.value(), value.count()));
+        frequent.forEach(value -> counts.moveToTopN(value.value(), value.count()));
       }
       response.setCms(counts.toProto());
     }

@@ -42,7 +42,7 @@ final class RowSamples {
   private final RandomGenerator random;
 
   /** A min-heap by weight: the lightest row is evicted next. */
-  private final PriorityQueue<Sample> drawn =
+  private final PriorityQueue<Sample> reservoir =
       new PriorityQueue<>(Comparator.comparingLong(Sample::weight));
 
   private final List<ByteString> chosen = new ArrayList<>();
@@ -140,14 +140,14 @@ final class RowSamples {
       return;
     }
     long weight = random.nextLong(Long.MAX_VALUE);
-    if (drawn.size() >= samplesMax) {
-      Sample least = drawn.peek();
+    if (reservoir.size() >= samplesMax) {
+      Sample least = reservoir.peek();
       if (least != null && least.weight() >= weight) {
         return;
       }
-      memory.release(SAMPLE_BYTES + (long) drawn.remove().encoded().size());
+      memory.release(SAMPLE_BYTES + (long) reservoir.remove().encoded().size());
     }
-    drawn.add(new Sample(weight, keep(row(columns, row).setWeight(weight))));
+    reservoir.add(new Sample(weight, keep(row(columns, row).setWeight(weight))));
   }
 
   private ByteString keep(RowSample.Builder row) {
@@ -170,7 +170,7 @@ final class RowSamples {
       collector.addNullCounts(nulls[i]).addFmSketch(distinct[i].toProto()).addTotalSize(sizes[i]);
     }
     List<ByteString> parts = new ArrayList<>(chosen);
-    drawn.forEach(sample -> parts.add(sample.encoded()));
+    reservoir.forEach(sample -> parts.add(sample.encoded()));
     parts.add(Analyze.encode(collector.build()));
     return ByteString.copyFrom(parts);
   }

@@ -37,7 +37,7 @@ final class DurationParser {
     boolean negative = skip('-');
     skipBlanks();
     int start = at;
-    boolean perhapsTime = times && looksLikeTime();
+    boolean maybeDatetime = times && looksLikeTime();
     at = start;
     long[] parts = readParts();
     skipBlanks();
@@ -45,8 +45,8 @@ final class DurationParser {
     boolean rest = at < text.length();
     if (parts == null
         || nanos == NONE
-        || (rest && (perhapsTime || bytesFrom(start) >= WHOLE_DATE_LENGTH))) {
-      return perhapsTime ? clockOf(context, start, fsp) : Durations.INVALID;
+        || (rest && (maybeDatetime || bytesFrom(start) >= WHOLE_DATE_LENGTH))) {
+      return maybeDatetime ? timeOfDay(context, start, fsp) : Durations.INVALID;
     }
     long duration = Durations.of(negative, parts[0], parts[1], parts[2], nanos, fsp);
     if (duration == Durations.TOO_LARGE) {
@@ -71,7 +71,7 @@ final class DurationParser {
     return text.substring(start).getBytes(StandardCharsets.UTF_8).length;
   }
 
-  private long clockOf(EvalContext context, int start, int fsp) {
+  private long timeOfDay(EvalContext context, int start, int fsp) {
     long time = Times.parse(context, text.substring(start), MysqlType.DATETIME, fsp);
     return time == Times.INVALID ? Durations.INVALID : Durations.of(time);
   }

@@ -119,9 +119,9 @@ public final class JsonPath {
      */
     private final @Nullable BitSet positions;
 
-    Step(int origin, boolean canMeet) {
+    Step(int origin, boolean deduplicate) {
       this.origin = origin;
-      this.positions = canMeet ? new BitSet() : null;
+      this.positions = deduplicate ? new BitSet() : null;
     }
 
     /** Returns false if the value was already selected. */

@@ -18,10 +18,10 @@ final class JsonPrinter {
   private static final byte[] HEX = "0123456789abcdef".getBytes(StandardCharsets.US_ASCII);
 
   /** A number with more integer digits is printed with an exponent. */
-  private static final int MOST_PLAIN_DIGITS = 16;
+  private static final int MAX_PLAIN_DIGITS = 16;
 
   /** A number with this many zeros after the point is printed with an exponent. */
-  private static final int MOST_PLAIN_ZEROS = 5;
+  private static final int MAX_PLAIN_ZEROS = 5;
 
   private final ByteWriter out = new ByteWriter();
 
@@ -177,7 +177,7 @@ final class JsonPrinter {
     if (value < 0) {
       text.append('-');
     }
-    if (point > MOST_PLAIN_DIGITS || point <= -MOST_PLAIN_ZEROS) {
+    if (point > MAX_PLAIN_DIGITS || point <= -MAX_PLAIN_ZEROS) {
       text.append(digits, 0, 1);
       if (length > 1) {
         text.append('.').append(digits, 1, length);

@@ -20,14 +20,16 @@ final class ShortestDecimal {
 
   static BigDecimal of(float value) {
     BigDecimal shortest = new BigDecimal(Float.toString(value)).stripTrailingZeros();
-    boolean oneWillDo = shortest.precision() == 2 && oneDigit(shortest).floatValue() == value;
-    return halfUp(oneWillDo ? oneDigit(shortest) : shortest, value);
+    boolean oneDigitSuffices =
+        shortest.precision() == 2 && oneDigit(shortest).floatValue() == value;
+    return halfUp(oneDigitSuffices ? oneDigit(shortest) : shortest, value);
   }
 
   static BigDecimal halfEven(double value) {
     BigDecimal shortest = new BigDecimal(Double.toString(value)).stripTrailingZeros();
-    boolean oneWillDo = shortest.precision() == 2 && oneDigit(shortest).doubleValue() == value;
-    return oneWillDo ? oneDigit(shortest) : shortest;
+    boolean oneDigitSuffices =
+        shortest.precision() == 2 && oneDigit(shortest).doubleValue() == value;
+    return oneDigitSuffices ? oneDigit(shortest) : shortest;
   }
 
   /** Java gives two digits even where one is enough, which happens near the smallest numbers. */

@@ -36,8 +36,8 @@ public final class TimeMath {
   }
 
   private static long shift(EvalContext context, long time, long micros) {
-    boolean moment = Times.isTimestamp(time);
-    long start = moment ? Times.epochSecond(context, time) : normalSecond(context, time);
+    boolean isTimestamp = Times.isTimestamp(time);
+    long start = isTimestamp ? Times.epochSecond(context, time) : normalSecond(context, time);
     if (start == Zone.SKIPPED) {
       return Times.INVALID;
     }
@@ -45,7 +45,9 @@ public final class TimeMath {
     long second = Math.floorDiv(sum, MICROS_PER_SECOND);
     long micro = Math.floorMod(sum, MICROS_PER_SECOND);
     long parts =
-        moment ? Times.ofEpochSecond(context, second, micro) : Times.ofLocalSecond(second, micro);
+        isTimestamp
+            ? Times.ofEpochSecond(context, second, micro)
+            : Times.ofLocalSecond(second, micro);
     return parts == Times.INVALID
         ? parts
         : Times.check(context, parts, MysqlType.TIMESTAMP, Times.fsp(time));

@@ -12,18 +12,18 @@ import io.rutile.coprocessor.eval.MysqlType;
  * 2020-12-24T15:37:50+08:00}.
  */
 final class TimeParser {
-  private static final int MOST_GROUPS = 9;
+  private static final int MAX_GROUPS = 9;
   private static final long LARGEST_PART = 0xffff_ffffL;
 
   private final String text;
-  private final int[] starts = new int[MOST_GROUPS + 1];
-  private final int[] ends = new int[MOST_GROUPS];
+  private final int[] starts = new int[MAX_GROUPS + 1];
+  private final int[] ends = new int[MAX_GROUPS];
 
   /** The number of digit groups, excluding those of a UTC offset once it has been read. */
   private int groups;
 
   /** The number of separators. The last group may be followed by one too. */
-  private int marks;
+  private int separators;
 
   private boolean hasOffset;
   private int offsetSeconds;
@@ -44,7 +44,7 @@ final class TimeParser {
     }
     int kind = type == 0 ? apparentType() : type;
     long[] parts = new long[7];
-    boolean read = groups < 3 ? readTogether(parts, fsp, round) : readApart(parts, fsp, round);
+    boolean read = groups < 3 ? readCompact(parts, fsp, round) : readSeparated(parts, fsp, round);
     if (!read || (parts[6] == Times.SECOND && !Times.carry(parts))) {
       return Times.INVALID;
     }
@@ -98,18 +98,18 @@ final class TimeParser {
     while (at < text.length()) {
       int start = at;
       at = skipDigits(at);
-      if (at == start || groups == MOST_GROUPS) {
+      if (at == start || groups == MAX_GROUPS) {
         return false;
       }
       starts[groups] = start;
       ends[groups++] = at;
       if (at < text.length()) {
-        int next = skipMark(at);
+        int next = skipSeparator(at);
         if (next == at) {
           return false;
         }
         at = next;
-        marks++;
+        separators++;
       }
     }
     starts[groups] = at;
@@ -127,7 +127,7 @@ final class TimeParser {
   /**
    * Returns the end of the separator at {@code from}, or {@code from} if it is not allowed there.
    */
-  private int skipMark(int from) {
+  private int skipSeparator(int from) {
     char first = text.charAt(from);
     int at = from;
     if (Whitespace.isAsciiSpace(first)) {
@@ -148,22 +148,22 @@ final class TimeParser {
   }
 
   /** Whether the separator after this group is a single character of {@code any}. */
-  private boolean isMark(int group, String any) {
+  private boolean isSeparator(int group, String any) {
     return starts[group + 1] - ends[group] == 1 && any.indexOf(text.charAt(ends[group])) >= 0;
   }
 
   /** Reads {@code Z}, {@code +hh}, {@code +hhmm} or {@code +hh:mm} after the seconds. */
   private boolean readOffset() {
-    if (groups >= 6 && marks == groups) {
+    if (groups >= 6 && separators == groups) {
       hasOffset = true;
       return true;
     }
     int hour;
-    if (groups >= 8 && isMark(groups - 3, "+-") && isMark(groups - 2, ":")) {
+    if (groups >= 8 && isSeparator(groups - 3, "+-") && isSeparator(groups - 2, ":")) {
       hour = groups - 2;
-    } else if (groups == 8 && isMark(5, ".") && isMark(6, "+-")) {
+    } else if (groups == 8 && isSeparator(5, ".") && isSeparator(6, "+-")) {
       hour = 7;
-    } else if (groups == 7 && isMark(5, "+-")) {
+    } else if (groups == 7 && isSeparator(5, "+-")) {
       hour = 6;
     } else {
       return groups < 8;
@@ -181,14 +181,14 @@ final class TimeParser {
     } else if (apart) {
       minutes = number(starts[hour + 1], ends[hour + 1]);
     }
-    boolean west = isMark(hour - 1, "-");
+    boolean west = isSeparator(hour - 1, "-");
     long inMinutes = hours * 60 + minutes;
     offsetSeconds = (int) (west ? -inMinutes : inMinutes) * 60;
     return minutes <= 59 && inMinutes <= 14 * 60 && !(west && inMinutes == 0);
   }
 
   private boolean hasPointBeforeFraction() {
-    return (groups != 2 && groups != 7) || isMark(groups - 2, ".");
+    return (groups != 2 && groups != 7) || isSeparator(groups - 2, ".");
   }
 
   private int apparentType() {
@@ -200,7 +200,7 @@ final class TimeParser {
   /**
    * Reads {@code [YY]YYMMDD[hh[mm[ss]]]}, with an optional fraction after the minutes or seconds.
    */
-  private boolean readTogether(long[] parts, int fsp, boolean round) {
+  private boolean readCompact(long[] parts, int fsp, boolean round) {
     int length = ends[0];
     boolean century = length == 14 || length == 8;
     if (length < 5 || length > 14 || length == 13) {
@@ -219,7 +219,7 @@ final class TimeParser {
   }
 
   /** Reads separate year, month and day groups, and any time-of-day groups. */
-  private boolean readApart(long[] parts, int fsp, boolean round) {
+  private boolean readSeparated(long[] parts, int fsp, boolean round) {
     boolean allZero = true;
     for (int i = 0; i < Math.min(groups, 6); i++) {
       parts[i] = number(starts[i], ends[i]);

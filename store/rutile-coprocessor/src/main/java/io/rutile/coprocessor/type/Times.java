@@ -213,7 +213,7 @@ public final class Times {
    */
   static long check(EvalContext context, long parts, int type, int fsp) {
     long checked =
-        type == MysqlType.TIMESTAMP ? checkMoment(context, parts) : checkDate(context, parts);
+        type == MysqlType.TIMESTAMP ? checkTimestamp(context, parts) : checkDate(context, parts);
     return checked == INVALID ? INVALID : typed(checked, type, fsp);
   }
 
@@ -238,7 +238,7 @@ public final class Times {
   }
 
   /** A TIMESTAMP must be an instant from 1970 to 2038 in the request's time zone. */
-  private static long checkMoment(EvalContext context, long parts) {
+  private static long checkTimestamp(EvalContext context, long parts) {
     if (isZero(parts)) {
       return context.hasMode(NO_ZERO_DATE) ? clear(context) : parts;
     }

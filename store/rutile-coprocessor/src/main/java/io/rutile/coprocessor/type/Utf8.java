@@ -68,9 +68,9 @@ public final class Utf8 {
       return 1;
     }
     int second = text[at + 1] & 0xFF;
-    int least = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
-    int most = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
-    if (first < 0xE0 || second < least || second > most) {
+    int min = first == 0xE0 ? 0xA0 : first == 0xF0 ? 0x90 : 0x80;
+    int max = first == 0xED ? 0x9F : first == 0xF4 ? 0x8F : 0xBF;
+    if (first < 0xE0 || second < min || second > max) {
       return 1;
     }
     return first >= 0xF0 && at + 2 < end && isTail(text[at + 2]) ? 3 : 2;

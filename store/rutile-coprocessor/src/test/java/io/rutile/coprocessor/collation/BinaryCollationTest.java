@@ -14,7 +14,7 @@ class BinaryCollationTest {
   private static final int OLD = 46;
 
   @Test
-  void onlyPaddedCollationsPassOverSpacesAtTheEnd() {
+  void onlyPadSpaceCollationsIgnoreTrailingSpaces() {
     assertThat(compare(UTF8MB4_BIN, "a", "a  ")).isZero();
     assertThat(compare(BINARY, "a", "a  ")).isNegative();
     assertThat(compare(OLD, "a", "a  ")).isNegative();
@@ -28,7 +28,7 @@ class BinaryCollationTest {
   }
 
   @Test
-  void textOfACharacterSetIsChecked() {
+  void validatesUtf8() {
     byte[] half = {'a', (byte) 0xC3};
     Collation.of(BINARY).validate(half, 0, 2);
     Collation.of(UTF8MB4_BIN).validate(half, 0, 1);

@@ -17,7 +17,7 @@ class SortKeyTest {
   private record Text(byte[] bytes, List<String> keys) {}
 
   @Test
-  void keysAreThoseOfTikv() throws IOException {
+  void keysMatchTikv() throws IOException {
     List<Integer> ids = new ArrayList<>();
     List<String> wrong = new ArrayList<>();
     for (Text text : texts(ids)) {
@@ -41,7 +41,7 @@ class SortKeyTest {
   }
 
   @Test
-  void orderAndHashesAreThoseOfTheKeys() throws IOException {
+  void orderAndHashesAgreeWithTheKeys() throws IOException {
     List<Integer> ids = new ArrayList<>();
     List<Text> texts = texts(ids);
     for (int i = 0; i < ids.size(); i++) {

@@ -40,7 +40,7 @@ final class WeightFiles {
   private static final int END_0900 = 0x2CEA2;
 
   private static final int LINE = 64;
-  private static final int MOST_WEIGHTS = 8;
+  private static final int MAX_WEIGHTS = 8;
   private static final Pattern ELEMENT = Pattern.compile("\\[[.*]([0-9A-F]{4})");
 
   private WeightFiles() {}
@@ -149,7 +149,7 @@ final class WeightFiles {
       List<Integer> weights = new ArrayList<>();
       for (Matcher matcher = ELEMENT.matcher(elements); matcher.find(); ) {
         int weight = HexFormat.fromHexDigits(matcher.group(1));
-        if (weight != 0 && weights.size() < MOST_WEIGHTS) {
+        if (weight != 0 && weights.size() < MAX_WEIGHTS) {
           weights.add(weight);
         }
       }

@@ -125,11 +125,11 @@ final class CodecCases {
             rows,
             new Query.Page(0, 0, 0),
             Clock.system());
-    ByteArrayOutputStream answer = new ByteArrayOutputStream();
+    ByteArrayOutputStream response = new ByteArrayOutputStream();
     for (var chunk : query.run(() -> {}).response().getChunksList()) {
       ByteString data = chunk.getRowsData();
-      data.writeTo(answer);
+      data.writeTo(response);
     }
-    return HEX.formatHex(answer.toByteArray());
+    return HEX.formatHex(response.toByteArray());
   }
 }

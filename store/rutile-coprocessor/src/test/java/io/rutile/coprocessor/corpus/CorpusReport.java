@@ -21,7 +21,7 @@ final class CorpusReport {
 
   void different(String text) {
     cases++;
-    if (Explained.has(text)) {
+    if (KnownDifference.has(text)) {
       explained++;
     } else {
       differences.add(text);

@@ -11,7 +11,8 @@ import org.junit.jupiter.api.DynamicTest;
 import org.junit.jupiter.api.TestFactory;
 
 /**
- * Replays recorded TiKV requests. Any response that differs, and is not a {@link Explained}, fails.
+ * Replays recorded TiKV requests. Any response that differs, and is not a {@link KnownDifference},
+ * fails.
  *
  * <p>{@code -Drutile.corpus.file=math,time} selects files, {@code -Drutile.corpus.signature=AbsInt}
  * selects functions, and {@code -Drutile.corpus.show=100} shows that many differences per file.

@@ -107,8 +107,9 @@ final class ExecutorCases {
     if (actual.hasError()) {
       return "error " + actual.getError();
     }
-    List<String> wanted = AnswerRows.of(expected.getChunksList(), expected.getEncodeType(), types);
-    List<String> got = AnswerRows.of(actual.getChunksList(), actual.getEncodeType(), types);
+    List<String> wanted =
+        ResponseRows.of(expected.getChunksList(), expected.getEncodeType(), types);
+    List<String> got = ResponseRows.of(actual.getChunksList(), actual.getEncodeType(), types);
     if ("any".equals(block.find("order"))) {
       wanted = wanted.stream().sorted().toList();
       got = got.stream().sorted().toList();

@@ -38,31 +38,31 @@ class MalformedTextTest {
           .build();
 
   @Test
-  void itIsSorted() {
+  void topNSortsInvalidUtf8() {
     TopN.Builder first =
         TopN.newBuilder().setLimit(2).addOrderBy(ByItem.newBuilder().setExpr(TEXT));
-    SelectResponse answer = run(Executor.newBuilder().setTp(ExecType.TypeTopN).setTopN(first));
-    assertThat(rows(answer)).containsSubsequence("a", "b\377").doesNotContain("c");
+    SelectResponse response = run(Executor.newBuilder().setTp(ExecType.TypeTopN).setTopN(first));
+    assertThat(rows(response)).containsSubsequence("a", "b\377").doesNotContain("c");
   }
 
   @Test
-  void itIsGroupedInOrder() {
+  void streamAggregationGroupsInvalidUtf8() {
     assertThat(rows(group(ExecType.TypeStreamAgg, 1))).contains(TEXTS);
   }
 
   @Test
-  void itIsGroupedBesideAnotherKey() {
+  void hashAggregationAcceptsInvalidUtf8WithSeveralKeys() {
     assertThat(rows(group(ExecType.TypeAggregation, 2))).contains(TEXTS);
   }
 
   @Test
-  void asTheSingleKeyOfAGroupItIsRefusedAsByTikv() {
+  void hashAggregationRejectsInvalidUtf8AsItsOnlyKey() {
     assertThat(group(ExecType.TypeAggregation, 1).getError().getMsg()).contains("encoding failed");
   }
 
-  private static String rows(SelectResponse answer) {
-    assertThat(answer.getError().getMsg()).isEmpty();
-    return answer.getChunks(0).getRowsData().toString(ISO_8859_1);
+  private static String rows(SelectResponse response) {
+    assertThat(response.getError().getMsg()).isEmpty();
+    return response.getChunks(0).getRowsData().toString(ISO_8859_1);
   }
 
   private static SelectResponse group(ExecType how, int keys) {

@@ -25,27 +25,27 @@ class NumberTableTest {
       expected.putIfAbsent(number, next);
       assertEquals(expected.get(number), group);
     }
-    assertThat(lookHits(table, expected, step)).isPositive();
+    assertThat(probeHits(table, expected, step)).isPositive();
   }
 
   /** The hit rate depends on the stride: multiples of 32, for example, collide more often. */
   @ParameterizedTest
   @ValueSource(longs = {1, 2, 10, 1L << 20, 1L << 32, 1L << 49})
-  void aLookFindsMostNumbers(long step) {
+  void aProbeFindsMostNumbers(long step) {
     NumberTable table = new NumberTable();
     Map<Long, Integer> expected = new HashMap<>();
     for (int group = 0; group < 5000; group++) {
       assertEquals(group, table.find(group * step, group));
       expected.put(group * step, group);
     }
-    assertThat(lookHits(table, expected, step)).isGreaterThan(expected.size() / 2);
+    assertThat(probeHits(table, expected, step)).isGreaterThan(expected.size() / 2);
   }
 
   /** Checks that a probe finds the right group or none, and returns the number of hits. */
-  private static int lookHits(NumberTable table, Map<Long, Integer> expected, long step) {
+  private static int probeHits(NumberTable table, Map<Long, Integer> expected, long step) {
     long[] numbers = LongStream.range(0, 6000).map(number -> number * step).toArray();
     int[] groups = new int[numbers.length];
-    table.look(numbers, numbers.length, groups);
+    table.probe(numbers, numbers.length, groups);
     int found = 0;
     for (int i = 0; i < numbers.length; i++) {
       if (groups[i] >= 0) {

@@ -65,7 +65,7 @@ class RandomPlansTest {
 
   @Seeds(6)
   @DrawsThresholds
-  void plansGiveWhatTheirStepsGiveRowByRow(long seed) {
+  void plansAgreeWithRowByRowEvaluation(long seed) {
     Thresholds.draw(seed);
     Random random = new Random(seed);
     int size = random.nextInt(4) == 0 ? random.nextInt(3) : random.nextInt(3000);

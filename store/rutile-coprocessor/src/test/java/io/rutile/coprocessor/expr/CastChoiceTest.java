@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 
 class CastChoiceTest {
   @Test
-  void typesDecideAndNotTheName() {
+  void typesOverrideTheSignature() {
     assertThat(chosen(ScalarFuncSig.CastStringAsString, MysqlType.BIT, MysqlType.VARCHAR))
         .as("TiDB casts a BIT column by this name")
         .isEqualTo(ScalarFuncSig.CastIntAsString);
@@ -19,7 +19,7 @@ class CastChoiceTest {
   }
 
   @Test
-  void elementsAndOtherFunctionsKeepTheName() {
+  void enumCastsAndOtherFunctionsKeepTheirSignature() {
     assertThat(chosen(ScalarFuncSig.CastStringAsInt, MysqlType.ENUM, MysqlType.LONG_LONG))
         .isEqualTo(ScalarFuncSig.CastStringAsInt);
     assertThat(chosen(ScalarFuncSig.Length, MysqlType.BIT, MysqlType.LONG_LONG))

@@ -15,7 +15,7 @@ class SearchTest {
   private static final int ROUNDS = 10_000;
 
   @Seeds(3)
-  void findsTheFirstAndTheLastPlace(long seed) {
+  void findsTheFirstAndLastOccurrence(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       String text = text(random, 200, "ab");
@@ -34,7 +34,7 @@ class SearchTest {
   }
 
   @Seeds(3)
-  void likeFindsEveryWayToMatch(long seed) {
+  void likeAgreesWithBacktracking(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       String text = text(random, 9, "abé");
@@ -78,7 +78,7 @@ class SearchTest {
   }
 
   @Test
-  void repetitionCostsNoMoreThanOtherText() {
+  void repetitiveTextTakesLinearTime() {
     byte[] text = new byte[2_000_000];
     Arrays.fill(text, (byte) 'a');
     byte[] part = new byte[500_000];
@@ -92,9 +92,9 @@ class SearchTest {
         .isFalse();
   }
 
-  private static String text(SplittableRandom random, int most, String letters) {
+  private static String text(SplittableRandom random, int max, String letters) {
     StringBuilder text = new StringBuilder();
-    for (int length = random.nextInt(most + 1); length > 0; length--) {
+    for (int length = random.nextInt(max + 1); length > 0; length--) {
       text.append(letters.charAt(random.nextInt(letters.length())));
     }
     return text.toString();

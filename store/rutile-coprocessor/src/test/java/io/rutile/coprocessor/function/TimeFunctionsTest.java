@@ -49,7 +49,7 @@ class TimeFunctionsTest {
 
   TimeFunctionsTest() {
     DateFunctions.define(table);
-    DateMakingFunctions.define(table);
+    DateConstructorFunctions.define(table);
     TimeSumFunctions.define(table);
     IntervalFunctions.define(table);
     TimeFormatFunctions.define(table);
@@ -58,7 +58,7 @@ class TimeFunctionsTest {
   }
 
   @Seeds(3)
-  void anyArgumentsHaveAnAnswer(long seed) {
+  void randomArgumentsYieldAResultOrAMysqlError(long seed) {
     Random random = new Random(seed);
     for (ScalarFuncSig name : ScalarFuncSig.values()) {
       Signature signature = table.find(name);

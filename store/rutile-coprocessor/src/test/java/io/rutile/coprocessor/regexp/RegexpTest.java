@@ -16,17 +16,17 @@ import org.junit.jupiter.api.Timeout;
 
 class RegexpTest {
   private static final int POSITIONS = 20;
-  private static final int OFTEN = 35;
+  private static final int WARMUP_SEARCHES = 35;
 
   @Test
-  void matchesAreThoseOfTheDialect() throws Exception {
+  void matchesAgreeWithTheRustDialect() throws Exception {
     for (String line : lines("/regexp/matches.tsv")) {
       String[] cells = line.split("\t", -1);
       byte[] text = unescape(cells[1]).getBytes(UTF_8);
       String pattern = unescape(cells[0]);
       assertThat(matches(pattern, text)).as(line).isEqualTo(cells[2]);
       Regexp regexp = Regexp.compile(pattern, 0);
-      for (int i = 0; i < OFTEN; i++) {
+      for (int i = 0; i < WARMUP_SEARCHES; i++) {
         assertThat(regexp.isIn(text, 0, text.length)).as(line).isEqualTo(!cells[2].equals("-"));
       }
     }
@@ -48,13 +48,13 @@ class RegexpTest {
             .append(repeats.get(random.nextInt(repeats.size())))
             .append(random.nextInt(6) == 0 ? "|" : "");
       }
-      Regexp often = Regexp.compile(pattern.toString(), 0);
+      Regexp warmed = Regexp.compile(pattern.toString(), 0);
       Regexp search = Regexp.compile(pattern.toString(), 2);
-      for (int asked = 0; asked < 2 * OFTEN; asked++) {
+      for (int searches = 0; searches < 2 * WARMUP_SEARCHES; searches++) {
         StringBuilder text = new StringBuilder();
         random.ints(random.nextInt(8), 0, 5).forEach(c -> text.append("ab中1\n".charAt(c)));
         byte[] bytes = text.toString().getBytes(UTF_8);
-        assertThat(often.isIn(bytes, 0, bytes.length))
+        assertThat(warmed.isIn(bytes, 0, bytes.length))
             .as("seed %d: %s in %s", seed, pattern, text)
             .isEqualTo(search.find(bytes, 0, bytes.length, 0, new int[2]));
       }
@@ -63,14 +63,14 @@ class RegexpTest {
 
   /** This pattern has 2^16 DFA states. */
   @Test
-  void whatTakesTooManyStatesIsSearched() throws Exception {
+  void fallsBackToTheNfaWhenThereAreTooManyStates() throws Exception {
     Regexp regexp = Regexp.compile("a[ab]{15}c", 0);
     byte[] letters = new byte[20_000];
     Random random = new Random(5);
     for (int i = 0; i < letters.length; i++) {
       letters[i] = (byte) (random.nextBoolean() ? 'a' : 'b');
     }
-    for (int i = 0; i < OFTEN; i++) {
+    for (int i = 0; i < WARMUP_SEARCHES; i++) {
       assertThat(regexp.isIn(letters, 0, letters.length)).isFalse();
     }
     letters[5000] = 'a';
@@ -102,7 +102,7 @@ class RegexpTest {
   }
 
   @Test
-  void errorsShowWhereTheyAre() throws IOException {
+  void errorsPointToTheirPosition() throws IOException {
     for (String line : lines("/regexp/errors.tsv")) {
       String[] cells = line.split("\t", -1);
       assertThatThrownBy(() -> Regexp.compile(unescape(cells[0]), 0))
@@ -113,7 +113,7 @@ class RegexpTest {
 
   @Test
   @Timeout(20)
-  void noPatternTakesMuchLongerThanOthers() throws RegexpException {
+  void pathologicalPatternsTakeLinearTime() throws RegexpException {
     byte[] text = "a".repeat(30_000).getBytes(UTF_8);
     for (String pattern : List.of("(a*)*b", "(a|a)*b", "(a|aa)+$b", "(.*)(.*)(.*)(.*)(.*)x")) {
       assertThat(Regexp.compile(pattern, 0).isIn(text, 0, text.length)).isFalse();

@@ -34,7 +34,7 @@ class QueryPaceTest {
   }
 
   @Test
-  void endsAQueryWhoseTimeIsOver() {
+  void abortsAQueryAtItsDeadline() {
     long deadline = TimeUnit.SECONDS.toNanos(1);
     QueryPace pace = new QueryPace(clock, deadline);
     pace.pass();

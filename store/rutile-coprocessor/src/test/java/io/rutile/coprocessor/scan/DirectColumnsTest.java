@@ -68,7 +68,7 @@ class DirectColumnsTest {
   private record Row(byte[] key, byte[] value) {}
 
   @Seeds(8)
-  void readsWhatTheReaderOfCopiedRowsDoes(long seed) {
+  void decodesTheSameValuesAsTableRows(long seed) {
     Random random = new Random(seed);
     List<ColumnInfo> columns = new ArrayList<>(COLUMNS);
     Collections.shuffle(columns, random);
@@ -258,7 +258,7 @@ class DirectColumnsTest {
   }
 
   @Test
-  void refusesWhatTheReaderOfCopiedRowsRefuses() {
+  void rejectsTheSameRowsAsTableRows() {
     TableScan scan =
         TableScan.newBuilder().addColumns(COLUMNS.get(1)).addColumns(COLUMNS.get(3)).build();
     Row good = new Row(TableKeys.record(TABLE, 1), packed(Map.of(2, new byte[8]), false));
@@ -296,7 +296,7 @@ class DirectColumnsTest {
   }
 
   @Test
-  void leavesOtherColumnsToTheReaderOfCopiedRows() {
+  void leavesUnsupportedScansToTableRows() {
     TableScan date = TableScan.newBuilder().addColumns(column(2, MysqlType.DATE)).build();
     assertThat(new TableRows(date, 0).direct(CONTEXT)).isNull();
     TableScan many = TableScan.newBuilder().addAllColumns(COLUMNS).addAllColumns(COLUMNS).build();

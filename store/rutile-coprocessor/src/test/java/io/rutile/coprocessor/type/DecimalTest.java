@@ -73,7 +73,7 @@ class DecimalTest {
   }
 
   @Seeds(5)
-  void comesBackFromTextAndBytes(long seed) {
+  void roundTripsThroughTextAndBytes(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       Decimal value = decimal(random, 35);
@@ -96,7 +96,7 @@ class DecimalTest {
   }
 
   @Seeds(3)
-  void damagedBytesAreRefused(long seed) {
+  void corruptBytesAreRejected(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (int i = 0; i < ROUNDS; i++) {
       byte[] input = new byte[random.nextInt(45)];
@@ -131,7 +131,7 @@ class DecimalTest {
         + " 411e85f5e0ff3b9ac9ff3b9ac9ff3b9ac9ff3b9ac9ff3b9ac9ff3b9ac9ff03e7,"
         + " 231e1e00ffe0f505ffc99a3bffc99a3bffc99a3bffc99a3bffc99a3bffc99a3bc0878b3b",
   })
-  void hasTheBytesOfTidb(String text, String packed, String chunk) {
+  void encodesLikeTidb(String text, String packed, String chunk) {
     ByteWriter out = new ByteWriter();
     DecimalCodec.write(Decimal.parse(text), out);
     assertEquals(packed, HexFormat.of().formatHex(out.toByteArray()));
@@ -161,7 +161,7 @@ class DecimalTest {
   }
 
   @Test
-  void refusesWhatIsNoNumber() {
+  void rejectsNonNumericText() {
     for (String text : new String[] {"", " ", "-", ".", "e5", "abc", "1e99999999999999999999"}) {
       assertThrows(NumberFormatException.class, () -> Decimal.parse(text), text);
     }
@@ -201,10 +201,10 @@ class DecimalTest {
         + value.resultFraction();
   }
 
-  /** A value with up to {@code most} integer digits, and up to half as many fractional digits. */
-  private static Decimal decimal(SplittableRandom random, int most) {
-    int integer = random.nextInt(most + 1);
-    int fraction = random.nextInt(most / 2 + 1);
+  /** A value with up to {@code max} integer digits, and up to half as many fractional digits. */
+  private static Decimal decimal(SplittableRandom random, int max) {
+    int integer = random.nextInt(max + 1);
+    int fraction = random.nextInt(max / 2 + 1);
     StringBuilder text = new StringBuilder(random.nextBoolean() ? "-" : "");
     char only = random.nextInt(4) == 0 ? '9' : random.nextInt(8) == 0 ? '0' : 0;
     for (int i = 0; i < integer; i++) {

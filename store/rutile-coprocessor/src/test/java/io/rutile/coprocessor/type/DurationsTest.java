@@ -25,7 +25,7 @@ class DurationsTest {
     "10:60:00, 0, none, 0",
     "abc, 0, none, 0",
   })
-  void readsTexts(String written, int fsp, String read, int warnings) {
+  void parsesText(String written, int fsp, String read, int warnings) {
     EvalContext context = new EvalContext(FLAGS, 0, ZoneOffset.UTC, 4, 1 << 20, 64);
     long duration = Durations.parse(context, written, fsp);
     assertThat(duration == Durations.INVALID ? "none" : Durations.toText(duration)).isEqualTo(read);

@@ -67,7 +67,7 @@ class JsonEditsTest {
   }
 
   @Test
-  void changesOnePlaceOnly() {
+  void editsRequireASinglePath() {
     assertThrows(EvalException.class, () -> JsonEdits.checkSingle(path("$[*]")));
     assertThrows(EvalException.class, () -> JsonEdits.checkSingle(path("$[0 to 1]")));
     assertThrows(EvalException.class, () -> JsonEdits.checkRemovable(path("$")));

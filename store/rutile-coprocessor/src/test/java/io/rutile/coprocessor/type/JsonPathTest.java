@@ -94,13 +94,13 @@ class JsonPathTest {
         "$.a**",
         "$.\"\\ud83d\""
       })
-  void refusesWhatIsNoPath(String path) {
+  void rejectsInvalidPaths(String path) {
     assertThrows(EvalException.class, () -> path(path));
   }
 
   /** Without deduplication, each leg would multiply the number of matches. */
   @Test
-  void manyWaysTakeNoLonger() {
+  void repeatedWildcardsDoNotBlowUp() {
     Json deep = parse("[".repeat(100) + "{\"a\": 1}" + "]".repeat(100));
     JsonPath path = path("$" + "**[0]".repeat(1000) + ".a");
     assertTimeoutPreemptively(

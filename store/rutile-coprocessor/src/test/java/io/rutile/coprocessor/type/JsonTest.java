@@ -80,7 +80,7 @@ class JsonTest {
         "{1:2}",
         "NaN"
       })
-  void refusesWhatIsNoJson(String text) {
+  void rejectsInvalidJson(String text) {
     assertThrows(EvalException.class, () -> parse(text));
   }
 
@@ -158,23 +158,23 @@ class JsonTest {
         "\"\\\\u4e2d\\\\q\" | 中q",
         "[\"a\"] | [\"a\"]",
       })
-  void takesQuotesAndEscapesAway(String text, String unquoted) {
+  void unquotesAndUnescapes(String text, String unquoted) {
     assertEquals(unquoted, new String(parse(text).unquoted(), UTF_8));
   }
 
   /** Any bytes must quickly yield a value or a declared exception. */
   @Seeds(3)
-  void survivesDamagedDocuments(long seed) {
+  void survivesCorruptDocuments(long seed) {
     Random random = new Random(seed);
     byte[] document =
         parse("{\"a\": [1, \"x\", null, {\"b\": [true, 2.5]}], \"bb\": {\"c\": []}}").toBytes();
     for (int round = 0; round < 5_000; round++) {
-      byte[] damaged = document.clone();
+      byte[] corrupt = document.clone();
       for (int i = random.nextInt(3); i >= 0; i--) {
-        damaged[random.nextInt(damaged.length)] = (byte) random.nextInt();
+        corrupt[random.nextInt(corrupt.length)] = (byte) random.nextInt();
       }
       try {
-        Json json = Json.of(damaged);
+        Json json = Json.of(corrupt);
         json.depth();
         json.compareTo(Json.of(document));
         assertTrue(json.text().length < 1000);

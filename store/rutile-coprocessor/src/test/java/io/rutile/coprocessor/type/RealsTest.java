@@ -16,19 +16,19 @@ class RealsTest {
     "2.98023223876953125e-8, 0.000000029802322387695313",
     "0.25, 0.25"
   })
-  void aDoubleHalfwayBetweenTwoShortestTextsGetsTheGreater(double value, String text) {
+  void aDoubleTieRoundsAwayFromZero(double value, String text) {
     assertThat(Reals.toText(value)).isEqualTo(text);
     assertThat(Decimal.of(value)).hasToString(text);
   }
 
   @ParameterizedTest
   @CsvSource({"1234567.25, 1234567.3", "-262144.125, -262144.13", "0.1, 0.1", "-0.0, -0"})
-  void soDoesAFloat(float value, String text) {
+  void aFloatTieRoundsAwayFromZero(float value, String text) {
     assertThat(Reals.toText(value)).isEqualTo(text);
   }
 
   @Test
-  void jsonGetsTheEvenOne() {
+  void aJsonTieRoundsToEven() {
     double value = Double.parseDouble("129537466376413.125");
     assertThat(ShortestDecimal.halfEven(value)).hasToString("129537466376413.12");
   }

@@ -50,25 +50,25 @@ class TimesTest {
     "2020-01-02 25:00, 0, none",
     "noon, 0, none",
   })
-  void readsTexts(String written, int fsp, String read) {
+  void parsesText(String written, int fsp, String read) {
     EvalContext context = context(ZoneOffset.UTC);
     assertThat(text(Times.parse(context, written, MysqlType.DATETIME, fsp))).isEqualTo(read);
   }
 
   @Seeds(5)
-  void packedFormComesBackInAnyZone(long seed) {
+  void packedFormRoundTripsInAnyZone(long seed) {
     Random random = new Random(seed);
     String[] zones = {"UTC", "America/New_York", "Australia/Lord_Howe", "Asia/Kathmandu"};
     for (int i = 0; i < 5_000; i++) {
       ZoneId zone = ZoneId.of(zones[i % zones.length]);
       EvalContext context = context(zone);
-      ZonedDateTime moment =
+      ZonedDateTime instant =
           Instant.ofEpochSecond(random.nextInt(1, Integer.MAX_VALUE)).atZone(zone);
-      if (moment.withEarlierOffsetAtOverlap().getOffset().equals(moment.getOffset())) {
-        String written = moment.toLocalDateTime().toString();
+      if (instant.withEarlierOffsetAtOverlap().getOffset().equals(instant.getOffset())) {
+        String written = instant.toLocalDateTime().toString();
         long time = Times.parse(context, written, MysqlType.TIMESTAMP, 0);
         long packed = Times.toPacked(context, time);
-        assertThat(Times.epochSecond(context, time)).isEqualTo(moment.toEpochSecond());
+        assertThat(Times.epochSecond(context, time)).isEqualTo(instant.toEpochSecond());
         assertThat(Times.fromPacked(context, packed, MysqlType.TIMESTAMP, 0)).isEqualTo(time);
       }
     }
@@ -93,7 +93,7 @@ class TimesTest {
   }
 
   @Test
-  void clocksSkipAnHour() {
+  void detectsADaylightSavingGap() {
     Zone berlin = Zone.of(ZoneId.of("Europe/Berlin"));
     long local = LocalDate.of(2023, 3, 26).toEpochDay() * 86_400 + 9_000;
     assertThat(berlin.toEpochSecond(local)).isEqualTo(Zone.SKIPPED);

@@ -46,7 +46,7 @@ class VectorsTest {
   }
 
   @Test
-  void measures() {
+  void computesDistances() {
     byte[] a = vector(3, 4);
     byte[] b = vector(0, 0);
     assertEquals(7, Vectors.l1Distance(a, 0, 12, b, 0, 12));
@@ -60,9 +60,9 @@ class VectorsTest {
   }
 
   @Test
-  void refusesWhatIsNoVector() {
-    byte[] endless = vector(Float.POSITIVE_INFINITY);
-    assertThrows(CorruptionException.class, () -> Vectors.dimensions(endless, 0, 8));
+  void rejectsMalformedVectors() {
+    byte[] infinite = vector(Float.POSITIVE_INFINITY);
+    assertThrows(CorruptionException.class, () -> Vectors.dimensions(infinite, 0, 8));
     byte[] vector = vector(1, 2);
     assertThrows(CorruptionException.class, () -> Vectors.dimensions(vector, 0, 8));
     assertThrows(CorruptionException.class, () -> Vectors.dimensions(vector, 0, 11));

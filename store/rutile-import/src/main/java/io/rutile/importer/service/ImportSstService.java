@@ -131,7 +131,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /** Makes files of a stream whose first message describes them, and whose others have pairs. */
-  private abstract static class Pairs<Q, B, R> implements ChunkStream.Taker<Q, R> {
+  private abstract static class Pairs<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
 
     abstract @Nullable PairWriter<B> begin(Q first);
@@ -225,7 +225,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
-  private final class Receiving implements ChunkStream.Taker<UploadRequest, UploadResponse> {
+  private final class Receiving implements ChunkStream.Sink<UploadRequest, UploadResponse> {
     private @Nullable Upload upload;
 
     /** Before an ingest, a leader probes each replica; see {@link GrpcReplicaFiles}. */

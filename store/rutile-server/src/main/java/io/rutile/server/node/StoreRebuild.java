@@ -141,7 +141,7 @@ public final class StoreRebuild {
         Endpoint.of(config.server().statusAddr(), config.server().advertiseStatusAddr());
     Router router =
         new Router()
-            .getByAnybody("/status", _ -> HttpResponse.empty(200))
+            .getOpen("/status", _ -> HttpResponse.empty(200))
             .get(Vitals.PATH, _ -> DashboardJson.response(Vitals.STARTING))
             .get("/ready", _ -> HttpResponse.text(500, "the store is being rebuilt"));
     return HttpServer.start(loops, endpoint.host(), endpoint.port(), router, tls);

@@ -2,7 +2,7 @@ package io.rutile.server.service;
 
 import io.grpc.stub.ServerCallStreamObserver;
 import io.rutile.base.error.Async;
-import io.rutile.coprocessor.request.QueryParts;
+import io.rutile.coprocessor.request.StreamedQuery;
 import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
 import io.rutile.rpc.server.RequestReservation;
@@ -17,7 +17,7 @@ import java.util.concurrent.atomic.AtomicBoolean;
  */
 final class PartsCall {
   private final Command<Request, Response> query;
-  private final QueryParts parts;
+  private final StreamedQuery parts;
   private final ServerCallStreamObserver<Response> call;
   private final UnsentResponses unsent;
   private final RequestReservation reservation = RequestReservation.ofCurrentCall();
@@ -33,7 +33,7 @@ final class PartsCall {
       UnsentResponses unsent) {
     this.unsent = unsent;
     this.query = query;
-    this.parts = new QueryParts(request);
+    this.parts = new StreamedQuery(request);
     this.call = call;
     call.setOnCancelHandler(() -> {});
     call.setOnReadyHandler(this::goOn);

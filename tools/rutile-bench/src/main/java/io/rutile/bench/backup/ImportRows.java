@@ -131,10 +131,10 @@ public final class ImportRows {
                     .setPeer(leader))
             .addAllSsts(upload.finish())
             .build();
-    var answer = ImportSSTGrpc.newBlockingStub(channels.channel(address)).multiIngest(ingest);
-    if (answer.hasError()) {
+    var response = ImportSSTGrpc.newBlockingStub(channels.channel(address)).multiIngest(ingest);
+    if (response.hasError()) {
       throw new IllegalStateException(
-          "failed to import the rows: " + answer.getError().getMessage());
+          "failed to import the rows: " + response.getError().getMessage());
     }
   }
 

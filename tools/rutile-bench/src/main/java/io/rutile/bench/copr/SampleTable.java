@@ -96,7 +96,7 @@ enum SampleTable {
 
   private static final long FIRST_TS = 460_000_000_000_000_000L;
   private static final long UPDATE_TS = 470_000_000_000_000_000L;
-  private static final int ROWS_AT_ONCE = 1000;
+  private static final int ROWS_PER_BATCH = 1000;
 
   final long id;
   private final List<FieldType> types;
@@ -144,7 +144,7 @@ enum SampleTable {
     SplittableRandom random = new SplittableRandom(firstTs);
     for (long row = 0; row < rows; ) {
       WriteBatch batch = engine.newWriteBatch();
-      for (int i = 0; i < ROWS_AT_ONCE && row < rows; i++, row += step) {
+      for (int i = 0; i < ROWS_PER_BATCH && row < rows; i++, row += step) {
         long committed = firstTs + (row << 18);
         Write write = new Write(WriteType.PUT, committed - 50, row(random));
         batch.put(Cf.WRITE, KeyCodec.encode(key(row), committed), write.encode());

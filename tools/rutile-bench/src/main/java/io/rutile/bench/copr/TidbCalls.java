@@ -41,8 +41,8 @@ import picocli.CommandLine.Option;
 @Command(name = "tidb-calls", hidden = true, description = "Benchmarks the RPCs that TiDB sends.")
 public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
-  private static final int ROWS_A_ROUND = 20;
-  private static final int ROUNDS_A_SPLIT = 20;
+  private static final int ROWS_PER_ROUND = 20;
+  private static final int ROUNDS_PER_SPLIT = 20;
   private static final int DAG = 103;
   private static final List<TransactionOptions> COMMITS =
       List.of(
@@ -66,10 +66,10 @@ public final class TidbCalls implements Callable<Integer> {
         insert(db, round);
         Leader leader = leaderOfTable(channels, pd);
         query(leader, PdClient.await(pd.tso()));
-        lookAtRow(leader, PdClient.await(pd.tso()));
+        inspectRow(leader, PdClient.await(pd.tso()));
         TidbPdCalls.announce(channels.channel(pd.leaderAddress()));
         TidbPdCalls.locate(channels.channel(pd.leaderAddress()), pd.clusterId());
-        if (round % ROUNDS_A_SPLIT == 0) {
+        if (round % ROUNDS_PER_SPLIT == 0) {
           ByteString beforeRows = unsafeWrap(SampleTable.PLAIN.key(round - ROUNDS));
           leader.store.splitRegion(
               SplitRegionRequest.newBuilder()
@@ -86,8 +86,8 @@ public final class TidbCalls implements Callable<Integer> {
   private static void insert(Rutile db, int round) {
     SplittableRandom random = new SplittableRandom(round);
     Transaction transaction = db.begin(COMMITS.get(round % COMMITS.size()));
-    for (int row = 0; row < ROWS_A_ROUND; row++) {
-      long number = (long) round * ROWS_A_ROUND + row;
+    for (int row = 0; row < ROWS_PER_ROUND; row++) {
+      long number = (long) round * ROWS_PER_ROUND + row;
       Bytes key = Bytes.of(SampleTable.PLAIN.key(number));
       if (row == 0 && round % 2 == 0) {
         transaction.getForUpdate(key);
@@ -128,7 +128,7 @@ public final class TidbCalls implements Callable<Integer> {
     }
   }
 
-  private static void lookAtRow(Leader leader, long now) {
+  private static void inspectRow(Leader leader, long now) {
     ByteString key = unsafeWrap(SampleTable.PLAIN.key(0));
     Context context = leader.context;
     leader.store.kvBatchGet(

@@ -35,7 +35,7 @@ final class TidbPdCalls {
     LeaseGrpc.LeaseBlockingV2Stub leases = LeaseGrpc.newBlockingV2Stub(pd);
     long lease =
         leases.leaseGrant(LeaseGrantRequest.newBuilder().setTTL(LEASE_SECONDS).build()).getID();
-    askOnce(leases.leaseKeepAlive(), LeaseKeepAliveRequest.newBuilder().setID(lease).build());
+    exchangeOnce(leases.leaseKeepAlive(), LeaseKeepAliveRequest.newBuilder().setID(lease).build());
 
     BlockingClientCall<WatchRequest, WatchResponse> watch = WatchGrpc.newBlockingV2Stub(pd).watch();
     watch.write(
@@ -56,7 +56,7 @@ final class TidbPdCalls {
 
   /** Looks up the region of a key, as TiDB does. */
   static void locate(Channel pd, long clusterId) throws StatusException, InterruptedException {
-    askOnce(
+    exchangeOnce(
         PDGrpc.newBlockingV2Stub(pd).queryRegion(),
         QueryRegionRequest.newBuilder()
             .setHeader(RequestHeader.newBuilder().setClusterId(clusterId))
@@ -64,7 +64,7 @@ final class TidbPdCalls {
             .build());
   }
 
-  private static <Q> void askOnce(BlockingClientCall<Q, ?> stream, Q request)
+  private static <Q> void exchangeOnce(BlockingClientCall<Q, ?> stream, Q request)
       throws StatusException, InterruptedException {
     stream.write(request);
     stream.read();

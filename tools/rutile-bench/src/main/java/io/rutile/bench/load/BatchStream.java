@@ -19,7 +19,7 @@ import org.jspecify.annotations.Nullable;
 final class BatchStream implements StreamObserver<BatchCommandsResponse> {
   /** Receives responses and stream failures. */
   interface Receiver {
-    void answered(int lane, int slot, Response response);
+    void onResponse(int lane, int slot, Response response);
 
     /** No more responses will come. Called again for each frame that is sent afterwards. */
     void broken(BatchStream stream, Throwable cause);
@@ -105,7 +105,7 @@ final class BatchStream implements StreamObserver<BatchCommandsResponse> {
     received += count;
     for (int i = 0; i < count; i++) {
       long id = frame.getRequestIds(i);
-      receiver.answered(
+      receiver.onResponse(
           (int) (id >>> SLOT_BITS), (int) (id & ((1 << SLOT_BITS) - 1)), frame.getResponses(i));
     }
   }

@@ -213,17 +213,17 @@ public final class BenchCommand implements Callable<Integer> {
       if (noLimits) {
         measure(config, targets, progress);
       } else {
-        measureWithLimits(config, targets, progress);
+        measureWithBaselines(config, targets, progress);
       }
     }
     return 0;
   }
 
-  private void measureWithLimits(LoadConfig config, List<Target> clusters, Progress progress)
+  private void measureWithBaselines(LoadConfig config, List<Target> clusters, Progress progress)
       throws InterruptedException, IOException {
     Path directory = limitDirectory();
     try (Target echo = new EchoTarget(config);
-        Target engine = new EngineLimit(config, directory.resolve("db"))) {
+        Target engine = new EngineBaseline(config, directory.resolve("db"))) {
       List<Target> targets = new ArrayList<>(clusters);
       targets.add(echo);
       targets.add(engine);

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** A cluster under test, found through its PD endpoints. */
 final class ClusterTarget implements Target {
-  private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PD_TIMEOUT = Duration.ofSeconds(10);
 
   private final LoadConfig config;
   private final Measurement measurement;
@@ -33,7 +33,7 @@ final class ClusterTarget implements Target {
   ClusterTarget(String name, LoadConfig config, List<String> endpoints) {
     this.config = config;
     try {
-      this.pd = GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_PATIENCE);
+      this.pd = GrpcPdClient.connect(channels, endpoints, Clock.system(), PD_TIMEOUT);
     } catch (RuntimeException e) {
       channels.close();
       throw e;
@@ -41,7 +41,7 @@ final class ClusterTarget implements Target {
     this.cluster = new Cluster(channels, pd, Clock.system());
     Keyspace keyspace = config.mode() == LoadConfig.Mode.TXN ? Keyspace.TXN_V1 : Keyspace.RAW_V1;
     this.routes = new ClusterRoutes(new Router(cluster, keyspace));
-    this.measurement = new Measurement(name, new ProcessorTime(pd));
+    this.measurement = new Measurement(name, new StoreCpuTime(pd));
   }
 
   /** Writes all keys once. */

@@ -127,7 +127,7 @@ final class Commands {
     return Request.newBuilder().setCommit(commit).build();
   }
 
-  Verdict judge(Response response) {
+  Verdict classify(Response response) {
     return switch (response.getCmdCase()) {
       case RAWGET ->
           verdict(

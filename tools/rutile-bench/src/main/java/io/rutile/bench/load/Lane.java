@@ -90,7 +90,7 @@ final class Lane {
   private void begin(long fromNanos) {
     for (Slot slot : slots) {
       slot.operation = chooser.operation();
-      slot.keys = chooser.keys(slot.operation == Operation.PUT ? run.config().keysOfPut() : 1);
+      slot.keys = chooser.keys(slot.operation == Operation.PUT ? run.config().keysPerPut() : 1);
       slot.prewritten = false;
       slot.countedAsError = false;
     }
@@ -108,9 +108,9 @@ final class Lane {
   }
 
   /** Handles a response. Called on an event loop. */
-  void answered(int number, Response response) {
+  void onResponse(int number, Response response) {
     slots[number].awaited.setRelease(null);
-    switch (run.commands().judge(response)) {
+    switch (run.commands().classify(response)) {
       case DONE -> {
         if (response.hasPrewrite()) {
           prewritten(slots[number], response.getPrewrite());

@@ -23,7 +23,7 @@ final class LateCommits {
 
   private final LoadRun run;
   private final AtomicInteger sent = new AtomicInteger();
-  private final Map<Long, InFlight> unanswered = new ConcurrentHashMap<>();
+  private final Map<Long, InFlight> inFlight = new ConcurrentHashMap<>();
 
   LateCommits(LoadRun run) {
     this.run = run;
@@ -43,16 +43,15 @@ final class LateCommits {
     long id =
         BatchStream.id(lane, FIRST_NUMBER + Math.floorMod(sent.getAndIncrement(), FIRST_NUMBER));
     BatchStream stream = run.stream(destination.address(), lane);
-    unanswered.put(
-        id, new InFlight(new Commit(lane, here, startTs, commitTs), destination, stream));
+    inFlight.put(id, new InFlight(new Commit(lane, here, startTs, commitTs), destination, stream));
     Request commit = run.commands().commit(here, destination.route().context(), startTs, commitTs);
     stream.send(List.of(commit), List.of(id));
     send(lane, Arrays.copyOfRange(keys, here.length, keys.length), startTs, commitTs);
   }
 
-  void answered(long id, Response response) {
-    InFlight request = unanswered.remove(id);
-    Commands.Verdict verdict = run.commands().judge(response);
+  void onResponse(long id, Response response) {
+    InFlight request = inFlight.remove(id);
+    Commands.Verdict verdict = run.commands().classify(response);
     if (verdict == Commands.Verdict.REROUTE && request != null) {
       run.afterRegionError(request.destination, response, () -> send(request.commit), () -> {});
     } else if (verdict != Commands.Verdict.DONE) {
@@ -62,8 +61,8 @@ final class LateCommits {
 
   /** Resends the commits that a broken stream left without a response. */
   void recoverFrom(BatchStream broken) {
-    unanswered.forEach((id, request) -> {
-      if (request.stream == broken && unanswered.remove(id, request)) {
+    inFlight.forEach((id, request) -> {
+      if (request.stream == broken && inFlight.remove(id, request)) {
         run.measurement().retried();
         run.routes().onUnreachable(request.destination);
         run.afterFailure(() -> send(request.commit));

@@ -80,7 +80,7 @@ public record LoadConfig(
   }
 
   /** The number of keys that one PUT writes. */
-  int keysOfPut() {
+  int keysPerPut() {
     return mode == Mode.TXN ? txnKeys : 1;
   }
 

@@ -187,11 +187,11 @@ final class LoadRun implements BatchStream.Receiver {
   }
 
   @Override
-  public void answered(int lane, int slot, Response response) {
+  public void onResponse(int lane, int slot, Response response) {
     if (slot >= LateCommits.FIRST_NUMBER) {
-      lateCommits.answered(BatchStream.id(lane, slot), response);
+      lateCommits.onResponse(BatchStream.id(lane, slot), response);
     } else {
-      lanes.get(lane).answered(slot, response);
+      lanes.get(lane).onResponse(slot, response);
     }
   }
 

@@ -38,11 +38,11 @@ final class Progress {
       if (warmupSeconds > 0) {
         announce(measurement.name() + ": warming up for " + warmupSeconds + " s");
       }
-      pass(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
+      waitOut(TimeUnit.SECONDS.toMillis(warmupSeconds), bar, null, aborted);
       if (seconds > 0) {
         announce(measurement.name() + ": measuring for " + seconds + " s");
         measurement.start();
-        pass(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
+        waitOut(TimeUnit.SECONDS.toMillis(seconds), bar, measurement, aborted);
         measurement.stop();
       }
     }
@@ -62,7 +62,7 @@ final class Progress {
         .build();
   }
 
-  private static void pass(
+  private static void waitOut(
       long millis,
       @Nullable ProgressBar bar,
       @Nullable Measurement measurement,

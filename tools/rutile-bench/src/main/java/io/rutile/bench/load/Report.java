@@ -51,9 +51,9 @@ record Report(LoadConfig config, List<Measurement> measurements) {
         .forEach((name, ratio) ->
             text.append(
                 String.format(Locale.ROOT, "%ncluster / %-12s %6.1f %%", name, 100 * ratio)));
-    if (isBesideAnother()) {
+    if (hasSecondCluster()) {
       text.append(String.format(Locale.ROOT, "%ncluster / beside:"));
-      besides()
+      secondClusterRatios()
           .forEach(
               (what, ratio) -> text.append(String.format(Locale.ROOT, "  %s %.2f", what, ratio)));
     }
@@ -69,8 +69,8 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     }
     root.put("results", results);
     root.put("ratios", ratios());
-    if (isBesideAnother()) {
-      root.put("beside", besides());
+    if (hasSecondCluster()) {
+      root.put("beside", secondClusterRatios());
     }
     return JsonMapper.shared().writerWithDefaultPrettyPrinter().writeValueAsString(root);
   }
@@ -85,12 +85,12 @@ record Report(LoadConfig config, List<Measurement> measurements) {
     return ratios;
   }
 
-  private boolean isBesideAnother() {
+  private boolean hasSecondCluster() {
     return measurements.size() > 1 && measurements.get(1).isCluster();
   }
 
   /** The cluster's figures relative to the second cluster's. For latency, lower is better. */
-  private Map<String, Double> besides() {
+  private Map<String, Double> secondClusterRatios() {
     Measurement cluster = measurements.getFirst();
     Measurement other = measurements.get(1);
     Map<String, Double> ratios = new LinkedHashMap<>();

@@ -39,7 +39,7 @@ import tools.jackson.databind.json.JsonMapper;
     sortOptions = false,
     description = "Benchmarks TSO allocation from PD over one connection.")
 final class TsoBench implements Callable<Integer> {
-  private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PD_TIMEOUT = Duration.ofSeconds(10);
 
   @Spec @Nullable CommandSpec spec;
 
@@ -85,7 +85,7 @@ final class TsoBench implements Callable<Integer> {
     LongAdder backward = new LongAdder();
     AtomicBoolean stop = new AtomicBoolean();
     try (ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
-        PdClient client = GrpcPdClient.connect(channels, pd, Clock.system(), PD_PATIENCE)) {
+        PdClient client = GrpcPdClient.connect(channels, pd, Clock.system(), PD_TIMEOUT)) {
       List<Thread> loops = new ArrayList<>();
       for (int i = 0; i < callers; i++) {
         loops.add(Thread.startVirtualThread(() -> loop(client, calls, backward, stop)));

@@ -52,7 +52,7 @@ final class CountingEngine extends ForwardingEngine {
           EngineException.Kind.INVALID_ARGUMENT, "the batch belongs to a different engine");
     }
     if (counting.batch.count() > 0) {
-      settle();
+      flushStates();
       engine.write(counting.batch, sync);
     }
     List<byte[]> puts = counting.states;
@@ -62,7 +62,7 @@ final class CountingEngine extends ForwardingEngine {
     changes++;
   }
 
-  private synchronized void settle() {
+  private synchronized void flushStates() {
     if (!states.isEmpty()) {
       try (WriteBatch batch = engine.newWriteBatch()) {
         states.forEach((key, value) -> batch.put(Cf.RAFT, key.array(), value));
@@ -74,37 +74,37 @@ final class CountingEngine extends ForwardingEngine {
 
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {
-    settle();
+    flushStates();
     return super.get(cf, key);
   }
 
   @Override
   public byte[] @Nullable [] multiGet(Cf cf, List<byte[]> keys) {
-    settle();
+    flushStates();
     return super.multiGet(cf, keys);
   }
 
   @Override
   public EngineIterator iterator(Cf cf, byte[] lower, byte[] upper, ReadOptions options) {
-    settle();
+    flushStates();
     return super.iterator(cf, lower, upper, options);
   }
 
   @Override
   public PrefixCursor nearby(Cf cf) {
-    settle();
+    flushStates();
     return super.nearby(cf);
   }
 
   @Override
   public PrefixCursor versions() {
-    settle();
+    flushStates();
     return super.versions();
   }
 
   @Override
   public EngineSnapshot snapshot() {
-    settle();
+    flushStates();
     return super.snapshot();
   }
 

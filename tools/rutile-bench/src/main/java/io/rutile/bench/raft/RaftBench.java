@@ -48,7 +48,7 @@ public final class RaftBench implements Callable<Integer> {
   @Option(
       names = "--no-join",
       description = "Propose one Raft log entry per write instead of batching concurrent writes.")
-  boolean alone;
+  boolean noBatching;
 
   @Option(
       names = "--state-machine",
@@ -96,7 +96,7 @@ public final class RaftBench implements Callable<Integer> {
     Path directory = TempDirectory.create("rutile-bench-raft");
     try (RaftCluster cluster = new RaftCluster(directory, stores, machine, config())) {
       cluster.populate(regions);
-      boolean whole = true;
+      boolean succeeded = true;
       if (load.durationSeconds > 0) {
         RaftLoad.Result result = new RaftLoad(load, clock, cluster.writes(load.entryBytes)).run();
         out.printf(
@@ -105,15 +105,15 @@ public final class RaftBench implements Callable<Integer> {
             stores,
             regions,
             machine.name().toLowerCase(Locale.ROOT),
-            !alone,
+            !noBatching,
             result);
-        whole = result.failed() == 0;
+        succeeded = result.failed() == 0;
       }
       if (idleSeconds > 0) {
         idle(cluster, out);
       }
       out.flush();
-      return whole ? 0 : 1;
+      return succeeded ? 0 : 1;
     } finally {
       Directories.delete(directory);
     }
@@ -121,14 +121,14 @@ public final class RaftBench implements Callable<Integer> {
 
   private RaftstoreConfig config() {
     return RaftstoreConfig.defaults()
-        .with("raftstore.cmd-batch", !alone)
+        .with("raftstore.cmd-batch", !noBatching)
         .with("raftstore.store-pool-size", storeLoops)
         .with("raftstore.apply-pool-size", applyWorkers)
         .with("raftstore.store-io-pool-size", logWriters);
   }
 
   private void idle(RaftCluster cluster, PrintWriter out) throws IOException {
-    cluster.awaitSleep();
+    cluster.awaitHibernation();
     System.gc(); // excludes the load's garbage from the idle footprint
     long cpu = RaftLoad.cpuNanos();
     long until = clock.monotonicNanos() + TimeUnit.SECONDS.toNanos(idleSeconds);

@@ -35,8 +35,8 @@ import org.jspecify.annotations.Nullable;
 
 /** In-process stores that each hold every region, with leaders spread evenly. Not thread-safe. */
 final class RaftCluster implements AutoCloseable {
-  private static final long PATIENCE_NANOS = TimeUnit.MINUTES.toNanos(3);
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
+  private static final long TIMEOUT_NANOS = TimeUnit.MINUTES.toNanos(3);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
   private static final int SPLIT_KEYS = 96;
 
   /** The overhead of a log entry beyond its value. */
@@ -102,7 +102,7 @@ final class RaftCluster implements AutoCloseable {
               region,
               RegionHeartbeatResponse.newBuilder()
                   .setChangePeer(ChangePeer.newBuilder().setChangeType(type).setPeer(peer)));
-          pause(10 * LOOK_NANOS);
+          pause(10 * POLL_NANOS);
           return done.getAsBoolean();
         });
   }
@@ -177,7 +177,7 @@ final class RaftCluster implements AutoCloseable {
                   RegionHeartbeatResponse.newBuilder()
                       .setTransferLeader(
                           TransferLeader.newBuilder().setPeer(peerOn(id, storeId)))));
-          pause(wanted.isEmpty() ? 0 : 10 * LOOK_NANOS);
+          pause(wanted.isEmpty() ? 0 : 10 * POLL_NANOS);
           return wanted.isEmpty();
         });
   }
@@ -224,7 +224,7 @@ final class RaftCluster implements AutoCloseable {
   }
 
   /** Waits until every peer is hibernating. */
-  void awaitSleep() {
+  void awaitHibernation() {
     await(
         "sleep",
         () ->
@@ -238,12 +238,12 @@ final class RaftCluster implements AutoCloseable {
   }
 
   private void await(String what, BooleanSupplier condition) {
-    long end = clock.monotonicNanos() + PATIENCE_NANOS;
+    long end = clock.monotonicNanos() + TIMEOUT_NANOS;
     while (!condition.getAsBoolean()) {
       if (clock.monotonicNanos() - end > 0) {
         throw new IllegalStateException("timed out waiting for " + what);
       }
-      pause(LOOK_NANOS);
+      pause(POLL_NANOS);
     }
   }
 

@@ -71,7 +71,7 @@ final class RaftLoad {
   /** Runs until all lanes have finished. */
   Result run() {
     for (int i = 0; i < options.inFlight; i++) {
-      writeUntilOneIsAwaited();
+      writeUntilPending();
     }
     clock.awaitMonotonic(warm);
     Cost before = Cost.soFar();
@@ -110,7 +110,7 @@ final class RaftLoad {
   }
 
   /** Loops rather than recurses while writes complete immediately, as rejected ones do. */
-  private void writeUntilOneIsAwaited() {
+  private void writeUntilPending() {
     while (true) {
       long sent = clock.monotonicNanos();
       if (sent - end >= 0) {
@@ -121,7 +121,7 @@ final class RaftLoad {
       if (!write.isDone()) {
         write.whenComplete((applied, failure) -> {
           record(sent, failure);
-          writeUntilOneIsAwaited();
+          writeUntilPending();
         });
         return;
       }

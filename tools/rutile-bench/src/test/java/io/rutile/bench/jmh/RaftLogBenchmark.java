@@ -44,7 +44,7 @@ import org.openjdk.jmh.annotations.Warmup;
 public class RaftLogBenchmark {
   private static final int ENTRY_BYTES = 256;
   private static final int KEPT_ENTRIES = 1000;
-  private static final long YARDSTICK_BYTES = 64L << 20;
+  private static final long BASELINE_BYTES = 64L << 20;
   private static final int PURGE_INTERVAL = 1 << 10;
 
   /** The number of groups, each with one entry per batch. */
@@ -55,7 +55,7 @@ public class RaftLogBenchmark {
   private Path directory = Path.of(".");
   private RaftLog log = new MemoryRaftLog();
   private RaftLogBatch batch = log.newBatch();
-  private @Nullable FileChannel yardstick;
+  private @Nullable FileChannel baseline;
   private ByteBuffer bytes = ByteBuffer.allocate(0);
   private long position;
   private long index;
@@ -73,26 +73,26 @@ public class RaftLogBenchmark {
             StandardOpenOption.READ,
             StandardOpenOption.WRITE);
     ByteBuffer zeros = ByteBuffer.allocateDirect(1 << 20);
-    for (long at = 0; at < YARDSTICK_BYTES; at += zeros.capacity()) {
+    for (long at = 0; at < BASELINE_BYTES; at += zeros.capacity()) {
       file.write(zeros.clear(), at);
     }
     file.force(true);
-    yardstick = file;
+    baseline = file;
   }
 
   @TearDown(Level.Trial)
   public void close() throws IOException {
     log.close();
-    Objects.requireNonNull(yardstick).close();
+    Objects.requireNonNull(baseline).close();
     Directories.delete(directory);
   }
 
   @Benchmark
-  public void yardstickWriteAndSync() throws IOException {
-    FileChannel file = Objects.requireNonNull(yardstick);
+  public void baselineWriteAndSync() throws IOException {
+    FileChannel file = Objects.requireNonNull(baseline);
     file.write(bytes.clear(), position);
     file.force(false);
-    position = (position + bytes.capacity()) % (YARDSTICK_BYTES - bytes.capacity());
+    position = (position + bytes.capacity()) % (BASELINE_BYTES - bytes.capacity());
   }
 
   @Benchmark

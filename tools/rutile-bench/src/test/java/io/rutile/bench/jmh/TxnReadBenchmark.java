@@ -113,7 +113,7 @@ public class TxnReadBenchmark {
   }
 
   @Benchmark
-  public byte @Nullable [] yardstickGet() throws RocksDBException {
+  public byte @Nullable [] baselineGet() throws RocksDBException {
     return Objects.requireNonNull(bare).get(versionedKeys[random.nextInt(KEYS)]);
   }
 
@@ -138,7 +138,7 @@ public class TxnReadBenchmark {
 
   @Benchmark
   @OperationsPerInvocation(ROWS)
-  public void yardstickIterate(Blackhole sink) {
+  public void baselineIterate(Blackhole sink) {
     try (RocksIterator iterator = Objects.requireNonNull(bare).newIterator()) {
       iterator.seek(versionedKeys[random.nextInt(KEYS - ROWS)]);
       for (int row = 0; row < ROWS && iterator.isValid(); row++) {

@@ -27,21 +27,21 @@ class LateCommitsTest {
   private final class SplittingStore extends TikvGrpc.TikvImplBase {
     @Override
     public StreamObserver<BatchCommandsRequest> batchCommands(
-        StreamObserver<BatchCommandsResponse> answers) {
+        StreamObserver<BatchCommandsResponse> responses) {
       return new StreamObserver<>() {
         private boolean refused;
 
         @Override
         public void onNext(BatchCommandsRequest frame) {
-          CommitResponse.Builder answer = CommitResponse.newBuilder();
+          CommitResponse.Builder response = CommitResponse.newBuilder();
           if (!refused) {
             refused = true;
-            answer.setRegionError(Error.newBuilder().setMessage("epoch not match"));
+            response.setRegionError(Error.newBuilder().setMessage("epoch not match"));
           }
           commits.add(frame.getRequests(0).getCommit());
-          answers.onNext(
+          responses.onNext(
               BatchCommandsResponse.newBuilder()
-                  .addResponses(Response.newBuilder().setCommit(answer))
+                  .addResponses(Response.newBuilder().setCommit(response))
                   .addRequestIds(frame.getRequestIds(0))
                   .build());
         }
@@ -53,7 +53,7 @@ class LateCommitsTest {
 
         @Override
         public void onCompleted() {
-          answers.onCompleted();
+          responses.onCompleted();
         }
       };
     }

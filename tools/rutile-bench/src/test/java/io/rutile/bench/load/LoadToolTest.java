@@ -33,13 +33,13 @@ class LoadToolTest {
 
   @ParameterizedTest
   @CsvSource({"RAW,GET", "RAW,PUT", "RAW,SCAN", "RAW,MIXED", "TXN,PUT", "TXN,MIXED"})
-  void lanesKeepFramesInFlightAndCountEachAnswer(Mode mode, Workload workload) throws Exception {
+  void lanesKeepFramesInFlightAndCountEachResponse(Mode mode, Workload workload) throws Exception {
     runAgainstEcho(config(mode, workload));
   }
 
   @ParameterizedTest
   @EnumSource
-  void transactionsCommitEachWay(Commit commit) throws Exception {
+  void transactionsCommitInEveryMode(Commit commit) throws Exception {
     runAgainstEcho(config(commit));
   }
 
@@ -100,7 +100,7 @@ class LoadToolTest {
   }
 
   @Test
-  void anotherClusterIsComparedByRateLatencyAndProcessorTime() {
+  void aSecondClusterIsComparedByRateLatencyAndCpuTime() {
     double[] used = {0, 0};
     Measurement cluster = measured(new Measurement("cluster", () -> used[0]++));
     Measurement other = measured(new Measurement("beside", () -> used[1] += 2));
@@ -113,9 +113,9 @@ class LoadToolTest {
 
   @ParameterizedTest
   @CsvSource({"GET", "PUT", "SCAN", "MIXED"})
-  void engineLimitRunsEveryWorkload(Workload workload) throws Exception {
+  void engineBaselineRunsEveryWorkload(Workload workload) throws Exception {
     LoadConfig config = config(Mode.RAW, workload);
-    try (EngineLimit engine = new EngineLimit(config, directory.resolve("db"))) {
+    try (EngineBaseline engine = new EngineBaseline(config, directory.resolve("db"))) {
       engine.run(0, 1, QUIET);
       long first = engine.measurement().operations();
       engine.run(0, 1, QUIET);
@@ -127,7 +127,7 @@ class LoadToolTest {
   }
 
   @Test
-  void echoServerIsAProcessOfItsOwn() {
+  void echoServerRunsInASeparateProcess() {
     LoadConfig config = config(Mode.RAW, Workload.GET);
     try (EchoProcess process = EchoProcess.start(config)) {
       assertThat(process.address()).matches("127\\.0\\.0\\.1:\\d+");
@@ -158,7 +158,7 @@ class LoadToolTest {
   }
 
   @Test
-  void reportNamesRatiosToBothLimits() {
+  void reportShowsRatiosToBothBaselines() {
     LoadConfig config = config(Mode.RAW, Workload.GET);
     Report report =
         new Report(
@@ -179,7 +179,7 @@ class LoadToolTest {
   }
 
   @Test
-  void aMixedLoadReportsReadsAndWritesApart() {
+  void aMixedLoadReportsReadsAndWritesSeparately() {
     Measurement cluster = new Measurement("cluster");
     cluster.start();
     cluster.done(Operation.PUT, 2_000_000);

@@ -107,7 +107,7 @@ class StoreFailureTest {
             channels.channel(startStore(responses -> silent()), 0),
             new BatchStream.Receiver() {
               @Override
-              public void answered(int lane, int slot, Response response) {}
+              public void onResponse(int lane, int slot, Response response) {}
 
               @Override
               public void broken(BatchStream broken, Throwable cause) {

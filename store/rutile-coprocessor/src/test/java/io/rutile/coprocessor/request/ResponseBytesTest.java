@@ -11,7 +11,7 @@ import io.rutile.proto.tipb.SelectResponse;
 import java.util.Arrays;
 import org.junit.jupiter.api.Test;
 
-class AnswerBytesTest {
+class ResponseBytesTest {
   private static final SelectResponse WITHOUT_ROWS =
       SelectResponse.newBuilder()
           .addWarnings(Error.newBuilder().setCode(1292).setMsg("Truncated"))
@@ -21,7 +21,7 @@ class AnswerBytesTest {
           .build();
 
   @Test
-  void givesTheSameMessage() throws InvalidProtocolBufferException {
+  void encodesAnEquivalentMessage() throws InvalidProtocolBufferException {
     SelectResponse.Builder response = WITHOUT_ROWS.toBuilder();
     for (int length : new int[] {0, 1, 127, 128, 20_000, 3_000_000}) {
       byte[] rows = new byte[length];
@@ -34,7 +34,7 @@ class AnswerBytesTest {
   }
 
   private static void assertSame(SelectResponse response) throws InvalidProtocolBufferException {
-    ByteString bytes = AnswerBytes.of(response);
+    ByteString bytes = ResponseBytes.of(response);
     assertThat(bytes.size()).isEqualTo(response.getSerializedSize());
     assertThat(SelectResponse.parseFrom(bytes)).isEqualTo(response);
   }

@@ -23,10 +23,10 @@ import java.util.List;
  * Functions that build dates and times from day numbers or fields, and arithmetic on periods
  * (months written as YYYYMM).
  */
-public final class DateMakingFunctions {
+public final class DateConstructorFunctions {
   private static final double NANOS = 1e9;
 
-  private DateMakingFunctions() {}
+  private DateConstructorFunctions() {}
 
   public static void define(FunctionTable table) {
     table.define(
@@ -38,10 +38,10 @@ public final class DateMakingFunctions {
                 result.appendLong(ofDayNumber(context, arguments[0].longAt(row)))));
     table.define(
         ScalarFuncSig.MakeDate,
-        Signature.strict(DATETIME, List.of(INT, INT), DateMakingFunctions::makeDate));
+        Signature.strict(DATETIME, List.of(INT, INT), DateConstructorFunctions::makeDate));
     table.define(
         ScalarFuncSig.MakeTime,
-        Signature.of(DURATION, List.of(INT, INT, REAL), DateMakingFunctions::makeTime));
+        Signature.of(DURATION, List.of(INT, INT, REAL), DateConstructorFunctions::makeTime));
     table.define(
         ScalarFuncSig.PeriodAdd,
         Signature.strict(

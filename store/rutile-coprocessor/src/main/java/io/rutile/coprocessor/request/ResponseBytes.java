@@ -11,9 +11,9 @@ import java.util.List;
  * Encodes a response without copying its rows. Copies would double the garbage of concurrent large
  * responses, and GC pauses also stall the threads that serve point gets.
  */
-final class AnswerBytes {
+final class ResponseBytes {
 
-  private AnswerBytes() {}
+  private ResponseBytes() {}
 
   /** Equivalent to {@code toByteString()}, except that the row chunks come last. */
   static ByteString of(SelectResponse response) {

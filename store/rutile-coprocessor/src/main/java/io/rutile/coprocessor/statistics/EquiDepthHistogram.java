@@ -15,28 +15,28 @@ import java.util.List;
  *
  * <p>Owned by: the thread that runs the request.
  */
-final class EqualDepth {
+final class EquiDepthHistogram {
   /** The objects of a bucket and of its message. */
   private static final int BUCKET_BYTES = 256;
 
   private final MemoryAccount memory = QueryMemory.current().retained();
   private final int bucketsMax;
   private final boolean countsDistinct;
-  private List<Part> parts = new ArrayList<>();
+  private List<BucketState> parts = new ArrayList<>();
   private long depth = 1;
   private int longestValue;
   private long reservedBytes;
   private long distinct;
 
   /** A bucket. Its count is cumulative. */
-  private static final class Part {
+  private static final class BucketState {
     private byte[] lower;
     private byte[] upper;
     private long count;
     private long repeats;
     private long distinct;
 
-    private Part(byte[] value, long count, long distinct) {
+    private BucketState(byte[] value, long count, long distinct) {
       this.lower = value;
       this.upper = value;
       this.count = count;
@@ -48,14 +48,14 @@ final class EqualDepth {
   /**
    * @param countsDistinct whether each bucket counts its distinct values
    */
-  EqualDepth(long buckets, boolean countsDistinct) {
+  EquiDepthHistogram(long buckets, boolean countsDistinct) {
     this.bucketsMax = Math.clamp(buckets, 1, Integer.MAX_VALUE);
     this.countsDistinct = countsDistinct;
   }
 
   /** Adds a value, which must not be less than any earlier one. */
   void add(byte[] value) {
-    Part last = parts.isEmpty() ? null : parts.getLast();
+    BucketState last = parts.isEmpty() ? null : parts.getLast();
     if (last != null && Arrays.equals(last.upper, value)) {
       last.count++;
       last.repeats++;
@@ -68,9 +68,9 @@ final class EqualDepth {
     }
     int step = countsDistinct ? 1 : 0;
     if (isLastFull()) {
-      parts.add(new Part(value, parts.isEmpty() ? 1 : parts.getLast().count + 1, step));
+      parts.add(new BucketState(value, parts.isEmpty() ? 1 : parts.getLast().count + 1, step));
     } else {
-      Part open = parts.getLast();
+      BucketState open = parts.getLast();
       open.upper = value;
       open.count++;
       open.repeats = 1;
@@ -99,11 +99,11 @@ final class EqualDepth {
   }
 
   private void mergeNeighbours() {
-    List<Part> merged = new ArrayList<>();
+    List<BucketState> merged = new ArrayList<>();
     for (int i = 0; i < parts.size(); i += 2) {
-      Part part = parts.get(i);
+      BucketState part = parts.get(i);
       if (i + 1 < parts.size()) {
-        Part next = parts.get(i + 1);
+        BucketState next = parts.get(i + 1);
         next.lower = part.lower;
         next.distinct += part.distinct;
         part = next;
@@ -116,7 +116,7 @@ final class EqualDepth {
 
   Histogram toProto() {
     Histogram.Builder histogram = Histogram.newBuilder().setNdv(distinct);
-    for (Part part : parts) {
+    for (BucketState part : parts) {
       histogram.addBuckets(
           Bucket.newBuilder()
               .setRepeats(part.repeats)

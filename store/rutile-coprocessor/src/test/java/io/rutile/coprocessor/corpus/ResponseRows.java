@@ -11,8 +11,8 @@ import java.util.HexFormat;
 import java.util.List;
 
 /** Formats the rows of a response for comparison: each cell in hex, or as NULL. */
-final class AnswerRows {
-  private AnswerRows() {}
+final class ResponseRows {
+  private ResponseRows() {}
 
   static List<String> of(List<Chunk> chunks, EncodeType encoding, List<FieldType> types) {
     List<String> rows = new ArrayList<>();

@@ -24,8 +24,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
 @Timeout(60)
-class DepartedClientsTest {
-  private static final int ANSWER_BYTES = 8 << 20;
+class DisconnectLogFilterTest {
+  private static final int RESPONSE_BYTES = 8 << 20;
 
   private final Queue<String> logged = new ConcurrentLinkedQueue<>();
 
@@ -33,7 +33,7 @@ class DepartedClientsTest {
   private final Logger grpc = Logger.getLogger("io.grpc.netty");
 
   @Test
-  void aClientThatDiesInTheMidstOfAnAnswerLeavesNoTrace() throws Exception {
+  void aDisconnectDuringAResponseLogsNothing() throws Exception {
     CountDownLatch cancelled = new CountDownLatch(1);
     Handler recorder = recorder();
     grpc.addHandler(recorder);
@@ -43,21 +43,21 @@ class DepartedClientsTest {
                     EchoService.with((request, response) -> {
                       ((io.grpc.stub.ServerCallStreamObserver<byte[]>) response)
                           .setOnCancelHandler(cancelled::countDown);
-                      response.onNext(new byte[ANSWER_BYTES]);
+                      response.onNext(new byte[RESPONSE_BYTES]);
                       response.onCompleted();
                     }))
                 .start();
-        Wire wire = new Wire(server.port());
+        TcpProxy proxy = new TcpProxy(server.port());
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
       ClientCall<byte[], byte[]> call =
           channels
-              .channel("127.0.0.1:" + wire.port())
+              .channel("127.0.0.1:" + proxy.port())
               .newCall(EchoService.ECHO, CallOptions.DEFAULT);
       call.start(new ClientCall.Listener<>() {}, new Metadata());
       call.sendMessage(new byte[1]);
       call.halfClose();
       call.request(1);
-      wire.cutInTheMidst();
+      proxy.resetDuringResponse();
       cancelled.await();
     } finally {
       grpc.removeHandler(recorder);
@@ -81,12 +81,12 @@ class DepartedClientsTest {
   }
 
   /** A TCP proxy whose connection the test can reset. */
-  private static final class Wire implements AutoCloseable {
+  private static final class TcpProxy implements AutoCloseable {
     private final ServerSocket listener;
-    private final CountDownLatch answered = new CountDownLatch(1);
+    private final CountDownLatch responseStarted = new CountDownLatch(1);
     private final Queue<Socket> ends = new ConcurrentLinkedQueue<>();
 
-    Wire(int serverPort) throws IOException {
+    TcpProxy(int serverPort) throws IOException {
       listener = new ServerSocket(0, 1, InetAddress.getLoopbackAddress());
       Thread.startVirtualThread(() -> {
         try {
@@ -95,8 +95,8 @@ class DepartedClientsTest {
           ends.add(client);
           ends.add(server);
           Thread.startVirtualThread(() -> copy(client, server, Integer.MAX_VALUE));
-          copy(server, client, ANSWER_BYTES / 256);
-          answered.countDown();
+          copy(server, client, RESPONSE_BYTES / 256);
+          responseStarted.countDown();
         } catch (IOException e) {
           throw new UncheckedIOException(e);
         }
@@ -126,8 +126,8 @@ class DepartedClientsTest {
     }
 
     /** Resets both ends once the response has started. */
-    void cutInTheMidst() throws Exception {
-      answered.await();
+    void resetDuringResponse() throws Exception {
+      responseStarted.await();
       close();
     }
 

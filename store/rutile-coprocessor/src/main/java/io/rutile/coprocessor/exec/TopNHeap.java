@@ -15,7 +15,7 @@ import java.util.List;
  *
  * <p>Owned by: the thread that runs the request.
  */
-final class FirstRows {
+final class TopNHeap {
   private static final int GARBAGE_MIN = Threshold.of(1024);
 
   private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
@@ -37,7 +37,7 @@ final class FirstRows {
   /** {@link #valueBytes} after the last compaction. */
   private long liveBytes;
 
-  FirstRows(Execution execution, List<FieldType> schema, List<ByItem> order, long limit) {
+  TopNHeap(Execution execution, List<FieldType> schema, List<ByItem> order, long limit) {
     this.limit = limit;
     this.terms = execution.terms(order.stream().map(ByItem::getExpr).toList(), schema);
     this.descending = new boolean[terms.length];
@@ -74,7 +74,7 @@ final class FirstRows {
       siftDown(0, count - done);
       if (rows.size() > 2 * count + GARBAGE_MIN
           || valueBytes() > 2 * liveBytes + GARBAGE_BYTES_MIN) {
-        dropPushedOut();
+        dropEvicted();
       }
     }
   }
@@ -86,7 +86,7 @@ final class FirstRows {
     return rows.add(batch, row);
   }
 
-  private void dropPushedOut() {
+  private void dropEvicted() {
     for (int i = 0; i < values.length; i++) {
       values[i] = values[i].compact(places, count);
     }
@@ -125,7 +125,7 @@ final class FirstRows {
     System.arraycopy(places, done, places, 0, count - done);
     count -= done;
     done = 0;
-    dropPushedOut();
+    dropEvicted();
   }
 
   private int compare(Column[] left, int leftRow, Column[] right, int rightRow) {

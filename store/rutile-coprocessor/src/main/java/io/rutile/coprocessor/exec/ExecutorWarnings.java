@@ -6,7 +6,7 @@ import io.rutile.coprocessor.eval.EvalContext;
  * Counts an executor's warnings as TiKV does: those of earlier batches are counted again with every
  * later batch, but not listed again.
  */
-final class OwnWarnings {
+final class ExecutorWarnings {
   private long given;
   private long before;
 

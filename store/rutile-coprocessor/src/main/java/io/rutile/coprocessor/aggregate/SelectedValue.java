@@ -10,7 +10,7 @@ import java.util.Arrays;
  * MIN, MAX and FIRST, which select one value per group. Selected values are appended to a column,
  * which is compacted when most of it has been superseded.
  */
-final class Chosen implements Aggregate {
+final class SelectedValue implements Aggregate {
   private static final int NONE = -1;
   private static final int GARBAGE_MIN = Threshold.of(1024);
   private static final int GARBAGE_BYTES_MIN = Threshold.of(1 << 20);
@@ -34,7 +34,7 @@ final class Chosen implements Aggregate {
   /**
    * @param nulls whether NULL may be chosen too
    */
-  Chosen(EvalType type, boolean nulls, Choice choice) {
+  SelectedValue(EvalType type, boolean nulls, Choice choice) {
     this.choice = choice;
     this.nulls = nulls;
     this.chosen = Column.retained(type);

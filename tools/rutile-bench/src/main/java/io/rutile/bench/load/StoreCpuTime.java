@@ -18,16 +18,16 @@ import java.util.function.DoubleSupplier;
  * The CPU seconds that a cluster's stores have used, from their {@code /metrics}. NaN if a store
  * does not report it, or has restarted and so reset its counter.
  */
-final class ProcessorTime implements DoubleSupplier {
+final class StoreCpuTime implements DoubleSupplier {
   private static final String METRIC = "process_cpu_seconds_total ";
   private static final String START_METRIC = "process_start_time_seconds ";
-  private static final Duration PATIENCE = Duration.ofSeconds(5);
+  private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
   private final PdClient pd;
   private final Map<String, Double> startTimes = new HashMap<>();
-  private final HttpClient client = HttpClient.newBuilder().connectTimeout(PATIENCE).build();
+  private final HttpClient client = HttpClient.newBuilder().connectTimeout(TIMEOUT).build();
 
-  ProcessorTime(PdClient pd) {
+  StoreCpuTime(PdClient pd) {
     this.pd = pd;
   }
 
@@ -50,7 +50,7 @@ final class ProcessorTime implements DoubleSupplier {
     try {
       HttpRequest request =
           HttpRequest.newBuilder(HostPort.httpUri("http://" + address + "/metrics"))
-              .timeout(PATIENCE)
+              .timeout(TIMEOUT)
               .build();
       String page = client.send(request, HttpResponse.BodyHandlers.ofString()).body();
       Double started = value(page, START_METRIC);

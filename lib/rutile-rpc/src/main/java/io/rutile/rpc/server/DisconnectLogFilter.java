@@ -11,7 +11,7 @@ import org.jspecify.annotations.Nullable;
  * Suppresses the stack trace that gRPC logs for each stream of a client that disconnects during a
  * response, which is not a server error. Thread-safe.
  */
-final class DepartedClients implements Filter {
+final class DisconnectLogFilter implements Filter {
   /** A strong reference: an unreferenced logger is garbage-collected, along with its filter. */
   private static final Logger GRPC = Logger.getLogger("io.grpc.netty.NettyServerHandler");
 
@@ -20,15 +20,15 @@ final class DepartedClients implements Filter {
   /**
    * @param next the filter for all other records, or null to let them pass
    */
-  private DepartedClients(@Nullable Filter next) {
+  private DisconnectLogFilter(@Nullable Filter next) {
     this.next = next;
   }
 
   /** Installs the filter on gRPC's logger. Idempotent. */
   static synchronized void install() {
     Filter present = GRPC.getFilter();
-    if (!(present instanceof DepartedClients)) {
-      GRPC.setFilter(new DepartedClients(present));
+    if (!(present instanceof DisconnectLogFilter)) {
+      GRPC.setFilter(new DisconnectLogFilter(present));
     }
   }
 

@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * or transactions. Puts are synced individually from one thread per request in flight (at most
  * {@value #THREADS_MAX}), so that the engine group-commits them. Reads use one thread per CPU.
  */
-final class EngineLimit implements Target {
+final class EngineBaseline implements Target {
   private static final int THREADS_MAX = 256;
   private static final int LOAD_BATCH = 1000;
   private static final long BLOCK_CACHE_BYTES = 256L << 20;
@@ -31,10 +31,10 @@ final class EngineLimit implements Target {
   private final Measurement measurement = new Measurement("engine alone");
   private final KvEngine engine;
   private final AtomicReference<@Nullable Throwable> failure = new AtomicReference<>();
-  private volatile boolean over;
+  private volatile boolean stopped;
 
   /** Opens an engine in a new directory, and loads all keys if the workload reads them. */
-  EngineLimit(LoadConfig config, Path directory) {
+  EngineBaseline(LoadConfig config, Path directory) {
     this.config = config;
     this.value = new Commands(config).value().toByteArray();
     this.engine = RocksKvEngine.open(directory, RocksConfig.defaults(BLOCK_CACHE_BYTES));
@@ -50,7 +50,7 @@ final class EngineLimit implements Target {
 
   @Override
   public void run(int warmupSeconds, int seconds, Progress progress) throws InterruptedException {
-    over = false;
+    stopped = false;
     KeyChooser.Zipf zipf = KeyChooser.Zipf.of(config.keys());
     List<Thread> threads = new ArrayList<>();
     for (int i = 0; i < threads(); i++) {
@@ -58,7 +58,7 @@ final class EngineLimit implements Target {
       threads.add(Thread.ofPlatform().name("engine-limit-" + i).start(() -> loop(chooser)));
     }
     progress.watch(measurement, warmupSeconds, seconds, () -> failure.get() != null);
-    over = true;
+    stopped = true;
     for (Thread thread : threads) {
       thread.join();
     }
@@ -96,9 +96,9 @@ final class EngineLimit implements Target {
   private void loop(KeyChooser chooser) {
     WriteBatch batch = engine.newWriteBatch();
     try {
-      while (!over) {
+      while (!stopped) {
         Operation operation = chooser.operation();
-        byte[][] keys = chooser.keys(operation == Operation.PUT ? config.keysOfPut() : 1);
+        byte[][] keys = chooser.keys(operation == Operation.PUT ? config.keysPerPut() : 1);
         long started = System.nanoTime();
         switch (operation) {
           case GET -> engine.get(Cf.DEFAULT, keys[0]);

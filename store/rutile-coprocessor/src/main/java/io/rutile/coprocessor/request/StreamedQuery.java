@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  *
  * <p>Not thread-safe.
  */
-public final class QueryParts {
+public final class StreamedQuery {
   /** The approximate number of rows per page. */
   private static final int ROWS = Threshold.of(128);
 
@@ -32,7 +32,7 @@ public final class QueryParts {
   private final boolean backward;
   private @Nullable Request next;
 
-  public QueryParts(Request request) {
+  public StreamedQuery(Request request) {
     Request.Builder first = request.toBuilder().setIsCacheEnabled(false).clearTasks();
     boolean descending = false;
     if (request.getTp() == DAG) {
@@ -41,7 +41,7 @@ public final class QueryParts {
         descending = isBackward(plan);
         first
             .setData(plan.toBuilder().setEncodeType(EncodeType.TypeDefault).build().toByteString())
-            .setPagingSize(endsAnywhere(plan) ? ROWS : 0);
+            .setPagingSize(isResumable(plan) ? ROWS : 0);
       } catch (InvalidProtocolBufferException e) {
         // Serving the request will report the error.
       }
@@ -57,7 +57,7 @@ public final class QueryParts {
   }
 
   /** Whether another request can resume after any row. */
-  private static boolean endsAnywhere(DAGRequest plan) {
+  private static boolean isResumable(DAGRequest plan) {
     return plan.getExecutorsList().stream()
         .skip(1)
         .allMatch(step ->
@@ -73,41 +73,41 @@ public final class QueryParts {
    * Converts the response to {@link #next()} into a stream response, and prepares the next request.
    */
   public Response take(Response page) {
-    Request asked = next;
+    Request request = next;
     next = null;
-    if (asked == null
+    if (request == null
         || page.hasRegionError()
         || page.hasLocked()
         || !page.getOtherError().isEmpty()) {
       return page;
     }
-    SelectResponse answer;
+    SelectResponse result;
     try {
-      answer = SelectResponse.parseFrom(page.getData());
+      result = SelectResponse.parseFrom(page.getData());
     } catch (InvalidProtocolBufferException e) {
       throw new IllegalStateException("failed to decode a partial coprocessor response", e);
     }
     StreamResponse.Builder part =
         StreamResponse.newBuilder()
-            .setData(rows(answer).toByteString())
-            .addAllWarnings(answer.getWarningsList())
-            .setWarningCount(answer.getWarningCount())
-            .addAllOutputCounts(answer.getOutputCountsList());
-    if (answer.hasError()) {
-      part.setError(answer.getError());
+            .setData(rows(result).toByteString())
+            .addAllWarnings(result.getWarningsList())
+            .setWarningCount(result.getWarningCount())
+            .addAllOutputCounts(result.getOutputCountsList());
+    if (result.hasError()) {
+      part.setError(result.getError());
     } else if (page.hasRange()) {
-      List<KeyRange> rest = rest(asked.getRangesList(), page.getRange());
-      next = rest.isEmpty() ? null : asked.toBuilder().clearRanges().addAllRanges(rest).build();
+      List<KeyRange> rest = rest(request.getRangesList(), page.getRange());
+      next = rest.isEmpty() ? null : request.toBuilder().clearRanges().addAllRanges(rest).build();
     }
     return page.toBuilder()
         .setData(part.build().toByteString())
-        .setRange(page.hasRange() ? page.getRange() : whole(asked.getRangesList()))
+        .setRange(page.hasRange() ? page.getRange() : whole(request.getRangesList()))
         .build();
   }
 
-  private static Chunk rows(SelectResponse answer) {
+  private static Chunk rows(SelectResponse result) {
     ByteString rows = ByteString.EMPTY;
-    for (Chunk chunk : answer.getChunksList()) {
+    for (Chunk chunk : result.getChunksList()) {
       rows = rows.concat(chunk.getRowsData());
     }
     return Chunk.newBuilder().setRowsData(rows).build();

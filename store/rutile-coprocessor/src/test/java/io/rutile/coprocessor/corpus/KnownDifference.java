@@ -3,7 +3,7 @@ package io.rutile.coprocessor.corpus;
 import java.util.List;
 
 /** The recorded cases in which Rutile deliberately differs from TiKV, identified by prefix. */
-enum Explained {
+enum KnownDifference {
   /**
    * TiKV's multiplication carries at most one from word to word. If a product has more words than
    * fit, a carry can be lost, and the product is wrong by a power of 10^9.
@@ -17,13 +17,13 @@ enum Explained {
   /** Samoa abolished daylight saving time in 2021, after TiKV's tz database was built. */
   OLDER_TIME_ZONES("FromUnixTime1Arg select;tz=Pacific/Apia datetime decimal(20,0):1700000000");
 
-  private final String beginning;
+  private final String prefix;
 
-  Explained(String beginning) {
-    this.beginning = beginning;
+  KnownDifference(String prefix) {
+    this.prefix = prefix;
   }
 
   static boolean has(String difference) {
-    return List.of(values()).stream().anyMatch(one -> difference.startsWith(one.beginning));
+    return List.of(values()).stream().anyMatch(one -> difference.startsWith(one.prefix));
   }
 }
