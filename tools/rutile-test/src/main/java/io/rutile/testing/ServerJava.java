@@ -23,7 +23,7 @@ final class ServerJava {
       throws IOException {
     if (configuredHome != null && !configuredHome.isEmpty()) {
       if (!isSuitable(Path.of(configuredHome))) {
-        throw notFound(VARIABLE + " is " + configuredHome + ", which is not such a Java");
+        throw notFound(VARIABLE + " is " + configuredHome + ", which is missing or too old");
       }
       return java(Path.of(configuredHome));
     }

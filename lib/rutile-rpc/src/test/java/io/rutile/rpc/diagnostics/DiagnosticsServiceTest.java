@@ -78,7 +78,7 @@ class DiagnosticsServiceTest {
   @Test
   void findsByTimeLevelAndPattern() {
     assertThat(search(SearchLogRequest.newBuilder()))
-        .as("closed files come first, files of others do not come")
+        .as("rotated files come first, and unrelated files are skipped")
         .hasSize(5)
         .startsWith("[A.java:1] [\"an old message\"]");
     assertThat(search(SearchLogRequest.newBuilder().addLevels(LogLevel.Warn)))

@@ -72,7 +72,9 @@ class OversizedBatchesTest {
       out.writeBytes(piece);
       assertThat(in.readerIndex() - returned - out.writerIndex()).isBetween(0L, 17L << 10);
     }
-    assertThat(returned + out.writerIndex()).as("the window is whole").isEqualTo(in.writerIndex());
+    assertThat(returned + out.writerIndex())
+        .as("the window is fully restored")
+        .isEqualTo(in.writerIndex());
 
     for (BatchCommandsRequest original : sent) {
       assertThat(out.readByte()).isZero();

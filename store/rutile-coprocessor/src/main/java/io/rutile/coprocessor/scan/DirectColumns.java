@@ -236,8 +236,7 @@ public final class DirectColumns implements RowSink {
           case DOUBLE -> run.appendDoubles(place, into);
           case DECIMAL -> run.appendDecimals(place, into);
           case BYTES -> run.appendBytes(place, into);
-          case HANDLE ->
-              throw new IllegalStateException("the handle is missing from the index value");
+          case HANDLE -> throw new IllegalStateException("a handle must be read from the key");
         }
       }
     }

@@ -42,7 +42,7 @@ final class CorpusReport {
     StringBuilder text = new StringBuilder();
     text.append("%n%s: %d of %d cases".formatted(name, equal, cases));
     if (!missing.isEmpty()) {
-      text.append("; not there: ").append(missing);
+      text.append("; not implemented: ").append(missing);
     }
     if (explained > 0) {
       text.append("; ").append(explained).append(" differ for a known reason");

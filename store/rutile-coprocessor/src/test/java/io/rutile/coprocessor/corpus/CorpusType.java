@@ -83,7 +83,7 @@ record CorpusType(FieldType type, boolean constant) {
       case "enum" -> new Base(MysqlType.ENUM, -1, 0, true, false);
       case "set" -> new Base(MysqlType.SET, -1, 0, true, false);
       case "vector" -> new Base(MysqlType.VECTOR, -1, 0, false, false);
-      default -> throw new IllegalArgumentException("no type " + name);
+      default -> throw new IllegalArgumentException("unknown type " + name);
     };
   }
 

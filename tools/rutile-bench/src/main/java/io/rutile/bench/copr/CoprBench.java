@@ -57,10 +57,16 @@ public final class CoprBench implements Callable<Integer> {
 
   @Spec @Nullable CommandSpec spec;
 
-  @Option(names = "--rows", defaultValue = "1000000", description = "Rows (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rows",
+      defaultValue = "1000000",
+      description = "Number of rows in each table (default: ${DEFAULT-VALUE}).")
   int rows;
 
-  @Option(names = "--rounds", defaultValue = "7", description = "Rounds (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--rounds",
+      defaultValue = "7",
+      description = "Number of measured rounds (default: ${DEFAULT-VALUE}).")
   int rounds;
 
   /** A task to measure. */

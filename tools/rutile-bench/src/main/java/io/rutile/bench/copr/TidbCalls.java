@@ -38,7 +38,10 @@ import picocli.CommandLine.Option;
  * the start-up cache. It measures nothing, and writes into a table's key range, so use it only on
  * disposable clusters.
  */
-@Command(name = "tidb-calls", hidden = true, description = "Benchmarks the RPCs that TiDB sends.")
+@Command(
+    name = "tidb-calls",
+    hidden = true,
+    description = "Sends TiDB's RPCs to train the start-up cache.")
 public final class TidbCalls implements Callable<Integer> {
   private static final int ROUNDS = 60;
   private static final int ROWS_PER_ROUND = 20;

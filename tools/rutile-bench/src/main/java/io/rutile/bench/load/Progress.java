@@ -73,7 +73,7 @@ final class Progress {
     for (long left = millis; left > 0 && !aborted.getAsBoolean(); ) {
       long step = Math.min(STEP_MILLIS, left);
       if (!clock.awaitMonotonic(clock.monotonicNanos() + TimeUnit.MILLISECONDS.toNanos(step))) {
-        throw new InterruptedException("while a run passes");
+        throw new InterruptedException("interrupted while waiting for a run");
       }
       if (bar != null) {
         bar.stepBy(step);

@@ -21,7 +21,7 @@ final class LoadOptions {
       names = "--warmup",
       converter = Seconds.class,
       defaultValue = "5",
-      description = "Seconds (${DEFAULT-VALUE}).")
+      description = "Warm-up time in seconds (default: ${DEFAULT-VALUE}).")
   int warmupSeconds;
 
   @Option(

@@ -37,10 +37,16 @@ import picocli.CommandLine.Spec;
 public final class RaftBench implements Callable<Integer> {
   @Spec @Nullable CommandSpec spec;
 
-  @Option(names = "--stores", defaultValue = "3", description = "Stores (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--stores",
+      defaultValue = "3",
+      description = "Number of stores (default: ${DEFAULT-VALUE}).")
   int stores;
 
-  @Option(names = "--regions", defaultValue = "16", description = "Regions (${DEFAULT-VALUE}).")
+  @Option(
+      names = "--regions",
+      defaultValue = "16",
+      description = "Number of regions (default: ${DEFAULT-VALUE}).")
   int regions;
 
   @Mixin LoadOptions load = new LoadOptions();

@@ -226,7 +226,7 @@ final class RaftCluster implements AutoCloseable {
   /** Waits until every peer is hibernating. */
   void awaitHibernation() {
     await(
-        "sleep",
+        "hibernation",
         () ->
             stores.stream()
                 .allMatch(store ->
