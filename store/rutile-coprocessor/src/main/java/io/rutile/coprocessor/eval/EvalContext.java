@@ -40,7 +40,6 @@ public final class EvalContext {
   private final Zone zone;
   private InstantSource clock = InstantSource.system();
   private final int divPrecisionIncrement;
-  private final long maxAllowedPacket;
   private final int maxWarnings;
   private final List<Warning> warnings = new ArrayList<>();
   private long warningCount;
@@ -48,28 +47,17 @@ public final class EvalContext {
   private boolean nondeterministic;
 
   public EvalContext(
-      long flags,
-      long sqlMode,
-      Zone zone,
-      int divPrecisionIncrement,
-      long maxAllowedPacket,
-      int maxWarnings) {
+      long flags, long sqlMode, Zone zone, int divPrecisionIncrement, int maxWarnings) {
     this.flags = flags;
     this.sqlMode = sqlMode;
     this.zone = zone;
     this.divPrecisionIncrement = divPrecisionIncrement;
-    this.maxAllowedPacket = maxAllowedPacket;
     this.maxWarnings = maxWarnings;
   }
 
   public EvalContext(
-      long flags,
-      long sqlMode,
-      ZoneId zone,
-      int divPrecisionIncrement,
-      long maxAllowedPacket,
-      int maxWarnings) {
-    this(flags, sqlMode, Zone.of(zone), divPrecisionIncrement, maxAllowedPacket, maxWarnings);
+      long flags, long sqlMode, ZoneId zone, int divPrecisionIncrement, int maxWarnings) {
+    this(flags, sqlMode, Zone.of(zone), divPrecisionIncrement, maxWarnings);
   }
 
   public boolean has(long flag) {
@@ -113,10 +101,6 @@ public final class EvalContext {
 
   public int divPrecisionIncrement() {
     return divPrecisionIncrement;
-  }
-
-  public long maxAllowedPacket() {
-    return maxAllowedPacket;
   }
 
   public void warn(int code, String message) {

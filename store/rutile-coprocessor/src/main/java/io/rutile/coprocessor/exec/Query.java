@@ -33,7 +33,6 @@ public final class Query {
   private static final int FIRST_ROWS = Threshold.of(32);
   private static final int WARNINGS_MAX = 64;
   private static final int DIV_PRECISION_INCREMENT = 4;
-  private static final long MAX_ALLOWED_PACKET = 64L << 20;
 
   /**
    * The limits at which a response ends early, for another request to continue. 0 means no limit.
@@ -168,7 +167,6 @@ public final class Query {
         request.hasDivPrecisionIncrement()
             ? request.getDivPrecisionIncrement()
             : DIV_PRECISION_INCREMENT,
-        request.hasMaxAllowedPacket() ? request.getMaxAllowedPacket() : MAX_ALLOWED_PACKET,
         request.hasMaxWarningCount()
             ? Math.clamp(request.getMaxWarningCount(), 0, Integer.MAX_VALUE)
             : WARNINGS_MAX);

@@ -33,7 +33,7 @@ import java.util.List;
 final class TableColumns {
   private static final int BATCH_ROWS = Threshold.of(1024);
 
-  private final EvalContext context = new EvalContext(0, 0, Zone.UTC, 4, 64L << 20, 64);
+  private final EvalContext context = new EvalContext(0, 0, Zone.UTC, 4, 64);
   private final Scan scan;
   private final List<FieldType> types;
   private final DatumColumn[] datums;

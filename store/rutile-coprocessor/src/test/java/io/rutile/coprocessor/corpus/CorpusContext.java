@@ -71,7 +71,7 @@ record CorpusContext(
 
   /** Throws for an unknown time zone, as a request would. */
   EvalContext open() {
-    return new EvalContext(flags, mode, TimeZones.of(zone, offset), divPrecision, 64L << 20, 64)
+    return new EvalContext(flags, mode, TimeZones.of(zone, offset), divPrecision, 64)
         .withClock(InstantSource.fixed(RECORDED));
   }
 }

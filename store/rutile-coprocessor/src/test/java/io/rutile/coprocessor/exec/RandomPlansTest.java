@@ -59,7 +59,7 @@ class RandomPlansTest {
   private static final Comparator<@Nullable Long> BY_VALUE =
       Comparator.nullsFirst(Comparator.naturalOrder());
 
-  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 1 << 26, 64);
+  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 64);
   private static final FieldType BIGINT =
       new FieldType(MysqlType.LONG_LONG, 0, 20, 0, 63, "binary", List.of());
 

@@ -43,7 +43,7 @@ class ExpressionCompilerTest {
                         ByteString.copyFrom(new ByteWriter().writeComparableLong(0).toByteArray())))
             .build();
     FieldType scanned = new FieldType(MysqlType.VARCHAR, 0, -1, -1, COLLATION, "", List.of());
-    EvalContext context = new EvalContext(0, 0, TimeZones.of("UTC", 0), 4, 1 << 20, 64);
+    EvalContext context = new EvalContext(0, 0, TimeZones.of("UTC", 0), 4, 64);
     Expression call =
         new ExpressionCompiler(Functions.all()).compile(context, lower, List.of(scanned));
     Column text = Column.of(EvalType.BYTES);

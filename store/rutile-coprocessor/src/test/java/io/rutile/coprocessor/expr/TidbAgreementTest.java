@@ -49,7 +49,7 @@ class TidbAgreementTest {
   }
 
   private static long integer(ScalarFuncSig function, Expr... arguments) {
-    EvalContext context = new EvalContext(0, 0, TimeZones.of("Europe/Berlin", 0), 4, 1 << 20, 64);
+    EvalContext context = new EvalContext(0, 0, TimeZones.of("Europe/Berlin", 0), 4, 64);
     Column result =
         new ExpressionCompiler(Functions.all())
             .compile(context, call(function, type(MysqlType.LONG_LONG, 0), arguments), List.of())

@@ -28,7 +28,7 @@ import org.jspecify.annotations.Nullable;
  */
 class IntegerColumnsTest {
   private static final int ROUNDS = 100;
-  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 1 << 26, 64);
+  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 64);
 
   @Seeds(5)
   void arithmeticIsExactOrFails(long seed) {

@@ -52,9 +52,6 @@ class LongResultTest {
         .factory()
         .prepare(new CallSite(type, List.of(), List.of(), new byte[0]))
         .evaluate(
-            new EvalContext(0, 0, ZoneOffset.UTC, 4, 0, 64),
-            arguments,
-            1,
-            Column.of(EvalType.BYTES));
+            new EvalContext(0, 0, ZoneOffset.UTC, 4, 64), arguments, 1, Column.of(EvalType.BYTES));
   }
 }

@@ -38,8 +38,7 @@ class StringCastsTest {
                 List.of(type(MysqlType.NEW_DECIMAL)),
                 List.of(),
                 new byte[0]))
-        .evaluate(
-            new EvalContext(0, 0, ZoneOffset.UTC, 4, 0, 64), new Column[] {quotient}, 1, result);
+        .evaluate(new EvalContext(0, 0, ZoneOffset.UTC, 4, 64), new Column[] {quotient}, 1, result);
 
     assertThat(new String(result.bytesAt(0), UTF_8)).isEqualTo(text);
   }

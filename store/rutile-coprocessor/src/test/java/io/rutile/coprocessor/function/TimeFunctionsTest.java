@@ -43,7 +43,7 @@ class TimeFunctionsTest {
   };
 
   private static final int ONE_PART_UNITS = IntervalUnit.SECOND_MICROSECOND.ordinal();
-  private static final EvalContext PLAIN = new EvalContext(0, 0, Zone.UTC, 4, 1 << 20, 64);
+  private static final EvalContext PLAIN = new EvalContext(0, 0, Zone.UTC, 4, 64);
 
   private final FunctionTable table = new FunctionTable();
 
@@ -75,7 +75,6 @@ class TimeFunctionsTest {
             MODES[random.nextInt(MODES.length)],
             Zone.of(ZoneId.of(random.nextBoolean() ? "America/New_York" : "UTC")),
             4,
-            1 << 20,
             64);
     List<FieldType> types = new ArrayList<>();
     List<Column> constants = new ArrayList<>();

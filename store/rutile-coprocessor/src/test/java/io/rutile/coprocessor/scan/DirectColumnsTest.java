@@ -44,7 +44,7 @@ class DirectColumnsTest {
   private static final int INT = 3;
   private static final int UINT = 4;
   private static final int VAR_INT = 8;
-  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 1 << 26, 64);
+  private static final EvalContext CONTEXT = new EvalContext(0, 0, ZoneOffset.UTC, 4, 64);
 
   /** The handle, signed and unsigned integers, a double, a string, a decimal, and a default. */
   private static final List<ColumnInfo> COLUMNS =

@@ -26,7 +26,7 @@ class DurationsTest {
     "abc, 0, none, 0",
   })
   void parsesText(String written, int fsp, String read, int warnings) {
-    EvalContext context = new EvalContext(FLAGS, 0, ZoneOffset.UTC, 4, 1 << 20, 64);
+    EvalContext context = new EvalContext(FLAGS, 0, ZoneOffset.UTC, 4, 64);
     long duration = Durations.parse(context, written, fsp);
     assertThat(duration == Durations.INVALID ? "none" : Durations.toText(duration)).isEqualTo(read);
     assertThat(context.warningCount()).isEqualTo(warnings);

@@ -25,7 +25,7 @@ class TimesTest {
   private static final DateTimeFormatter SHOWN = DateTimeFormatter.ofPattern("uuuu-MM-dd HH:mm:ss");
 
   private static EvalContext context(ZoneId zone) {
-    return new EvalContext(EvalContext.IN_SELECT, 0, zone, 4, 1 << 20, 64);
+    return new EvalContext(EvalContext.IN_SELECT, 0, zone, 4, 64);
   }
 
   private static String text(long time) {
