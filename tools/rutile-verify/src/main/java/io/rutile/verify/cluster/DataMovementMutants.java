@@ -50,7 +50,7 @@ public final class DataMovementMutants {
         new Fault(ingestIsNotRecorded(), "LOG_RESTORE", 1),
         new Fault(flashbackIsNotOnePhase(), "COMMIT without PREWRITE", 1),
         new Fault(overlappedRollbackIsNotSent(), "PREWRITE never matched", 1),
-        new Fault(watchPassesFlashback(), "arrived after resolved ts", 6),
+        new Fault(watchPassesFlashback(), "arrived after resolved ts", 9),
         new Fault(pipelinedValuesAreLoggedEarly(), "two values for PIPELINED", 2),
         new Fault(recoveryIsNotInTheLog(), "LOG_RESTORE has", 1),
         new Fault(ClusterMutants.trimmedRegions(), "two ranges for one epoch", 1));
