@@ -2,9 +2,19 @@ package io.rutile.backup.log;
 
 import io.rutile.base.bytes.KeyRange;
 import io.rutile.base.clock.Clock;
+import io.rutile.base.codec.KeyCodec;
+import io.rutile.base.error.CorruptionException;
 import io.rutile.base.gap.GapRecord;
 import io.rutile.base.gap.LogGap;
+import io.rutile.engine.api.Cf;
+import io.rutile.engine.api.EngineException;
+import io.rutile.engine.api.EngineIterator;
+import io.rutile.engine.api.EngineReader;
+import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionErrors;
+import io.rutile.txn.record.Lock;
+import io.rutile.txn.record.LockCodec;
+import io.rutile.txn.record.LockType;
 import java.time.Duration;
 import java.util.List;
 import java.util.Objects;
@@ -38,6 +48,7 @@ public final class GapRecorder implements UnloggedWrites {
   private final LogTasks tasks;
   private final GapBoard gaps;
   private final LogCluster cluster;
+  private final EngineReader engine;
   private final Clock clock;
   private final Executor executor;
   private final Consumer<LogGap> onRecorded;
@@ -61,6 +72,7 @@ public final class GapRecorder implements UnloggedWrites {
   public GapRecorder(
       TaskBoard board,
       LogCluster cluster,
+      EngineReader engine,
       Clock clock,
       Executor executor,
       Consumer<LogGap> onRecorded) {
@@ -68,6 +80,7 @@ public final class GapRecorder implements UnloggedWrites {
     this.tasks = new LogTasks(board);
     this.gaps = new GapBoard(board);
     this.cluster = cluster;
+    this.engine = engine;
     this.clock = clock;
     this.executor = executor;
   }
@@ -95,7 +108,8 @@ public final class GapRecorder implements UnloggedWrites {
   private Begun begin(LogGap.Kind kind, KeyRange range) {
     try {
       long now = cluster.timestamp();
-      GapRecord record = GapRecord.begun(now, kind, now, range);
+      long beginTs = kind == LogGap.Kind.DELETE_RANGE ? oldestOpenCommitTs(range, now) : now;
+      GapRecord record = GapRecord.begun(now, kind, beginTs, range);
       boolean pending = concernsTask(record.gap());
       gaps.put(record, pending);
       onRecorded.accept(record.gap());
@@ -103,6 +117,37 @@ public final class GapRecorder implements UnloggedWrites {
     } catch (RuntimeException e) {
       throw RegionErrors.serverIsBusy("failed to notify log backup through PD: " + e.getMessage());
     }
+  }
+
+  /**
+   * A deletion erases locks too. Their transactions may have committed already, and the log would
+   * have only their other keys.
+   */
+  private long oldestOpenCommitTs(KeyRange range, long now) {
+    long oldest = now;
+    try (EngineIterator locks =
+        engine.iterator(
+            Cf.LOCK,
+            KeyCodec.dataKey(range.start()),
+            KeyCodec.dataEndKey(range.end()),
+            ReadOptions.DEFAULT.withFillCache(false))) {
+      for (locks.seekToFirst(); locks.valid(); locks.next()) {
+        try {
+          if (LockCodec.decode(locks.value()) instanceof Lock lock
+              && (lock.type() == LockType.PUT || lock.type() == LockType.DELETE)) {
+            oldest = Math.min(oldest, lock.startTs() + 1);
+          }
+        } catch (CorruptionException e) {
+          // RawKV data of API V1 may be written to any column family.
+        }
+      }
+    } catch (EngineException e) {
+      if (!EngineException.isCorruption(e)) {
+        throw e;
+      }
+      return 0; // a corrupt file may hide any lock, but must not prevent its own deletion
+    }
+    return oldest;
   }
 
   /**

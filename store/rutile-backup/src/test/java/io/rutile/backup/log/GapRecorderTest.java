@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Test;
 class GapRecorderTest {
   private final LogFixture store = new LogFixture();
   private final GapRecorder recorder =
-      new GapRecorder(store.board, store, store, Runnable::run, _ -> {});
+      new GapRecorder(store.board, store, store.engine, store, Runnable::run, _ -> {});
   private final CompletableFuture<String> ingest = new CompletableFuture<>();
 
   private CompletableFuture<String> begin() {
@@ -98,7 +98,7 @@ class GapRecorderTest {
   @Test
   void gapEndsOnceAnUnreachablePdIsBack() {
     List<Runnable> background = new ArrayList<>();
-    new GapRecorder(store.board, store, store, background::add, _ -> {})
+    new GapRecorder(store.board, store, store.engine, store, background::add, _ -> {})
         .runBlocking(LogGap.Kind.INGEST, ALL_KEYS, () -> store.board.down = true);
     store.board.down = false;
     assertThat(history(store.timestamp())).hasSize(1);

@@ -85,7 +85,7 @@ final class LogFixture implements Clock, RaftKv, LogCluster {
   Predicate<LockInfo> resolver = lock -> false;
 
   final OpenCursors cursors = new OpenCursors();
-  private final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
+  final KvEngine engine = cursors.track(KvEngine.class, new MemoryKvEngine());
   private final SortedMap<Long, Region> regions = new TreeMap<>();
   private final Map<String, FakeStorage> buckets = new TreeMap<>();
   private final List<Runnable> jobs = new ArrayList<>();

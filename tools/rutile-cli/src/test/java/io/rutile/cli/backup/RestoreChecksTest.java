@@ -5,6 +5,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
 
+import com.google.protobuf.ByteString;
 import io.rutile.backup.log.LogArchive;
 import io.rutile.backup.log.PdTaskBoard;
 import io.rutile.backup.log.TaskBoard;
@@ -21,12 +22,15 @@ import io.rutile.client.Range;
 import io.rutile.client.Rutile;
 import io.rutile.client.Transaction;
 import io.rutile.client.Watch;
+import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.client.pd.PdClient;
 import io.rutile.proto.backup.BackupMeta;
 import io.rutile.proto.backup.File;
 import io.rutile.proto.backup.MetaFile;
 import io.rutile.proto.backup.RawRange;
 import io.rutile.proto.kvrpcpb.APIVersion;
+import io.rutile.proto.kvrpcpb.CommitRequest;
+import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import java.io.IOException;
 import java.nio.file.Files;
 import java.nio.file.Path;
@@ -126,6 +130,14 @@ class RestoreChecksTest {
   private static void assertRestores(int keys, CommandRun run) {
     assertThat(run.err()).isEmpty();
     assertThat(run.out()).contains("checksums match", keys + " keys are restored");
+  }
+
+  private static void awaitCheckpoint(Path log, long timestamp) {
+    try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
+      await()
+          .atMost(Duration.ofMinutes(5))
+          .until(() -> LogArchive.open(storage).checkpoint() >= timestamp);
+    }
   }
 
   private static BackupMeta meta(Path backup) throws IOException {
@@ -315,11 +327,7 @@ class RestoreChecksTest {
     assertThat(run(target, "restore", ingested).err()).isEmpty();
     assertEndsOnlyWatchesOnItsKeys(target, beforeRestore, "gap1", "gap2");
     long last = patiently(target.db()::timestamp);
-    try (ObjectStorage storage = Storages.open(StorageUrl.parse(log.toString(), Map.of()))) {
-      await()
-          .atMost(Duration.ofMinutes(5))
-          .until(() -> LogArchive.open(storage).checkpoint() >= last);
-    }
+    awaitCheckpoint(log, last);
     assertThat(run(target, "log-backup", "stop").err()).isEmpty();
     assertFails(run(source, "restore", beforeIngest, "--log", log), "SST ingest");
     long beforeLog = patiently(source.db()::timestamp);
@@ -337,6 +345,47 @@ class RestoreChecksTest {
       write(cluster, beside, "v");
       assertThat(running.poll(Duration.ofMinutes(1))).isPresent();
     }
+  }
+
+  @Test
+  void aLogIsRefusedFromTheLocksThatARangeDeletionErased() {
+    Path log = directory.resolve("torn-log");
+    Path base = directory.resolve("torn-base");
+    assertThat(run(target, "log-backup", "start", log).err()).isEmpty();
+    assertThat(tryBackup(target, base, "torn").err()).isEmpty();
+    // An initial scan after the deletion would widen its gap anyway.
+    awaitCheckpoint(log, patiently(target.db()::timestamp));
+    long start = patiently(target.db()::timestamp);
+    ByteString primary = ByteString.copyFromUtf8("torn1");
+    PrewriteRequest.Builder prewrite =
+        PrewriteRequest.newBuilder()
+            .setStartVersion(start)
+            .setPrimaryLock(primary)
+            .setLockTtl(60_000);
+    prewrite.addMutationsBuilder().setKey(primary).setValue(primary);
+    prewrite.addMutationsBuilder().setKey(ByteString.copyFromUtf8("torn2")).setValue(primary);
+    assertThat(
+            target
+                .send(Bytes.of("torn1"), Rpc.PREWRITE, c -> prewrite.setContext(c).build())
+                .getErrorsList())
+        .isEmpty();
+    long committed = patiently(target.db()::timestamp);
+    CommitRequest.Builder commit =
+        CommitRequest.newBuilder()
+            .setStartVersion(start)
+            .setCommitVersion(committed)
+            .addKeys(primary);
+    assertThat(
+            target
+                .send(Bytes.of("torn1"), Rpc.COMMIT, c -> commit.setContext(c).build())
+                .hasError())
+        .isFalse();
+    target.destroyRange("torn2", "torn3");
+    awaitCheckpoint(log, committed);
+    assertThat(run(target, "log-backup", "stop").err()).isEmpty();
+    CommandRun restore = run(source, "restore", base, "--log", log, "--to", committed);
+    assertThat(read(source, "torn")).as(restore.out()).isEmpty();
+    assertFails(restore, "a range deletion", "with --to " + start + " or earlier");
   }
 
   @Test

@@ -134,7 +134,8 @@ final class MovementStore implements SimUpper.Extension {
     startResolvedTs(with);
     LogCluster others = new SimLogCluster(cluster, id());
     GapRecorder gaps =
-        new GapRecorder(cluster.pd, others, with.fibers(), with.fibers(), feeds::onGap);
+        new GapRecorder(
+            cluster.pd, others, with.engine(), with.fibers(), with.fibers(), feeds::onGap);
     startFeeds(with, gaps);
     startLog(with, others);
     lateCommits.start(
