@@ -9,6 +9,7 @@ import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatIllegalArgumentException;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.assertj.core.api.Assertions.catchThrowableOfType;
+import static org.awaitility.Awaitility.await;
 
 import com.google.protobuf.ByteString;
 import io.rutile.base.testing.FreePorts;
@@ -28,12 +29,16 @@ import io.rutile.client.UnavailableException;
 import io.rutile.client.UndeterminedException;
 import io.rutile.client.internal.rpc.Rpc;
 import io.rutile.proto.kvrpcpb.CommitRole;
+import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.Mutation;
+import io.rutile.proto.kvrpcpb.MvccGetByKeyRequest;
+import io.rutile.proto.kvrpcpb.MvccWrite;
 import io.rutile.proto.kvrpcpb.Op;
 import io.rutile.proto.kvrpcpb.PessimisticLockRequest;
 import io.rutile.proto.kvrpcpb.PessimisticLockWakeUpMode;
 import io.rutile.proto.kvrpcpb.PrewriteRequest;
 import io.rutile.proto.tikvpb.BatchCommandsRequest.Request;
+import io.rutile.proto.tikvpb.TikvGrpc;
 import io.rutile.rpc.channel.HostPort;
 import io.rutile.server.gateway.Gateway;
 import io.rutile.verify.workload.CommitMode;
@@ -44,6 +49,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Map;
 import java.util.OptionalLong;
+import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 import java.util.function.Predicate;
@@ -52,6 +58,7 @@ import org.junit.jupiter.api.AfterAll;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Named;
+import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
@@ -68,6 +75,7 @@ class OutcomeTest {
   private static final CommitFaults FAULTS = new CommitFaults();
 
   @TempDir static Path directory;
+  private static String storeAddress;
   private static FlakyProxy proxy;
   private static OneNode cluster;
   private static Gateway gateway;
@@ -82,8 +90,8 @@ class OutcomeTest {
 
   @BeforeAll
   static void start() throws IOException {
-    String address = "127.0.0.1:" + FreePorts.next();
-    proxy = new FlakyProxy(address, 0, FAULTS);
+    storeAddress = "127.0.0.1:" + FreePorts.next();
+    proxy = new FlakyProxy(storeAddress, 0, FAULTS);
     cluster = OneNode.start(directory, proxy.storeSettings());
     cluster.split(KEYSPACE + "m", false);
     db = cluster.connect(OPTIONS);
@@ -265,6 +273,54 @@ class OutcomeTest {
       assertThat(db.outcome(token)).isPresent();
     } else {
       assertThatThrownBy(() -> db.outcome(token)).isInstanceOf(SnapshotTooOldException.class);
+    }
+  }
+
+  /** A store polls the safe point only every ten seconds. */
+  @Test
+  @Tag("night")
+  void aCollectedRecordIsNeverTakenForARollback() {
+    String overwritten = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
+    String onlyLocked = leaveInDoubt(PESSIMISTIC, Shape.PRIMARY_ONLY_LOCKED, true);
+    assertThat(db.outcome(onlyLocked)).isPresent();
+    assertThat(db.snapshot().get(right)).isPresent();
+    String lost = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, false);
+    assertThat(db.outcome(lost)).isEmpty();
+    String newest = leaveInDoubt(OPTIMISTIC, Shape.ONE_REGION, true);
+    long commitTs = db.outcome(newest).orElseThrow();
+
+    // GC overtakes the first call between its check of the safe point and its status check.
+    AtomicBoolean collected = new AtomicBoolean();
+    FAULTS.strike(
+        request -> {
+          if (request.hasCheckTxnStatus() && !collected.get()) {
+            collectAllBut(commitTs, request.getCheckTxnStatus().getContext());
+            collected.set(true);
+          }
+          return false;
+        },
+        false);
+    for (String token : List.of(overwritten, overwritten, onlyLocked, lost)) {
+      assertThatThrownBy(() -> remote.outcome(token)).isInstanceOf(SnapshotTooOldException.class);
+      assertThat(collected).isTrue();
+    }
+    assertThat(remote.outcome(newest)).hasValue(commitTs);
+    assertThat(db.snapshot().get(left)).contains(Bytes.ofLong(2));
+  }
+
+  /** Waits until the primary key has one record left. It bypasses the proxy, which is waiting. */
+  private void collectAllBut(long commitTs, Context region) {
+    cluster.pdClient().updateGcSafePoint(db.timestamp()).join();
+    MvccGetByKeyRequest records =
+        MvccGetByKeyRequest.newBuilder().setContext(region).setKey(wire(left)).build();
+    try (OneNode.Client client = cluster.client()) {
+      var store = TikvGrpc.newBlockingStub(client.channels.channel(storeAddress));
+      await()
+          .atMost(PATIENCE)
+          .untilAsserted(() ->
+              assertThat(store.mvccGetByKey(records).getInfo().getWritesList())
+                  .map(MvccWrite::getCommitTs)
+                  .containsExactly(commitTs));
     }
   }
 
