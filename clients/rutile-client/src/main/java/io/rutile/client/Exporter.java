@@ -87,6 +87,7 @@ final class Exporter {
     try (PartialExport partial = new PartialExport(path)) {
       try {
         partial.clear();
+        partial.inheritPermissions(target);
         Bulk.Export export = toStream(partial.out());
         partial.publish(target);
         return export;
@@ -105,6 +106,7 @@ final class Exporter {
     Optional<GcHold> hold = holdGc(RESUMABLE_HOLD_TTL);
     boolean resumable = resumed;
     try (PartialExport partial = new PartialExport(path)) {
+      partial.inheritPermissions(target);
       saved.save(state);
       resumable = true;
       PartialExport.Kept kept = partial.recover();

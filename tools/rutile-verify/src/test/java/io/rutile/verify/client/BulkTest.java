@@ -30,6 +30,7 @@ import java.nio.charset.Charset;
 import java.nio.file.Files;
 import java.nio.file.Path;
 import java.nio.file.StandardOpenOption;
+import java.nio.file.attribute.PosixFilePermissions;
 import java.time.Duration;
 import java.util.ArrayList;
 import java.util.List;
@@ -134,6 +135,18 @@ class BulkTest {
         .filter(barrier -> barrier.getBarrierId().startsWith("rutile-export-"))
         .map(barrier -> barrier.getBarrierTs())
         .toList();
+  }
+
+  @ParameterizedTest
+  @ValueSource(booleans = {false, true})
+  void anExportKeepsAPrivateFilePrivate(boolean resumable) throws IOException {
+    var ownerOnly = PosixFilePermissions.fromString("rw-------");
+    Path file = Files.setPosixFilePermissions(Files.createFile(files.resolve("out")), ownerOnly);
+    Bulk bulk = resumable ? Bulk.of(db).withCheckpoint(files.resolve("checkpoint")) : Bulk.of(db);
+
+    bulk.exportTo(file, range);
+
+    assertThat(Files.getPosixFilePermissions(file)).isEqualTo(ownerOnly);
   }
 
   @ParameterizedTest

@@ -4,6 +4,8 @@ import static java.nio.file.StandardCopyOption.ATOMIC_MOVE;
 import static java.nio.file.StandardOpenOption.CREATE;
 import static java.nio.file.StandardOpenOption.READ;
 import static java.nio.file.StandardOpenOption.WRITE;
+import static java.nio.file.attribute.PosixFilePermission.OWNER_READ;
+import static java.nio.file.attribute.PosixFilePermission.OWNER_WRITE;
 
 import com.google.common.base.Utf8;
 import io.rutile.client.internal.route.Entry;
@@ -15,7 +17,11 @@ import java.nio.channels.FileChannel;
 import java.nio.channels.OverlappingFileLockException;
 import java.nio.file.Files;
 import java.nio.file.Path;
+import java.nio.file.attribute.PosixFileAttributeView;
+import java.nio.file.attribute.PosixFilePermission;
+import java.util.EnumSet;
 import java.util.Optional;
+import java.util.Set;
 
 /**
  * An export's file under a temporary name, so that a file with the final name is always complete.
@@ -42,6 +48,20 @@ public final class PartialExport implements Closeable {
     } catch (IOException e) {
       channel.close();
       throw e;
+    }
+  }
+
+  /** Keeps the export as private as the file that it will replace, if there is one. */
+  public void inheritPermissions(Path target) throws IOException {
+    PosixFileAttributeView own = Files.getFileAttributeView(path, PosixFileAttributeView.class);
+    if (own == null || !Files.exists(target)) {
+      return;
+    }
+    Set<PosixFilePermission> wanted = EnumSet.of(OWNER_READ, OWNER_WRITE); // needed to resume
+    wanted.addAll(Files.getPosixFilePermissions(target));
+    // A file system that gives all files one mode may refuse to set it.
+    if (!wanted.equals(own.readAttributes().permissions())) {
+      own.setPermissions(wanted);
     }
   }
 
