@@ -30,7 +30,8 @@ import java.util.Optional;
  * deadline, value)} with the deadline in milliseconds since the epoch. That is what plain reads,
  * watches and exports see. An index holds one key {@code (deadline, key)} for each, so that a sweep
  * reads only what is due. Always use the same index for a key, and export or import the two
- * together. Set a {@code gc.retention}, or sweeps slow down as deleted index entries pile up.
+ * together. Do not sweep during such an import, or expired keys can outlive their index entries.
+ * Set a {@code gc.retention}, or sweeps slow down as deleted index entries pile up.
  *
  * <p>Writes read the key first, so they block. Immutable and safe for use by any thread.
  */

@@ -15,6 +15,11 @@ import java.util.function.Supplier;
  * IDs of one instance increase, those of different instances interleave, and any that go unused are
  * skipped for good. Keep one instance for each key. It is safe for use by any thread, also inside a
  * transaction, unless that transaction locks the sequence's key.
+ *
+ * <p><b>IDs repeat if the key is rewound</b>, as it is by a flashback, a restore, an import of an
+ * older export, or its deletion. Running instances do not notice, and keep serving blocks that will
+ * be reserved again. Stop them first, and before creating new ones, {@linkplain Transaction#add
+ * add} enough to the key to pass every ID that is still in use anywhere.
  */
 public final class Sequence {
   private final Supplier<CompletableFuture<Long>> reserveBlock;
