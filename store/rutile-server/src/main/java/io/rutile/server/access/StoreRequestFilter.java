@@ -50,9 +50,7 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * What a tenant may ask of a store, for RPCs and BatchCommands items alike. A request type that is
- * not listed here is refused. That includes coprocessor requests, whose plans can read beyond their
- * ranges. Immutable.
+ * Confines a tenant's requests to its keys, for RPCs and BatchCommands items alike. A request type that is not listed here is refused. That includes coprocessor requests, whose plans can read beyond their ranges. Immutable.
  */
 public final class StoreRequestFilter implements RequestFilter {
   private final TenantScans scans;
@@ -143,7 +141,9 @@ public final class StoreRequestFilter implements RequestFilter {
     }
   }
 
-  /** A foreign primary would make whoever resolves these locks act on another tenant's key. */
+  /**
+   * With a foreign primary, resolving these locks would act on another tenant's key.
+   */
   private static void checkLocking(Caller tenant, List<Mutation> mutations, ByteString primary) {
     TenantKeys keys = writable(tenant);
     for (Mutation mutation : mutations) {

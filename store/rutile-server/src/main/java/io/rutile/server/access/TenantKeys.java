@@ -10,10 +10,8 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The keys on which a tenant may do one thing. Each {@code require} throws {@link
- * AccessDeniedException} for others.
- *
- * @param verb that thing, for error messages
+ * The keys on which a tenant may perform one kind of operation. Each {@code require} throws {@link AccessDeniedException} for other keys.
+ * @param verb names the operation in error messages
  */
 public record TenantKeys(Caller tenant, KeySet allowed, String verb) {
   private static final int SHOWN_KEY_BYTES = 64;

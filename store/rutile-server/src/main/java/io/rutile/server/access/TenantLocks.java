@@ -64,13 +64,17 @@ final class TenantLocks {
     return check;
   }
 
-  /** Such a reader waits for the lock. Pushing it would make the writer wait for that time. */
+  /**
+   * A reader from the future waits for the lock: pushing min_commit_ts would stall the writer until that time.
+   */
   private boolean isAhead(long callerStartTs) {
     return !TimeStamp.isMax(callerStartTs)
         && TimeStamp.physicalMillis(callerStartTs) > transactions.tsoMillis() + USUAL_TTL_MILLIS;
   }
 
-  /** The estimate of the TSO may be a little behind what a client has just been given. */
+  /**
+   * Allows for the TSO estimate lagging slightly behind a timestamp that a client has just received.
+   */
   private boolean isOld(long startTs) {
     long ageMillis = transactions.tsoMillis() - TimeStamp.physicalMillis(startTs);
     return ageMillis >= USUAL_TTL_MILLIS - ESTIMATE_ERROR_MILLIS;

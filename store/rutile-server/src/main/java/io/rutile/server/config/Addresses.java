@@ -3,7 +3,9 @@ package io.rutile.server.config;
 import io.rutile.base.config.ConfigException;
 import io.rutile.base.config.WildcardHost;
 
-/** Checks of {@code host:port}. */
+/**
+ * Validates {@code host:port} addresses in the configuration.
+ */
 final class Addresses {
   private Addresses() {}
 
@@ -16,7 +18,7 @@ final class Addresses {
           return;
         }
       } catch (NumberFormatException e) {
-        // Refused below, as every other address that is none.
+        // Rejected below, like any other malformed address.
       }
     }
     throw new IllegalArgumentException(
@@ -24,9 +26,8 @@ final class Addresses {
   }
 
   /**
-   * Refuses an address that others cannot be told.
-   *
-   * @param remedy the item that is to be set to one that they can
+   * Rejects a wildcard address, which cannot be advertised.
+   * @param remedy the setting that the error message tells the operator to change
    */
   static void requireReachable(String item, String address, String remedy) {
     if (WildcardHost.is(address.substring(0, address.lastIndexOf(':')))) {

@@ -23,12 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration of a running store. An item may change when it is declared as online; what it
- * tunes learns of the change by {@link #onChange}. A module that comes to take an item while
- * running registers there and declares the item as online in its section: an item that nobody would
- * follow is refused instead of accepted in vain.
- *
- * <p>Changes are made one at a time; readers see the last one that was made whole.
+ * The configuration of a running store. Only settings that are declared as online can change; a change to any other is rejected, since it would have no effect. To support a new one, a module declares it as online in its section and registers with {@link #onChange}.
+ * <p>Changes are serialized, and readers never see a partial one.
  */
 public final class LiveConfig implements OnlineConfig {
   private static final Logger LOG = LoggerFactory.getLogger(LiveConfig.class);
@@ -40,10 +36,9 @@ public final class LiveConfig implements OnlineConfig {
   private volatile TikvConfig current;
 
   /**
-   * @param started what {@link TikvConfig#load} gave
-   * @param file where changes are written, null when the store was started without a file
-   * @param logLevel follows {@code log.level}; the process that owns the log passes {@code
-   *     Logging::setLevel}
+   * @param started the result of {@link TikvConfig#load}
+   * @param file where changes are saved; null if the store was started without a file
+   * @param logLevel applies {@code log.level}; the process that owns the log passes {@code Logging::setLevel}
    */
   public LiveConfig(TikvConfig started, @Nullable Path file, Consumer<String> logLevel) {
     this.current = started;
@@ -55,7 +50,9 @@ public final class LiveConfig implements OnlineConfig {
     });
   }
 
-  /** The current settings, for a store that starts again in this process. */
+  /**
+   * A copy of the current settings, for a store that restarts in this process.
+   */
   public LiveConfig withoutListeners() {
     return new LiveConfig(current, file, logLevel);
   }
@@ -64,7 +61,9 @@ public final class LiveConfig implements OnlineConfig {
     return current;
   }
 
-  /** The items that are not as TiKV has them by default, and their values. */
+  /**
+   * The settings that differ from their defaults, with their values.
+   */
   public Map<String, @Nullable Object> unusual() {
     Map<String, @Nullable Object> values = mapper.values(current);
     values.keySet().retainAll(mapper.differences(current, mapper.defaults()));
@@ -86,7 +85,9 @@ public final class LiveConfig implements OnlineConfig {
     return mapper.values(mapper.defaults());
   }
 
-  /** Is called with the whole configuration after each change, by the thread that made it. */
+  /**
+   * The listener receives the whole configuration after each change, on the thread that made it.
+   */
   public void onChange(Consumer<TikvConfig> listener) {
     listeners.add(listener);
   }
@@ -133,7 +134,9 @@ public final class LiveConfig implements OnlineConfig {
     RegionLimits.requirePartsFit(TikvConfig.withRegionLimits(draft).config().raftstore().split());
   }
 
-  /** Adds the limits of a region that have to grow with what is asked. */
+  /**
+   * Adds the region limits that must grow with the requested changes.
+   */
   private Map<String, String> withMaxima(TikvConfig before, Map<String, String> asked) {
     Map<String, String> items = new LinkedHashMap<>(asked);
     Split changed = mapper.change(before, asked).raftstore().split();
@@ -154,8 +157,7 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   /**
-   * Online items get the file's values; the others stay as they were at start, whatever the file
-   * says. So does what the file does not set and the machine decided.
+   * Applies the file's values to the online settings. Other settings keep their startup values, as do derived settings that the file does not set.
    */
   @Override
   public synchronized void reload() {
@@ -180,7 +182,9 @@ public final class LiveConfig implements OnlineConfig {
     log(before, current, true);
   }
 
-  /** All follow, or none: what one refuses, the others take back. */
+  /**
+   * Notifies all listeners. If one rejects the change, all are rolled back.
+   */
   private void publish(TikvConfig changed) {
     RegionLimits.requirePartsFit(changed.raftstore().split());
     TikvConfig before = current;

@@ -5,24 +5,26 @@ import io.rutile.base.memory.MemoryBudget;
 import java.lang.management.ManagementFactory;
 
 /**
- * What items that are not set are derived from.
- *
- * @param cores processors that this process may use
- * @param memoryBytes memory of the machine, or of the container
- * @param heapBytes what the Java heap may take of it
+ * The machine resources from which defaults are derived.
+ * @param cores CPUs that this process may use
+ * @param memoryBytes memory of the machine or container
+ * @param heapBytes maximum size of the Java heap
  */
 public record Machine(int cores, long memoryBytes, long heapBytes) {
-  /** The same for a process that is to use no more than so much of the memory. */
   Machine withMemoryAtMost(long bytes) {
     return new Machine(cores, Math.min(memoryBytes, bytes), heapBytes);
   }
 
-  /** The default division of its memory. */
+  /**
+   * The default memory budget.
+   */
   public MemoryBudget budget() {
     return MemoryBudget.of(memoryBytes, heapBytes);
   }
 
-  /** This one. */
+  /**
+   * The machine that this process runs on.
+   */
   public static Machine here() {
     Runtime runtime = Runtime.getRuntime();
     long memory =

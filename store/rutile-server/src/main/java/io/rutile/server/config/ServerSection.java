@@ -8,7 +8,9 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/** Of section {@code [server]}, where the store is found and how it ends. */
+/**
+ * The {@code [server]} settings for addresses, labels, request handling and shutdown.
+ */
 @Section("server")
 public record ServerSection(
     @Setting(
@@ -101,8 +103,7 @@ public record ServerSection(
   }
 
   /**
-   * Refuses addresses that others would be told and cannot use. A status address needs no advice:
-   * its host is that of the store.
+   * Rejects advertised addresses that other nodes cannot use. A wildcard status address is allowed, since it is advertised with the store's host.
    */
   void requireReachable(boolean tls) {
     String advertised = advertiseAddr.isEmpty() ? addr : advertiseAddr;

@@ -70,7 +70,9 @@ public record StorageSection(
             online = true)
         long backgroundMinBytesPerSecond) {
 
-  /** The stored format. */
+  /**
+   * The API version, which determines the storage format.
+   */
   public APIVersion api() {
     if (apiVersion == 2) {
       return APIVersion.V2;

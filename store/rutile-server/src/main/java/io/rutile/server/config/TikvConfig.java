@@ -37,20 +37,8 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's configuration, as it stands in {@code tikv.toml}. Every item here has an effect; keys
- * that TiKV knows and that have none in Rutile are accepted too, so that an existing file works:
- * they are listed in the resource {@code keys-without-effect.txt} with the reason. All others are
- * refused with file, line and what is allowed.
- *
- * <p>{@link #load} is the way in: file, then the command line's items, then what is derived from
- * the machine. The methods that make the modules' own settings work on such a complete
- * configuration:
- *
- * <pre>
- * TikvConfig config = TikvConfig.load(path, Map.of("server.addr", addr), Machine.here());
- * Logging.start(config.log());
- * StoreNode.start(new LiveConfig(config, path, Logging::setLevel), fatal);
- * </pre>
+ * A store's configuration, as written in {@code tikv.toml}. TiKV settings that have no effect in Rutile are accepted too, so that existing files work; the resource {@code keys-without-effect.txt} lists them with the reason. Any other key is reported with its file, its line and what is allowed.
+ * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining defaults from the machine. The methods that build a module's settings require such a complete configuration. To start a store, wrap it in a {@link LiveConfig}.
  */
 public record TikvConfig(
     @Setting(
@@ -126,31 +114,31 @@ public record TikvConfig(
   }
 
   /**
-   * Items by which a store shares a small machine with other processes: modest caches, buffers and
-   * reserves. Meant for {@link #load}, beside what else is set.
+   * Overrides for {@link #load} that let a store share a small machine with other processes: small caches, buffers and reserves.
    */
   public static Map<String, String> sharedMachine() {
     Map<String, String> items = new HashMap<>();
     items.put("server.grpc-concurrency", "2");
     items.put("server.graceful-shutdown-timeout", "5s");
-    items.put("storage.reserve-space", "128MB"); // half of it holds what is still in memtables
+    items.put("storage.reserve-space", "128MB"); // Half of the reserve covers unflushed memtables.
     items.putAll(RocksConfig.forSmallMachine());
     items.putAll(RaftLogConfig.forSmallMachine());
     return items;
   }
 
-  /** Reads and describes files of this kind. */
+  /**
+   * The parser and schema of {@code tikv.toml}.
+   */
   public static ConfigMapper<TikvConfig> mapper() {
     InputStream list = Objects.requireNonNull(TikvConfig.class.getResourceAsStream(WITHOUT_EFFECT));
     return new ConfigMapper<>(TikvConfig.class, OtherKeys.read(list));
   }
 
   /**
-   * A complete configuration.
-   *
+   * Loads a complete configuration.
    * @param file the configuration file, or null for none
-   * @param items what the command line sets, by key
-   * @throws io.rutile.base.config.ConfigException with everything that is wrong in either
+   * @param items command-line overrides, by key
+   * @throws io.rutile.base.config.ConfigException listing all errors in either
    */
   public static TikvConfig load(@Nullable Path file, Map<String, String> items, Machine machine) {
     ConfigMapper<TikvConfig> mapper = mapper();
@@ -158,9 +146,8 @@ public record TikvConfig(
   }
 
   /**
-   * The same for a store that starts: a key that nobody knows is passed over.
-   *
-   * @param warnings gets a line for each of them, and for what is set without effect
+   * Loads the configuration at startup, where unknown keys are ignored.
+   * @param warnings receives a line for each unknown key, and for each setting that has no effect
    */
   public static TikvConfig load(
       @Nullable Path file, Map<String, String> items, Machine machine, Consumer<String> warnings) {
@@ -176,15 +163,16 @@ public record TikvConfig(
     return draft.complete(draft.config().derived(machine, draft.open()));
   }
 
-  /** Derives the limits of a region that nobody has set; they do not depend on the machine. */
+  /**
+   * Derives the region limits that are not set; they do not depend on the machine.
+   */
   static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
     return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.open()));
   }
 
   /**
-   * What follows from the machine and from other items.
-   *
-   * @param open items that nobody has set
+   * The defaults that derive from the machine and from other settings.
+   * @param open the settings that are not set explicitly
    */
   private Map<String, String> derived(Machine whole, Set<String> open) {
     Machine machine = limited(whole);
@@ -203,7 +191,7 @@ public record TikvConfig(
         "raftstore.apply-pool-size",
         String.valueOf(Math.clamp(cores / 4, 2, WriteBatch.LANES_MAX)));
     items.put("server.grpc-raft-conn-num", String.valueOf(Math.clamp(storeLoops / 2, 1, 4)));
-    // Each WAL that this forces out flushes memtables early, but a restart replays all of them.
+    // A smaller WAL limit forces early memtable flushes, but a restart replays the whole WAL.
     items.put(
         "rocksdb.max-total-wal-size",
         String.valueOf(Math.clamp(machine.memoryBytes() / 64, 256L << 20, 2L << 30)));
@@ -228,7 +216,9 @@ public record TikvConfig(
     return cores <= 2 ? 1 : Math.max(Math.min(cores, 5), cores / 2);
   }
 
-  /** Where the memory of that machine goes. */
+  /**
+   * The memory budget on the given machine.
+   */
   public MemoryBudget memory(Machine machine) {
     return memory(limited(machine), Set.of());
   }
@@ -245,29 +235,30 @@ public record TikvConfig(
     return open.contains(BLOCK_CACHE) ? budget : budget.withBlockCache(rocksdb.blockCacheBytes());
   }
 
-  /** Where the data engine lives. */
   public Path engineDir() {
     return Path.of(storage.dataDir()).resolve("db");
   }
 
-  /** Where the log of all regions lives. */
   public Path raftLogDir() {
     return storage.raftLogDir().isEmpty()
         ? Path.of(storage.dataDir()).resolve("raft-engine")
         : Path.of(storage.raftLogDir());
   }
 
-  /** Where snapshot files live. */
   public Path snapshotDir() {
     return Path.of(storage.dataDir()).resolve("snap");
   }
 
-  /** Where files wait that regions are to take in. */
+  /**
+   * The directory of SST files that await ingestion.
+   */
   public Path importDir() {
     return Path.of(storage.dataDir()).resolve("import");
   }
 
-  /** Options of the data engine, with what other sections say of it. */
+  /**
+   * The KV engine's options, including the I/O rate limit and flow control from other sections.
+   */
   public RocksConfig rocks() {
     long own = rocksdb.rateBytesPerSecond();
     long limit = storage.ioBytesPerSecond();

@@ -1,7 +1,5 @@
 /**
- * The configuration of a store, put together from the settings that its modules declare. Owns what
- * follows from the machine, and changes while running. Values are immutable; {@link
- * io.rutile.server.config.LiveConfig} holds the current one and is safe for use by any thread.
+ * A store's configuration, assembled from the settings that its modules declare. This package derives defaults from the machine and applies online changes. Values are immutable; {@link io.rutile.server.config.LiveConfig} holds the current one and is thread-safe.
  */
 @NullMarked
 package io.rutile.server.config;

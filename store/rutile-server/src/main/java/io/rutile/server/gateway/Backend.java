@@ -35,10 +35,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A store or PD member that calls are forwarded to.
- *
- * <p>Clients leave a dead store when its address fails a health check, but theirs reach the gateway
- * and name no store. So the gateway checks in their place.
- *
+ * <p>Clients abandon a dead store when its address fails a health check, but their checks reach the gateway and name no store. So the gateway runs the checks for them.
  * <p>Thread-safe, except for {@link #heldBytes}.
  */
 final class Backend {
@@ -47,7 +44,9 @@ final class Backend {
 
   final ServerTarget target;
 
-  /** What requests for this store hold of the quota. Owned by the event loop. */
+  /**
+   * The quota that requests for this store hold. Owned by the event loop.
+   */
   long heldBytes;
 
   private final ChannelPool channels;
@@ -84,7 +83,8 @@ final class Backend {
 
   /** Must run in the caller's gRPC context. */
   <Q, R> ServerCall.Listener<Q> forward(ServerCall<Q, R> call, Metadata headers) {
-    // They are not on the heap, and a slow link would hold the quota against all other clients.
+    // Unsent responses are off-heap, and a slow link would hold the quota against all other
+    // clients.
     UnsentResponses.exemptCurrentCall();
     SocketAddress client =
         Objects.requireNonNull(call.getAttributes().get(Grpc.TRANSPORT_ATTR_REMOTE_ADDR));
@@ -135,7 +135,9 @@ final class Backend {
       finish(serving, "it is starting or stopping");
     }
 
-    /** A store that is busy or refuses the gateway can tell the callers so itself. */
+    /**
+     * A store that is busy or rejects the gateway counts as up: it can report that to callers itself.
+     */
     @Override
     public void onError(Throwable failure) {
       Status.Code code = Status.fromThrowable(failure).getCode();

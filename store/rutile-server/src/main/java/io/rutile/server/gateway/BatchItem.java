@@ -18,10 +18,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One request of a {@code BatchCommands} frame, and the encoding of frames.
- *
  * @param command its field number, which is also that of its response
  * @param storeId 0 if it names no store
- * @param stub what is left of it if its message was too large, otherwise null
+ * @param stub the placeholder for an oversized request, otherwise null
  */
 record BatchItem(long id, int command, long storeId, ByteString encoded, @Nullable Stub stub) {
   /** Far above any client's batches. It bounds the objects and refusals that a frame turns into. */

@@ -41,13 +41,17 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private static final LogThrottle WARNINGS =
       new LogThrottle(Clock.system(), Duration.ofSeconds(1));
 
-  /** What tracking a request takes, until it is answered. */
+  /**
+   * The memory overhead of tracking a request until it is answered.
+   */
   private static final int ITEM_BYTES = 128;
 
   private static final int FRAME_BYTES = 256 << 10;
   private static final int FRAME_ITEMS = 128;
 
-  /** The client has to see these, since another stream would only get them again. */
+  /**
+   * Passed on to the client, since a new stream would fail in the same way.
+   */
   private static final Set<Status.Code> FINAL =
       Set.of(
           Status.Code.PERMISSION_DENIED,
@@ -264,7 +268,9 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
     @Override
     public void sendHeaders(Metadata ofStore) {}
 
-    /** At once where possible, because the proxy then asks whether the client is still ready. */
+    /**
+     * Sends inline where possible, because the proxy then checks whether the client is still ready.
+     */
     @Override
     public void sendMessage(byte[] frame) {
       if (!Thread.currentThread().equals(loopThread)) {

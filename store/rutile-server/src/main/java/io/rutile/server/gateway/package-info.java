@@ -1,8 +1,6 @@
 /**
- * {@code rutile gateway}: one address that stands for PD and all stores.
- *
- * <p>Invariants: a request is forwarded at most once, and the gateway answers with a region error,
- * which clients take for a refusal, only if no store has received the request.
+ * {@code rutile gateway}: a single address for PD and all stores.
+ * <p>Invariants: a request is forwarded at most once. The gateway answers with a region error, which clients treat as a definite failure, only if no store has received the request.
  */
 @NullMarked
 package io.rutile.server.gateway;

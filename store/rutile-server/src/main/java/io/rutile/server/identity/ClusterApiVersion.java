@@ -20,10 +20,9 @@ public final class ClusterApiVersion {
   private ClusterApiVersion() {}
 
   /**
-   * @param isMember whether the store has joined before. It is not refused then, since its regions
-   *     may need it for their majority.
-   * @param others the version of the stores that are in the cluster. Earlier releases record none.
-   * @throws StoreRefusedException if a new store has another version than the cluster
+   * @param isMember whether the store has joined before. It is not refused then, since its regions may need it for a quorum.
+   * @param others the version of the existing stores, for clusters whose release recorded none
+   * @throws StoreRefusedException if a new store's version differs from the cluster's
    */
   public static void check(
       PdKeys pd, APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others) {

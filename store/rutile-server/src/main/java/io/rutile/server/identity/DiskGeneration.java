@@ -12,17 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells a store's own data directory from an old image or a clone of it. Either has forgotten
- * entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
- *
- * <p>A running store counts up every {@link #INTERVAL}, first on its disk and then in PD, so the
- * disk is never behind PD unless it was replaced by a copy. That is checked before any peer starts.
- * A copy that is too fresh to be behind waits, if it starts at another place, to see whether the
- * original still counts. Should two processes run all the same, the one that finds the other's
- * count in PD stops.
- *
- * <p>PD's record may be lost or old, and the disk may have none. Both only weaken the check.
- *
+ * Detects a data directory that is an old image or a clone of the store's own. Such a copy lacks entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
+ * <p>A running store increments its generation every {@link #INTERVAL}, first on disk and then in PD, so the disk is never behind PD unless it was replaced by a copy. That is checked before any peer starts. A copy may be too recent to be behind; if it starts at another location, it waits to see whether the original is still incrementing. If two processes run nonetheless, the one that finds the other's generation in PD stops.
+ * <p>PD's record may be lost or stale, and the disk may have none. Both only weaken the check.
  * <p>Used by one thread at a time; methods block.
  */
 public final class DiskGeneration {
@@ -32,7 +24,9 @@ public final class DiskGeneration {
   private static final Duration ORIGINAL_SILENCE = INTERVAL.multipliedBy(2).plusSeconds(1);
   private static final Duration POLL = Duration.ofMillis(250);
 
-  /** Where the store keeps its count. */
+  /**
+   * The local storage of the generation.
+   */
   public interface Disk {
     OptionalLong read() throws IOException;
 
@@ -93,8 +87,7 @@ public final class DiskGeneration {
 
   /**
    * Checks the data directory. Call it before any peer starts, and {@link #advance} right after.
-   *
-   * @param isOnlyStore whether the cluster has no other store, so that even old data is the best
+   * @param isOnlyStore whether the cluster has no other store, so that no newer data exists
    * @throws StoreRefusedException if it is a copy; nothing has been changed then
    */
   public void check(boolean isOnlyStore) throws IOException {
@@ -131,11 +124,10 @@ public final class DiskGeneration {
   }
 
   /**
-   * Counts up.
-   *
+   * Increments the generation.
    * @param running false for the last call, after the store has stopped
    * @throws StoreRefusedException if another process has taken over this store's identity
-   * @throws RutileException if PD did not record it; the next call makes up for that
+   * @throws RutileException if PD did not record it; the next call catches up
    */
   public void advance(boolean running) throws IOException {
     disk.write(confirmed + 1);

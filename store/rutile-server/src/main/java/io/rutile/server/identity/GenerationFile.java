@@ -37,7 +37,9 @@ public final class GenerationFile implements DiskGeneration.Disk {
     }
   }
 
-  /** The directory is an old copy that was too fresh to be noticed: no later start accepts it. */
+  /**
+   * Marks the directory as an old copy that passed the startup check, so that no later start accepts it.
+   */
   public synchronized void markOutdated() throws IOException {
     outdated = true;
     MarkFile.writeSynced(file, storeId, 0);

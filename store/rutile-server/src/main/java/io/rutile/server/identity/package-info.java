@@ -1,6 +1,5 @@
 /**
- * Checks that a store is who its data directory says, and that it fits its cluster. The evidence is
- * kept in PD's key-value store, so the checks work with any PD that has the etcd API.
+ * Checks a store's identity against its data directory, and its compatibility with the cluster. The records are kept in PD's key-value store, so the checks work with any PD that has the etcd API.
  */
 @NullMarked
 package io.rutile.server.identity;

@@ -22,9 +22,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks at the stores of a cluster before one of this release joins it: once PD knows the store it
- * moves regions there, and a peer that cannot live there would be in the way of all others. Used by
- * one thread.
+ * Checks that a new store is compatible with a cluster's existing stores. It runs before the store registers, because PD then moves regions to it, and a peer that cannot work there would hold up its region. Used by one thread.
  */
 public final class JoinCheck {
   private static final Logger LOG = LoggerFactory.getLogger(JoinCheck.class);
@@ -35,8 +33,8 @@ public final class JoinCheck {
   private @Nullable Map<Long, TikvSettings> told;
 
   /**
-   * @param stores all that PD knows
-   * @param tls what to show to them, null when the cluster speaks plain text
+   * @param stores all stores that PD lists
+   * @param tls the client identity, or null without TLS
    */
   public JoinCheck(List<Store> stores, @Nullable TlsIdentity tls) {
     this.stores =
@@ -87,7 +85,9 @@ public final class JoinCheck {
     return stores.stream().allMatch(store -> store.getId() == storeId);
   }
 
-  /** Asks all stores of TiKV, the first time. */
+  /**
+   * Fetches the settings of all TiKV stores on the first call, and caches them.
+   */
   private Map<Long, TikvSettings> told() {
     Map<Long, TikvSettings> known = told;
     if (known == null) {
@@ -111,9 +111,8 @@ public final class JoinCheck {
   }
 
   /**
-   * The obstacles that are left when a new store is told to do as those of TiKV do.
-   *
-   * @param advice is given what it has to be told
+   * The obstacles that remain if a new store adopts the TiKV stores' settings.
+   * @param advice receives the settings that it needs
    */
   public List<String> fewestObstacles(List<String> advice) {
     SharedSettings usual = SharedSettings.of(APIVersion.V1, RaftstoreConfig.defaults());
@@ -148,7 +147,9 @@ public final class JoinCheck {
     return fewest == null ? List.of() : fewest;
   }
 
-  /** All that stands in the way, in sentences for the operator; asks each store of TiKV. */
+  /**
+   * All obstacles to joining, as messages for the operator. Queries each TiKV store.
+   */
   public List<String> obstacles(SharedSettings own) {
     ClusterStore joining =
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());
@@ -168,12 +169,8 @@ public final class JoinCheck {
   }
 
   /**
-   * The release that this store should call itself. PD refuses who is below the cluster, and raises
-   * the cluster with its lowest store: as long as TiKV is there, its stores must be able to come
-   * back, so this one is as old as the oldest. Nor does it raise the cluster above PD itself, which
-   * would ask to be upgraded.
-   *
-   * @param pd the oldest member of PD, null when none says what it is
+   * The version that this store should report to PD. PD rejects stores below the cluster version, and raises that to the version of the oldest store. TiKV stores must be able to restart, so in a mixed cluster this store reports the oldest version. It also never raises the cluster version above PD's own, which would make PD ask for an upgrade.
+   * @param pd the version of the oldest PD member; null if none reports one
    */
   public String versionToReport(@Nullable ReleaseVersion pd) {
     ReleaseVersion lowest = null;

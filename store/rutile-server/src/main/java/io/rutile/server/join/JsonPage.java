@@ -13,7 +13,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/** A page that another server of the cluster has about itself. */
+/**
+ * A minimal HTTP client for the JSON endpoints of other servers in the cluster.
+ */
 public final class JsonPage {
   private static final Duration PATIENCE = Duration.ofSeconds(20);
   private static final int OK = 200;
@@ -22,14 +24,16 @@ public final class JsonPage {
 
   /**
    * @param address with or without a scheme
-   * @param tls what to show, null when the cluster speaks plain text
-   * @throws IOException when the page cannot be had
+   * @param tls the client identity, or null without TLS
+   * @throws IOException if the request fails
    */
   static JsonNode read(String address, String path, @Nullable TlsIdentity tls) throws IOException {
     return send("GET", address, path, tls);
   }
 
-  /** As {@link #read}, with any HTTP method. */
+  /**
+   * Like {@link #read}, with any HTTP method.
+   */
   public static JsonNode send(String method, String address, String path, @Nullable TlsIdentity tls)
       throws IOException {
     HttpClient.Builder builder = HttpClient.newBuilder().connectTimeout(PATIENCE);

@@ -4,10 +4,7 @@ import io.rutile.store.settings.ElectionConfig;
 import java.time.Duration;
 
 /**
- * How long leaders of a store may read without asking, and after how long a silence its peers vote
- * for another. The first must be the shorter one between any two stores: else two leaders of a
- * region would answer, one of them with old data.
- *
+ * A store's leader lease and election timeout. Every store's lease must be shorter than every other store's election timeout. Otherwise two leaders of a region could serve reads, one of them with stale data.
  * @param lease {@code raft-store-max-leader-lease}
  * @param election {@code raft-base-tick-interval} times {@code raft-election-timeout-ticks}
  */

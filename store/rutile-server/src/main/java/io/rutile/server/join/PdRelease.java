@@ -12,8 +12,7 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Which release PD is of. Newer members say so of each other when they are asked for the members;
- * up to 8.5 that is found on the page of the same name only.
+ * Determines PD's release. Newer members report it in {@code GetMembers}; up to 8.5, only the HTTP API has it.
  */
 public final class PdRelease {
   private static final Logger LOG = LoggerFactory.getLogger(PdRelease.class);
@@ -22,10 +21,9 @@ public final class PdRelease {
   private PdRelease() {}
 
   /**
-   * The oldest member's release, null when none says what it is.
-   *
-   * @param members as PD names them
-   * @param tls what to show, null when the cluster speaks plain text
+   * The oldest member's release, or null if none reports one.
+   * @param members the result of {@code GetMembers}
+   * @param tls the client identity, or null without TLS
    */
   public static @Nullable ReleaseVersion oldest(List<Member> members, @Nullable TlsIdentity tls) {
     ReleaseVersion named = lowest(members.stream().map(Member::getBinaryVersion).toList());

@@ -4,11 +4,10 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.store.settings.RaftstoreConfig;
 
 /**
- * What a store is told that all stores of its cluster have to be told alike.
- *
- * @param api in what form keys and values are kept
- * @param consistencyMethod what is compared of replicas, {@code mvcc} or {@code raw}
- * @param timing may differ a little
+ * The settings on which all stores of a cluster must agree.
+ * @param api the storage format
+ * @param consistencyMethod how replicas are compared, {@code mvcc} or {@code raw}
+ * @param timing may differ slightly between stores
  */
 public record SharedSettings(APIVersion api, String consistencyMethod, LeaderTiming timing) {
   public static SharedSettings of(APIVersion api, RaftstoreConfig config) {

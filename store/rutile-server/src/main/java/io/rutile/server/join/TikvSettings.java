@@ -10,7 +10,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/** What a running TiKV says on its status port about how it keeps its data. */
+/**
+ * The configuration of a running TiKV, read from its status port.
+ */
 final class TikvSettings {
   private final JsonNode settings;
 
@@ -19,14 +21,16 @@ final class TikvSettings {
   }
 
   /**
-   * @param tls what to show, null when the cluster speaks plain text
-   * @throws IOException when the page cannot be had
+   * @param tls the client identity, or null without TLS
+   * @throws IOException if the request fails
    */
   static TikvSettings read(String statusAddress, @Nullable TlsIdentity tls) throws IOException {
     return new TikvSettings(JsonPage.read(statusAddress, "/config", tls));
   }
 
-  /** What stands between this store and a store of Rutile, each as the end of a sentence. */
+  /**
+   * This store's incompatibilities with a Rutile store, each worded to follow "store N".
+   */
   List<String> obstacles(SharedSettings own) {
     List<String> obstacles = new ArrayList<>();
     String engine = text("/storage/engine", "raft-kv");

@@ -1,4 +1,6 @@
-/** What a store has to know of a cluster that others serve, TiKV's among them, before it joins. */
+/**
+ * Compatibility checks that a store runs before it joins a cluster, which may contain TiKV stores.
+ */
 @NullMarked
 package io.rutile.server.join;
 

@@ -23,7 +23,9 @@ public final class ClusterClock implements TtlClock {
     this.local = local;
   }
 
-  /** PD's clock showed this just now. */
+  /**
+   * Records PD's current time.
+   */
   public void onPdTime(long pdMillis) {
     last = new Sample(pdMillis, local.monotonicNanos());
   }

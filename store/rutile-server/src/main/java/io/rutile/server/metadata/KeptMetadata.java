@@ -20,8 +20,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's {@link MetadataCopy}, in memory and in its data directory. The access policy and the
- * safe points in it never go back, whatever PD says. Thread-safe; no lock is held during I/O.
+ * A store's {@link MetadataCopy}, in memory and in its data directory. Its access policy and safe points never regress, even if PD's do. Thread-safe; no lock is held during I/O.
  */
 public final class KeptMetadata {
   public static final String FILE = "pd-metadata";
@@ -85,7 +84,9 @@ public final class KeptMetadata {
     pairs = copy.pairs();
   }
 
-  /** The store runs in this cluster. What is kept of another one is dropped. */
+  /**
+   * Sets the store's cluster, and drops any metadata of another one.
+   */
   public synchronized void join(long cluster) {
     if (clusterId != cluster) {
       MetadataCopy.Seen nothing = new MetadataCopy.Seen(0, 0, 0, 0, 0);
@@ -96,9 +97,8 @@ public final class KeptMetadata {
   }
 
   /**
-   * The store serves.
-   *
-   * @param highestId of its regions and their peers
+   * Attaches the running store.
+   * @param highestId the highest ID of its regions and their peers
    * @param highestReadMillis the physical part of the newest timestamp that a client has read at
    */
   public synchronized void bind(
@@ -120,7 +120,9 @@ public final class KeptMetadata {
     return policy;
   }
 
-  /** Takes the points that GC acts on, which are {@link SafePoints#exclusive} of PD's. */
+  /**
+   * Records the safe points that GC acts on, which are {@link SafePoints#exclusive} of PD's.
+   */
   public synchronized SafePoints onSafePoints(SafePoints collected) {
     raise(MetadataCopy.CLUSTER_SCOPE, collected.cluster());
     collected.keyspaces().forEach(this::raise);
@@ -147,7 +149,9 @@ public final class KeptMetadata {
     pairs = Map.copyOf(fromPd);
   }
 
-  /** Empty until the store has heard from a PD that can use it. */
+  /**
+   * Empty until the store has synced with a PD that can use the copy.
+   */
   public Optional<MetadataCopy> copy() {
     long localId = highestLocalId.getAsLong();
     long readMillis = highestReadMillis.getAsLong();

@@ -84,7 +84,7 @@ public final class MetadataSync {
    * @throws PdException if PD refuses or does not answer
    */
   public boolean exchange() {
-    // In this order, the timestamp is not from a later leader than the history names.
+    // The TSO comes first, so that the timestamp is not from a later leader than the history names.
     long millis = TimeStamp.physicalMillis(await(pd.tso()));
     Map<String, ByteString> leader = published();
     String ahead = leader.getOrDefault(MetadataKeys.TSO_AHEAD, ByteString.EMPTY).toStringUtf8();

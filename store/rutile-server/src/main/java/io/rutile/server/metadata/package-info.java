@@ -1,5 +1,5 @@
 /**
- * What a store remembers of PD: a copy of its metadata, from which PD can be rebuilt, and its time.
+ * A store's view of PD: a copy of its metadata, from which PD can be rebuilt, and its clock.
  */
 @NullMarked
 package io.rutile.server.metadata;

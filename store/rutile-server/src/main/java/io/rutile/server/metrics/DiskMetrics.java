@@ -8,15 +8,21 @@ import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.store.disk.DiskSpace;
 import java.util.Map;
 
-/** What the engine counts, and how full it and the disk are. */
+/**
+ * Metrics of the KV engine, the Raft log and disk usage.
+ */
 public record DiskMetrics(KvEngine engine, SegmentRaftLog log, DiskSpace space)
     implements Readings {
   private static final String STORE_SIZE = "tikv_store_size_bytes";
 
-  /** There is one kind of segment; TiKV has another one for what it has moved. */
+  /**
+   * There is only one kind of segment; TiKV also has a rewrite queue.
+   */
   private static final Map<String, String> APPENDED = Map.of("type", "append");
 
-  /** What the engine counts as traffic, and what TiKV calls its reason. */
+  /**
+   * Maps the engine's flow metrics to the labels of {@code tikv_io_bytes}.
+   */
   private static final Map<String, Map<String, String>> TRAFFIC =
       Map.of(
           "tikv_engine_compaction_flow_bytes/bytes_read",

@@ -13,14 +13,15 @@ import java.util.Collections;
 import java.util.Optional;
 
 /**
- * What the C library's allocator holds, as glibc tells from 2.33 on.
- *
- * @param usedBytes given out: to the engine's memtables and caches, to buffers, to Java itself
- * @param freeBytes kept in the arenas for later; of these only what was touched is resident
+ * Statistics of the C allocator, available from glibc 2.33 on.
+ * @param usedBytes allocated: for memtables, caches, buffers and the JVM itself
+ * @param freeBytes free in the arenas; only the pages that were touched are resident
  */
 @SuppressWarnings("restricted") // One call into the C library.
 record MallocUse(long usedBytes, long freeBytes) {
-  /** Places in {@code struct mallinfo2}, all of whose fields are sizes. */
+  /**
+   * Field count and indexes of {@code struct mallinfo2}, whose fields are all sizes.
+   */
   private static final int FIELDS = 10;
 
   private static final int MAPPED = 4;

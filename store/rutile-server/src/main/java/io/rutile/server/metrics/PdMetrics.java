@@ -12,8 +12,7 @@ import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
 /**
- * What a store tells and asks the placement driver: the calls, and the regions as they report
- * themselves. Safe for use by any thread.
+ * Metrics of a store's calls to PD and of its region heartbeats. Thread-safe.
  */
 public final class PdMetrics {
   private final Clock clock;
@@ -88,17 +87,20 @@ public final class PdMetrics {
     return answer;
   }
 
-  /** The placement driver hears this store again. */
+  /**
+   * The heartbeat stream to PD has reconnected.
+   */
   public void reconnected() {
     reconnections.increment();
   }
 
-  /** How to learn how many reports wait for it. */
+  /**
+   * Sets the source of the number of pending heartbeats.
+   */
   public void unsent(DoubleSupplier count) {
     unsent.callback(count);
   }
 
-  /** A region reports itself. */
   public void heartbeat(RegionHeartbeatRequest report) {
     heartbeats.increment();
     regionBytes.observe(report.getApproximateSize());
@@ -106,7 +108,9 @@ public final class PdMetrics {
     writtenKeys.observe(report.getKeysWritten());
   }
 
-  /** The placement driver wants something of a region. */
+  /**
+   * PD has sent an operator step for a region.
+   */
   public void order() {
     answers.increment();
     orders.increment();

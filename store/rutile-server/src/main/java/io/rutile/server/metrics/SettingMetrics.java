@@ -9,9 +9,7 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Settings that are numbers, so that a dashboard shows when one was changed: those of {@code
- * raftstore}, {@code rocksdb} and {@code storage.flow-control}, by TiKV's names.
- *
+ * Exports the numeric settings of {@code raftstore}, {@code rocksdb} and {@code storage.flow-control} under TiKV's metric names, so that dashboards show when one changed.
  * @param values all settings by key
  */
 public record SettingMetrics(Supplier<Map<String, @Nullable Object>> values) implements Readings {
@@ -39,7 +37,7 @@ public record SettingMetrics(Supplier<Map<String, @Nullable Object>> values) imp
             case "rocksdb.defaultcf", "rocksdb.writecf", "rocksdb.lockcf", "rocksdb.raftcf" -> {
               labels.put("cf", section.substring("rocksdb.".length(), section.length() - 2));
               sink.put("tikv_config_rocksdb_cf", labels, number);
-              sink.put("tikv_config_rocksdb", labels, number); // as boards of TiKV 5 have it
+              sink.put("tikv_config_rocksdb", labels, number); // for TiKV 5 dashboards
             }
             default -> {}
           }

@@ -8,7 +8,9 @@ import io.rutile.base.metric.ProcessMetrics;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 
-/** All that a store shows of its process, its disk and its settings. */
+/**
+ * Registers a store's process, disk and configuration metrics.
+ */
 public final class StoreReadings {
   private StoreReadings() {}
 

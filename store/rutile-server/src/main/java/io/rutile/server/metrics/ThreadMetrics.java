@@ -10,16 +10,17 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Processor time, disk traffic and waits of each thread, as Linux counts them; those of the engine
- * and the collector are among them. The threads have the names of those that do the same in TiKV,
- * since its dashboards choose by them. What never ran long enough for a tick shows nothing else,
- * which spares the kernel most of the questions.
+ * Per-thread CPU time, disk I/O and context switches from {@code /proc}, including RocksDB's and the garbage collector's threads. Threads are named after their TiKV counterparts, since TiKV's dashboards select by name. For a thread that has not used a whole tick, only the CPU time is read, which saves most of the system calls.
  */
 public final class ThreadMetrics implements Readings {
-  /** How {@code /proc} counts processor time, whatever the kernel does itself. */
+  /**
+   * The unit of CPU time in {@code /proc}, regardless of the kernel's tick rate.
+   */
   private static final double TICKS_PER_SECOND = 100;
 
-  /** Places of fields in {@code stat} behind the thread's name. */
+  /**
+   * Indexes of the fields of {@code stat} that follow the thread name.
+   */
   private static final int STATE = 0;
 
   private static final int USER_TICKS = 11;
@@ -28,7 +29,9 @@ public final class ThreadMetrics implements Readings {
   private static final String NAME = "name";
   private static final String TID = "tid";
 
-  /** The beginning of a name here, and what it is in TiKV. */
+  /**
+   * Thread name prefixes and their TiKV equivalents.
+   */
   private static final List<Map.Entry<String, String>> NAMES =
       List.of(
           Map.entry("store-loop-", "raftstore_"),
@@ -69,7 +72,7 @@ public final class ThreadMetrics implements Readings {
         try {
           states.merge(readThread(thread, sink), 1, Integer::sum);
         } catch (IOException e) {
-          // It has ended since it was listed.
+          // The thread has exited since it was listed.
         }
       }
     } catch (IOException e) {

@@ -1,6 +1,5 @@
 /**
- * What a store says of itself on its metrics page beside what its parts count: threads, engine and
- * disk, settings. Read when the page is asked for; nothing here runs otherwise.
+ * A store's process-level metrics: threads, engine, disk and settings. They are collected on each scrape, and nothing here runs in between.
  */
 @NullMarked
 package io.rutile.server.metrics;

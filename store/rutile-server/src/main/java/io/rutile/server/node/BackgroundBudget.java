@@ -1,27 +1,29 @@
 package io.rutile.server.node;
 
 /**
- * How fast background work may run, judged once a second by the p99 of foreground requests.
- *
- * <p>The budget drops sharply when p99 exceeds twice its usual value, and grows back while it does
- * not. The usual value follows the median, but slowly. That bounds the debt: work that keeps the
- * store slow for minutes, or a heavier foreground load, becomes the norm and gets its budget back.
- * Recurring spikes never become the norm, so the least budget also rises while work is limited most
- * of the time.
- *
+ * The rate limit for background work, adjusted once a second from the p99 of foreground requests.
+ * <p>The budget drops sharply when p99 exceeds twice its baseline, and recovers while it does not. The baseline slowly tracks the median. That bounds the debt: work that keeps the store slow for minutes, or a heavier foreground load, becomes the baseline and gets its budget back. Recurring spikes never become the baseline, so the minimum budget also rises while work is throttled most of the time.
  * <p>Owned by one thread.
  */
 final class BackgroundBudget {
-  /** Stands for no limit, as in the settings. */
+  /**
+   * No limit, as in the settings.
+   */
   static final long UNLIMITED = 0;
 
-  /** A budget that grows beyond this is lifted. */
+  /**
+   * A budget that grows beyond this becomes unlimited.
+   */
   private static final long MAX_BYTES_PER_SECOND = 256L << 20;
 
-  /** Fewer requests in a second do not make a p99. */
+  /**
+   * Fewer requests per second give no meaningful p99.
+   */
   private static final int MIN_REQUESTS = 100;
 
-  /** A p99 below this is never worth slowing anything down for. */
+  /**
+   * A p99 below this never causes throttling.
+   */
   private static final double GOOD_SECONDS = 0.004;
 
   private static final double TOLERANCE = 2;
@@ -29,13 +31,19 @@ final class BackgroundBudget {
   private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double GROWTH = 1.2;
 
-  /** Per second; it doubles the usual p99 in four minutes. */
+  /**
+   * Per second; it doubles the baseline in four minutes.
+   */
   private static final double DRIFT = 1.003;
 
-  /** Per second, for a usual p99 that is far too high, such as that of a cold start. */
+  /**
+   * Per second, for a baseline that is far too high, such as that of a cold start.
+   */
   private static final double FALL = 0.8;
 
-  /** How much longer work may have been limited than not, before the least budget rises. */
+  /**
+   * How far throttled time may exceed unthrottled time before the minimum budget rises.
+   */
   private static final int GRACE_SECONDS = 300;
 
   private static final double DOUBLING_SECONDS = 60;
@@ -45,9 +53,8 @@ final class BackgroundBudget {
   private long bytesPerSecond = UNLIMITED;
 
   /**
-   * Takes the last second's requests into account, and returns the budget.
-   *
-   * @param minBytesPerSecond the least budget; 0 never limits
+   * Updates the budget from the last second's requests, and returns it.
+   * @param minBytesPerSecond the minimum budget; 0 disables throttling
    */
   long review(long requests, double p99Seconds, long minBytesPerSecond) {
     boolean measured = requests >= MIN_REQUESTS;

@@ -32,14 +32,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The Placement Driver as the store needs it, over the PD client.
- *
- * <p>A region's report that finds no connection is kept, the newest of each region, and sent when
- * there is one: a region reports once a minute, and until PD has heard of its leader no client can
- * find it. When the connection comes back, perhaps to another member, all regions report at once.
- *
- * <p>Safe for use by any thread, except that {@link #onRegionOrders} is called once, before the
- * first report. Closing it ends the heartbeat stream; the client belongs to the caller.
+ * {@link PdGateway} over the PD client.
+ * <p>While there is no connection, the latest heartbeat of each region is buffered, to be sent on reconnection: a region reports only once a minute, and clients cannot find its leader until PD has the heartbeat. When the connection comes back, perhaps to another member, all regions report at once.
+ * <p>Thread-safe, except that {@link #onRegionOrders} is called once, before the first heartbeat. Closing it ends the heartbeat stream; the client belongs to the caller.
  */
 final class ClientPdGateway implements PdGateway, AutoCloseable {
   private static final Duration LOOKUP_PATIENCE = Duration.ofMillis(100);
@@ -132,7 +127,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
     if (!send(report)) {
       unsent.put(report.getRegion().getId(), report);
       if (connections.get() != before) {
-        sendUnsent(); // connected in the meantime: nobody else would send it
+        sendUnsent(); // The stream has connected meanwhile, and its flush may have missed this heartbeat.
       }
     }
   }

@@ -31,8 +31,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's place in its cluster: whether it may take part, what it registers, and what it copies
- * from PD and gives back. Used by the thread that starts the store; the accessors by any.
+ * A store's cluster membership: the checks before it joins, its registration, and its copy of PD's metadata. Used by the thread that starts the store; the accessors are thread-safe.
  */
 final class ClusterMembership {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
@@ -45,7 +44,9 @@ final class ClusterMembership {
   private final IdentityChecks identity;
   private final io.rutile.proto.metapb.Store meta;
 
-  /** The ID in the data at the start; 0 for a new store. */
+  /**
+   * The store ID found in the data at startup; 0 for a new store.
+   */
   private final long storedId;
 
   /** Refuses a store that does not fit the cluster, or whose data is a copy. */
@@ -152,7 +153,9 @@ final class ClusterMembership {
     return memory;
   }
 
-  /** What the store registers, without its ID. */
+  /**
+   * The metadata that the store registers with PD, without its ID.
+   */
   io.rutile.proto.metapb.Store meta() {
     return meta;
   }
@@ -176,7 +179,9 @@ final class ClusterMembership {
     }
   }
 
-  /** From now on, the store can tell a restored PD what it has forgotten. */
+  /**
+   * From now on, the store can supply a restored PD with the metadata that it has lost.
+   */
   void bind(Store store, TxnStorage storage) {
     memory.bind(store, storage, () -> registerAgain(store.storeId()));
   }

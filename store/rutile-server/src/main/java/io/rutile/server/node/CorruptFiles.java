@@ -75,7 +75,9 @@ final class CorruptFiles {
     move(engine, EngineDirectory.CURRENT::equals);
   }
 
-  /** The info log says what RocksDB made of the corruption. */
+  /**
+   * Includes the info log, which has RocksDB's account of the corruption.
+   */
   private static boolean isEngineFile(String name) {
     return EngineDirectory.isEncryptable(name)
         || name.startsWith("LOG")

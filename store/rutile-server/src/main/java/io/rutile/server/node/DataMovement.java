@@ -35,14 +35,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What takes data into a store and out of it: imports, backups, change feeds, log backup.
- *
- * <p>Feeds and logs exist before the store does, which tells them of changes from its first one on;
- * they and the others work after {@link #start}. Close it before the store, whose snapshots they
- * read.
+ * Wires up the components that move data into and out of a store: import, backup, CDC and log backup.
+ * <p>CDC and log backup are created before the store, so that they observe its very first change. All components start working at {@link #start}. Close this before the store, whose snapshots they read.
  */
 final class DataMovement implements AutoCloseable {
-  /** What the store is made of by then. */
+  /**
+   * The dependencies of {@link #start}.
+   */
   record Parts(
       Store store,
       TxnStorage storage,
@@ -195,7 +194,9 @@ final class DataMovement implements AutoCloseable {
     backups = opened;
   }
 
-  /** Closes what was started, in reverse order; a part that fails does not keep others. */
+  /**
+   * Closes the started components in reverse order, even if some of them fail.
+   */
   @Override
   public void close() {
     while (!started.isEmpty()) {

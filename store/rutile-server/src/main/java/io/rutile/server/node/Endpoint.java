@@ -4,15 +4,13 @@ import io.rutile.base.config.WildcardHost;
 
 /**
  * An address to listen on.
- *
- * @param host without the brackets of IPv6
+ * @param host without IPv6 brackets
  * @param port 0 picks a free one
- * @param advertised {@code host:port} that others are told, where port 0 stands for the one
- *     listened on; empty for the address listened on
+ * @param advertised the advertised {@code host:port}, where port 0 means the bound port; empty to advertise the listen address
  */
 record Endpoint(String host, int port, String advertised) {
   /**
-   * @param address {@code host:port}, as the configuration has checked it
+   * @param address a validated {@code host:port}
    */
   static Endpoint of(String address, String advertised) {
     int colon = address.lastIndexOf(':');
@@ -31,7 +29,9 @@ record Endpoint(String host, int port, String advertised) {
     return (host.indexOf(':') >= 0 ? "[" + host + "]" : host) + ":" + actualPort;
   }
 
-  /** The same, at the host of {@code other} when every address of this machine is listened on. */
+  /**
+   * Like {@link #advertisedAt}, but with the host of {@code other} when listening on a wildcard address.
+   */
   String advertisedBeside(String other, int actualPort) {
     return advertised.isEmpty() && WildcardHost.is(host)
         ? withPort(other, actualPort)

@@ -10,9 +10,7 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * The regions that change feeds and log backup follow. Rounds come at the shorter of their two
- * intervals, but regions that are only logged take part at the log's own. Safe for use by any
- * thread.
+ * The regions whose resolved ts CDC and log backup follow. Rounds run at the shorter of their two intervals, but regions that only log backup follows take part at its own interval. Thread-safe.
  */
 final class FeedFollowers implements Followers {
   private final ChangeFeeds feeds;

@@ -12,25 +12,20 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * How full the disk below the data directory is. Callers get the answer of the last refresh, so
- * they never wait for the disk.
- *
- * <p>Safe for use by any thread. A file system that cannot be asked keeps its last answer.
+ * The usage of the file system that holds the data directory. Callers get a cached value, so they never wait for the disk.
+ * <p>Thread-safe. If a refresh fails, the last value stays.
  */
 final class FileDiskSpace implements DiskSpace {
   private static final Logger LOG = LoggerFactory.getLogger(FileDiskSpace.class);
   private static final long REFRESH_NANOS = TimeUnit.SECONDS.toNanos(1);
 
   /**
-   * What the store takes of the disk.
-   *
-   * @param usedBytes its files
-   * @param promisedBytes free space that it needs for data which it has in memory: a flush that
-   *     finds no room stops all writes, deletes among them
+   * The store's own disk usage.
+   * @param usedBytes the size of its files
+   * @param promisedBytes the space needed to flush its in-memory data: a flush that runs out of space stops all writes, including deletes
    */
   record Use(long usedBytes, long promisedBytes) {}
 
-  /** One answer of the file system. */
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
   /** A {@code FileStore} would have to find the mount point, of which a chroot hides the name. */
@@ -42,9 +37,8 @@ final class FileDiskSpace implements DiskSpace {
   private volatile Reading reading;
 
   /**
-   * @param configuredCapacity what the store may use of the disk, 0 for all of it
-   * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it
-   *     as full
+   * @param configuredCapacity how much of the disk the store may use; 0 for all of it
+   * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it as full
    */
   FileDiskSpace(Path dataDirectory, long configuredCapacity, long reservedBytes, Supplier<Use> use)
       throws IOException {
@@ -81,9 +75,8 @@ final class FileDiskSpace implements DiskSpace {
   }
 
   /**
-   * Asks the file system again every second.
-   *
-   * @param timers whose thread may wait for the disk
+   * Refreshes the usage every second.
+   * @param timers whose thread may block on the disk
    */
   void keepFresh(Timers timers) {
     timers.after(REFRESH_NANOS, () -> refresh(timers));

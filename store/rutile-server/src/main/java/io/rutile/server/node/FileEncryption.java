@@ -22,8 +22,7 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Brings a store's files into the form that its settings ask for, before they are opened. No file
- * is converted until every file has been read and every key that one of them needs has been found.
+ * Encrypts or decrypts a store's files to match its settings, before they are opened. No file is converted until all files have been read and all the keys that they need have been found.
  */
 public final class FileEncryption {
   private FileEncryption() {}
@@ -32,11 +31,9 @@ public final class FileEncryption {
   private record FileSet(Path directory, Predicate<String> names) {}
 
   /**
-   * Converts the files if needed and returns the data keys; null if the files are plain.
-   *
-   * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another
-   *     process has the store
-   * @throws io.rutile.engine.crypt.KmsException if the master key is in a KMS that cannot be asked
+   * Converts the files if needed and returns the data keys; null if the files are plaintext.
+   * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another process has locked the store
+   * @throws io.rutile.engine.crypt.KmsException if the master key's KMS is unavailable
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
     boolean encrypted = config.encryption().encrypts();
@@ -56,17 +53,20 @@ public final class FileEncryption {
         EngineDirectory.requireRightKeys(config.engineDir(), keys);
       }
       if (encrypted && config.encryption().previousMasterKey().isSet()) {
-        // An AWS alias also opens what another key sealed, which has then not been replaced yet.
+        // An AWS alias also decrypts what the previous key wrapped, so the data keys may still be
+        // wrapped by that key.
         keys.rewrap();
       }
-      // Once converted, what a power cut has left could no longer be told from corruption.
+      // After conversion, a torn write could no longer be distinguished from corruption.
       TornWrites.repair(config.engineDir(), keys);
       fileSets(config).forEach(set -> Conversion.run(set.directory, set.names, keys, encrypted));
       return encrypted ? keys : null;
     }
   }
 
-  /** The keys that read the engine's files as they are now; null if those are plain. */
+  /**
+   * The keys for the engine's files in their current state; null if they are plaintext.
+   */
   public static @Nullable FileKeys engineKeys(TikvConfig config, Clock clock) {
     Map<Long, Path> inUse =
         Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);

@@ -31,18 +31,19 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Gives garbage collection, and the deletion of expired raw keys, what they stand on: PD's safe
- * points, the regions of this store, and the configuration as it changes. Stateless.
+ * Connects MVCC GC and RawKV TTL expiry to PD's safe points, this store's regions and the live configuration. Stateless.
  */
 final class GcWiring {
-  /** What tells GC that a bulk load is in progress. */
+  /**
+   * The state from which GC detects a bulk load in progress.
+   */
   record Imports(StoredFiles files, Admission admission) {}
 
   private GcWiring() {}
 
   /**
-   * @param filter which the store's engine was opened with
-   * @return the collector, which follows the configuration
+   * @param filter the compaction filter that the engine was opened with
+   * @return the GC worker, which follows configuration changes
    */
   static GcWorker start(
       TxnStorage storage,
@@ -89,7 +90,9 @@ final class GcWiring {
     }
   }
 
-  /** Tools that know no keyspaces set their barriers for the cluster, so those hold everywhere. */
+  /**
+   * Tools that are unaware of keyspaces set cluster-level barriers, so those apply everywhere.
+   */
   static SafePoints belowBarriers(GetAllKeyspacesGCStatesResponse states) {
     long cluster = TimeStamp.MAX;
     for (GlobalGCBarrierInfo barrier : states.getGlobalGcBarriersList()) {

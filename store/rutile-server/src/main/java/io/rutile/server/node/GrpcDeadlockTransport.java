@@ -23,12 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The way to the store that leads the region of the smallest key, which PD knows.
- *
- * <p>A stream is opened for the first report; reports made while it opens, or while the other side
- * does not take them, wait up to a limit, of each wait the newest. When the stream ends, because
- * the other store leads no more or is gone, what was on its way is lost and the next report looks
- * the leader up anew.
+ * The gRPC transport to the deadlock detector leader: the store that leads the first region, according to PD.
+ * <p>The first request opens a stream. While it connects or applies backpressure, requests are buffered up to a limit, keeping only the latest for each wait. When the stream ends, because the other store has lost leadership or is down, requests in flight are lost, and the next request looks up the leader again.
  */
 final class GrpcDeadlockTransport implements DeadlockTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcDeadlockTransport.class);
@@ -70,7 +66,9 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
     return leader.getStoreId();
   }
 
-  /** What a report is about: a later one for the same wait makes it pointless. */
+  /**
+   * A wait-for edge. A later request for the same edge supersedes an earlier one.
+   */
   private record Wait(long txn, long waitForTxn, long keyHash) {
     static Wait of(WaitForEntry entry) {
       return new Wait(entry.getTxn(), entry.getWaitForTxn(), entry.getKeyHash());

@@ -23,9 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the checks of {@code io.rutile.server.identity} while a store starts, and keeps its
- * generation counting. A start waits for a PD that is away, but goes on without a check that PD
- * cannot support. Used by the thread that starts and stops the store.
+ * Runs the checks of {@code io.rutile.server.identity} at startup, and then keeps incrementing the store's generation. Startup waits while PD is unavailable, but skips any check that PD does not support. Used by the thread that starts and stops the store.
  */
 final class IdentityChecks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);
@@ -50,14 +48,16 @@ final class IdentityChecks implements AutoCloseable {
   }
 
   /**
-   * @param others the version of the stores in the cluster, for one that has not recorded it
+   * @param others the version of the existing stores, for a cluster that has not recorded it
    */
   void checkApiVersion(APIVersion own, boolean isMember, Supplier<Optional<APIVersion>> others)
       throws IOException {
     passes("the API version", () -> ClusterApiVersion.check(pd, own, isMember, others));
   }
 
-  /** For the store's threads: if they find the data outdated, that outlasts a restart. */
+  /**
+   * The fatal error handler for the store's threads. If they find the data outdated, it records that on disk for later starts.
+   */
   Fatal fatal() {
     return (reason, cause) -> {
       GenerationFile disk = file;
@@ -73,7 +73,9 @@ final class IdentityChecks implements AutoCloseable {
     };
   }
 
-  /** Refuses a copy of the data directory, and counts generations from now on. */
+  /**
+   * Refuses a copy of the data directory, and starts incrementing the generation.
+   */
   void claim(long storeId, String address, boolean isOnlyStore) throws IOException {
     GenerationFile disk = new GenerationFile(directory, storeId);
     file = disk;

@@ -10,9 +10,7 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * Looks up stores in PD, and falls back on its last answer when it fails or is slow, so that stores
- * can reconnect to each other without PD. A late answer still counts for the next lookup, which
- * finds a store that has moved. Safe for use by any thread.
+ * Looks up stores in PD, and falls back on the last answer when PD fails or is slow, so that stores can reconnect to each other without it. A late answer is still cached, so the next lookup finds a store that has moved. Thread-safe.
  */
 final class LastKnownStores {
   private final LongFunction<CompletableFuture<Store>> pd;
@@ -23,7 +21,7 @@ final class LastKnownStores {
   private final Map<Long, CompletableFuture<Store>> inFlight = new ConcurrentHashMap<>();
 
   /**
-   * @param patience how long a lookup of a known store waits for PD
+   * @param timeout how long a lookup of a known store waits for PD
    */
   LastKnownStores(LongFunction<CompletableFuture<Store>> pd, Duration patience) {
     this.pd = pd;

@@ -8,18 +8,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells the transaction layer which regions this store leads: the leader of the first one finds the
- * cluster's deadlocks, and requests that wait in a region that is lost are answered.
- *
- * <p>Which region is the first changes when that one is split or merged.
- *
- * <p>The store is opened before the transaction layer, which stands on it, so the layer comes later
- * by {@link #bind}; leaderships of before are told then. Called on store loops; never blocks.
+ * Reports leadership changes to the transaction layer: the leader of the first region runs the cluster's deadlock detector, and requests that wait in a region are answered when its leadership is lost.
+ * <p>Splits and merges can change which region is the first.
+ * <p>The transaction layer is built on the store, so it is attached later by {@link #bind}, which passes on the current state. Called on store loops; never blocks.
  */
 public final class LeadershipObserver implements RegionObserver {
   private final Set<Long> led = new HashSet<>();
 
-  /** Those of the led regions that begin with the smallest key: one, or none. */
+  /**
+   * The led regions with an empty start key: one or none.
+   */
   private final Set<Long> first = new HashSet<>();
 
   private @Nullable TxnStorage bound;

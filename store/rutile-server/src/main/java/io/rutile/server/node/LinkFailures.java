@@ -5,7 +5,9 @@ import io.rutile.store.transport.GrpcRaftTransport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** Passes the transport's failures on to the store, once that serves. Safe for any thread. */
+/**
+ * Forwards transport failures to the store once it is serving. Thread-safe.
+ */
 record LinkFailures(Supplier<@Nullable Store> serving) implements GrpcRaftTransport.Listener {
   @Override
   public void onUnreachable(long storeId) {

@@ -56,7 +56,9 @@ public final class LocalStore {
     ExitHandler.leaveToHost();
   }
 
-  /** Starts it in a JVM that belongs to an application, whose log level it leaves alone. */
+  /**
+   * Starts the store inside an application's JVM, without changing its log level.
+   */
   public StoreNode startEmbedded(Fatal fatal) {
     return StoreNode.start(new LiveConfig(config(), null, _ -> {}), fatal);
   }

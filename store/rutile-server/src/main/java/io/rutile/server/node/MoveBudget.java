@@ -4,15 +4,8 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * How fast a store may build and send the snapshots of replica moves, judged once a second by the
- * p99 of foreground requests.
- *
- * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
- * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
- * so the latency that they cause never becomes the norm. The quiet value is measured about once a
- * minute, when moves all but pause. That goes by the wall clock, because a store would otherwise
- * take the moves of other stores for quiet.
- *
+ * The rate limit for building and sending the snapshots of replica moves, adjusted once a second from the p99 of foreground requests.
+ * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait, so the latency that they cause never becomes the baseline. The quiet value is measured about once a minute, when moves almost pause. The pauses follow the wall clock, so that all stores pause together and none measures while others move replicas.
  * <p>Owned by one thread.
  */
 final class MoveBudget {
@@ -21,11 +14,13 @@ final class MoveBudget {
   /** The share of the tolerable p99 at which the budget stops growing. */
   private static final double GROWTH_END = 0.75;
 
-  /** Per second without moves; the next ones may meet a different load. */
+  /**
+   * Per second without moves, since later moves may meet a different load.
+   */
   private static final double DECAY = 0.95;
 
   /**
-   * Per second. It is low because moves that slow the clients down also thin out their requests.
+   * Per second. It is low because moves that slow the clients down also lower their request rate.
    */
   private static final int MIN_REQUESTS = 20;
 
@@ -40,7 +35,9 @@ final class MoveBudget {
   /** By then, every store has been pausing for a whole second. */
   private static final int FIRST_QUIET_SECOND = 2;
 
-  /** Those of three pauses. */
+  /**
+   * The samples of three pauses.
+   */
   private static final int QUIET_SAMPLES = 12;
 
   /** Keeps the streams alive. */
@@ -51,16 +48,15 @@ final class MoveBudget {
   private long idleSeconds = IDLE_SECONDS;
 
   /**
-   * Takes the last second into account, and returns the budget.
-   *
-   * @param minBytesPerSecond the least budget outside pauses; 0 never limits
+   * Updates the budget from the last second, and returns it.
+   * @param minBytesPerSecond the minimum budget outside pauses; 0 disables throttling
    */
   long review(
       long epochSecond, long requests, double p99Seconds, long movedBytes, long minBytesPerSecond) {
     idleSeconds = requests < MIN_REQUESTS ? idleSeconds + 1 : 0;
     long second = epochSecond % PERIOD_SECONDS;
     if (idleSeconds == 0) {
-      // A repair does not pause. A stream that does may still be a chunk ahead.
+      // Snapshots for repairs do not pause, and a paused stream may still be a chunk ahead.
       if (second >= FIRST_QUIET_SECOND
           && second <= PAUSE_SECONDS
           && movedBytes <= 2 * PAUSE_BYTES_PER_SECOND) {

@@ -11,10 +11,8 @@ import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
- * What all components of a store share. Closing it closes what was {@link #opened}, in reverse
- * order. Used by the thread that starts and stops the store.
- *
- * @param config the configuration at the start
+ * The context shared by all components of a store. Closing it closes everything passed to {@link #opened}, in reverse order. Used by the thread that starts and stops the store.
+ * @param config the configuration at startup
  * @param fatal ends the process when an owner thread of the store dies
  */
 record NodeContext(

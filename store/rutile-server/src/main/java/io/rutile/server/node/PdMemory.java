@@ -25,7 +25,9 @@ import org.slf4j.LoggerFactory;
 final class PdMemory implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(PdMemory.class);
 
-  /** How long a start waits for PD to merge this store's copy. */
+  /**
+   * How long startup waits for PD to merge this store's copy.
+   */
   private static final Duration MERGE_PATIENCE = Duration.ofSeconds(10);
 
   private static final Duration MERGE_POLL = Duration.ofMillis(200);
@@ -86,7 +88,7 @@ final class PdMemory implements AutoCloseable {
   }
 
   /**
-   * @param register makes the store known to PD again
+   * @param register registers the store with PD again
    */
   void bind(Store store, TxnStorage storage, Runnable register) {
     kept.bind(

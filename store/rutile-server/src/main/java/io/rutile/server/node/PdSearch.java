@@ -9,18 +9,17 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** Waits for PD as long as it takes: machines of a cluster start in any order. */
+/**
+ * Connects to PD, retrying indefinitely, since the machines of a cluster start in any order.
+ */
 final class PdSearch {
   private static final Duration DENIED_PAUSE = Duration.ofSeconds(2);
 
   private PdSearch() {}
 
   /**
-   * Connects to PD.
-   *
-   * @param patience how long PD is asked before {@code log} hears that it does not answer, each
-   *     time anew
-   * @throws PdException when PD refuses
+   * @param attemptTimeout the length of each attempt; {@code log} gets a line after each failed one
+   * @throws PdException if PD rejects the connection
    */
   static PdClient untilFound(
       ChannelPool channels,

@@ -11,8 +11,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Repeats a step that may block on PD or the disk, on a thread of its own. A failed step is logged
- * and tried again at the next interval.
+ * Runs a periodic step that may block on PD or the disk, on its own thread. A failed step is logged and retried at the next interval.
  */
 final class Repeating implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Repeating.class);

@@ -23,12 +23,8 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What replication asks of transactions, answered by the concurrency manager.
- *
- * <p>The store is opened before the transaction layer, which stands on it, so the manager comes
- * later by {@link #bind}. Until then no client is served: there are no memory locks, and the
- * timestamps that replication raises are kept and handed over.
- *
+ * The hooks from replication into the transaction layer, backed by the concurrency manager.
+ * <p>The transaction layer is built on the store, so the manager is attached later by {@link #bind}. Until then no client is served: there are no memory locks, and max_ts updates are buffered for the manager.
  * <p>Called on store loops; never blocks.
  */
 public final class ReplicationHooks implements TxnHooks {
@@ -53,7 +49,9 @@ public final class ReplicationHooks implements TxnHooks {
     lockHandover = storage::handOverLocks;
   }
 
-  /** Says how far garbage may have been collected; until then that is not known. */
+  /**
+   * Sets the source of GC's upper bound, which is unknown until then.
+   */
   public void bindCollection(CollectionLimit limit) {
     collection = limit;
   }

@@ -13,10 +13,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Tells the transaction layer of PD's resource groups, and how busy this process is, every five
- * seconds. What PD said last stays while it does not answer.
- *
- * <p>Runs on the store's timer and on the threads of the PD client, one look at a time.
+ * Updates the transaction layer with PD's resource groups and this process's CPU load, every five seconds. While PD is unavailable, the last groups stay in force.
+ * <p>Runs on the store's timer and the PD client's threads, one poll at a time.
  */
 final class ResourceGroupWatch implements AutoCloseable {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(5);
@@ -57,7 +55,9 @@ final class ResourceGroupWatch implements AutoCloseable {
         });
   }
 
-  /** Share of the processors that this process took since the last look. */
+  /**
+   * The share of all CPUs that this process has used since the last poll.
+   */
   private double load() {
     long now = clock.monotonicNanos();
     long used = processorNanos();

@@ -13,9 +13,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Disk space that a running store holds as a file, so that a store which filled its disk can start
- * again: each start frees the file first, as replaying the log needs room. An operator may delete
- * it in need. Name and share of {@code storage.reserve-space} are TiKV's.
+ * A placeholder file that reserves disk space, so that a store that filled its disk can restart: each start deletes the file first, since replaying the log needs space. An operator may delete it in an emergency. Its name and its share of {@code storage.reserve-space} are as in TiKV.
  */
 final class SpaceReserve {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReserve.class);
@@ -29,16 +27,16 @@ final class SpaceReserve {
 
   private SpaceReserve() {}
 
-  /** Gives the space back, before anything in the directory is opened. */
+  /**
+   * Releases the space. Call it before anything in the directory is opened.
+   */
   static void free(Path dataDirectory) throws IOException {
     Files.deleteIfExists(dataDirectory.resolve(FILE));
   }
 
   /**
-   * Takes the space. A disk with less room than the whole reserve is left as it is, since the store
-   * needs what there is. Nothing is held on systems without {@code posix_fallocate}, such as macOS.
-   *
-   * @param reservedBytes {@code storage.reserve-space}; 0 holds nothing
+   * Reserves the space, unless less than the whole reserve is free: the store then needs what is left. Does nothing on systems without {@code posix_fallocate}, such as macOS.
+   * @param reservedBytes {@code storage.reserve-space}; 0 reserves nothing
    */
   static void hold(Path dataDirectory, long reservedBytes) throws IOException {
     long bytes = reservedBytes / SHARE;
@@ -55,8 +53,10 @@ final class SpaceReserve {
     }
   }
 
-  /** Gives a new file blocks without writing them. False when the disk has not as many. */
-  @SuppressWarnings("restricted") // Java can only make a file long, not give it blocks.
+  /**
+   * Allocates a new file's blocks without writing them. Returns false if that fails.
+   */
+  @SuppressWarnings("restricted") // Java can only set a file's length, not allocate its blocks.
   private static boolean allocate(Path file, long bytes) {
     Linker linker = Linker.nativeLinker();
     SymbolLookup library = linker.defaultLookup();

@@ -9,7 +9,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/** First lines of a store's log: what runs here, on what, and how it is set. */
+/**
+ * Logs the version, the machine resources and the non-default settings at startup.
+ */
 final class StartReport {
   private static final Logger LOG = LoggerFactory.getLogger(StartReport.class);
 

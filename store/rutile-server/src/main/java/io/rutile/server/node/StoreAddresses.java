@@ -7,8 +7,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Where other stores are, as PD says. What is known is kept until somebody found nobody there. Safe
- * for use by any thread.
+ * A cache of other stores' addresses from PD. An entry is dropped when a call to it fails. Thread-safe.
  */
 final class StoreAddresses {
   private final PdGateway pd;

@@ -28,10 +28,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a store keeps on disk.
- *
- * @param filter the GC compaction filter of the engine
- * @param imports SST files that wait to be ingested
+ * A store's on-disk state.
+ * @param filter the engine's GC compaction filter
+ * @param imports SST files that await ingestion
  */
 record StoreData(
     KvEngine engine,
@@ -43,8 +42,7 @@ record StoreData(
   private static final int FLUSH_NEEDS = 2;
 
   /**
-   * Opens the engine and the Raft log, which recover at the same time.
-   *
+   * Opens the engine and the Raft log, which recover in parallel.
    * @param owner receives each as soon as it is open, and closes it, even if a later step fails
    */
   static StoreData open(

@@ -18,9 +18,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a store's directories are all there before anything is written to them. They may be
- * on different disks, and one that was moved or is not mounted looks empty. Starting it afresh
- * would make a replica forget its data or its votes.
+ * Checks that all of a store's directories are present before anything is written to them. They may be on different disks, and one that was moved or is not mounted looks empty. Initializing it would make a replica lose its data or its votes.
  */
 final class StoreDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectories.class);
@@ -53,7 +51,7 @@ final class StoreDirectories {
     if (!EngineDirectory.exists(config.engineDir()) && SegmentRaftLog.exists(config.raftLogDir())) {
       if (Files.isDirectory(config.engineDir())) {
         EngineDirectory.requireNoData(
-            config.engineDir()); // with data the disk is there, but corrupt
+            config.engineDir()); // If it has data, the disk is mounted but corrupt.
       }
       throw incomplete(
           config.engineDir().resolve(EngineDirectory.CURRENT)
@@ -67,8 +65,7 @@ final class StoreDirectories {
 
   /**
    * A Raft log is created only for a store that has not joined a cluster yet.
-   *
-   * @throws StoreRefusedException if this one has
+   * @throws StoreRefusedException if this store has joined one
    */
   static void requireNewStore(TikvConfig config, KvEngine engine) {
     if (Store.isMember(engine)) {

@@ -27,7 +27,7 @@ record StoreLayers(
     TxnStorage storage,
     DataMovement movement) {
   /**
-   * @param links hears of failed connections to other stores
+   * @param links notified of failed connections to other stores
    */
   static StoreLayers open(
       NodeContext context,

@@ -23,14 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * One running store: everything from the disk to the ports.
- *
- * <p>It starts with the {@linkplain StorePorts ports}, then connects to PD while the engine and the
- * Raft log recover, {@linkplain ClusterMembership joins the cluster}, builds its {@linkplain
- * StoreLayers layers}, and serves. Stop is the reverse: other stores take over the regions that are
- * led here, new calls are refused, calls in flight are answered, then the layers below close, so
- * that nothing is acknowledged that is not durable, and no thread is left.
- *
+ * A running store, from the disk to the ports.
+ * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores, refuses new calls, answers the calls in flight, and then closes the layers. So nothing is acknowledged that is not durable, and no thread is left.
  * <p>{@link #start} and {@link #close} are called by one thread.
  */
 public final class StoreNode implements AutoCloseable {
@@ -39,7 +33,9 @@ public final class StoreNode implements AutoCloseable {
   /** The TiKV release whose protocol and behaviour this store follows. */
   public static final String TIKV_VERSION = ReleaseVersion.CURRENT.toString();
 
-  /** How long PD is asked before the log says that it does not answer. */
+  /**
+   * How long each attempt to reach PD lasts before a warning is logged.
+   */
   private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
 
   private final NodeContext context;
@@ -77,7 +73,7 @@ public final class StoreNode implements AutoCloseable {
     var layers = StoreLayers.open(context, wire, data, member, new LinkFailures(ports::store));
     this.store = layers.store();
     ports.serve(layers, data);
-    // First of all, while it still serves: the regions need a leader all the time.
+    // Leaders are transferred first, while the store still serves, so that regions stay available.
     context.onStop(this::leaveLeadership);
     context.onStop(ports::reportStopping);
     LOG.atInfo()
@@ -92,11 +88,9 @@ public final class StoreNode implements AutoCloseable {
 
   /**
    * Starts a store and waits until it serves.
-   *
-   * @param live the configuration; items that change while running are followed
+   * @param live the configuration, whose online changes the store applies
    * @param fatal ends the process when an owner thread of the store dies
-   * @throws RutileException when a port is taken, PD refuses this store, or the data cannot be
-   *     used, with the reason; nothing is left running then
+   * @throws RutileException if a port is taken, PD refuses this store, or the data is unusable; nothing is left running then
    */
   public static StoreNode start(LiveConfig live, Fatal fatal) {
     NodeContext context = NodeContext.of(live, fatal);
@@ -127,12 +121,16 @@ public final class StoreNode implements AutoCloseable {
     }
   }
 
-  /** {@code host:port} that clients are told. */
+  /**
+   * The advertised {@code host:port}.
+   */
   public String address() {
     return ports.address();
   }
 
-  /** {@code host:port} of the status port that others are told; empty when there is none. */
+  /**
+   * The advertised {@code host:port} of the status port; empty if there is none.
+   */
   public String statusAddress() {
     return ports.statusAddress();
   }
@@ -156,7 +154,7 @@ public final class StoreNode implements AutoCloseable {
   }
 
   /**
-   * Stops everything that was started, in reverse order; a part that fails does not keep others.
+   * Stops all components in reverse order, even if some of them fail.
    */
   @Override
   public void close() {

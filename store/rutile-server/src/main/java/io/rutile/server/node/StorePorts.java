@@ -50,7 +50,9 @@ import org.jspecify.annotations.Nullable;
 final class StorePorts {
   private static final int FORWARD_CONNECTIONS = 4;
 
-  /** How long requests that are in flight when the store stops may take. */
+  /**
+   * How long shutdown waits for requests in flight.
+   */
   private static final Duration LAST_ANSWERS = Duration.ofSeconds(2);
 
   private record Serving(
@@ -188,7 +190,8 @@ final class StorePorts {
     serving = new Serving(layers, transactions, activity);
     services.services().forEach(server::addService);
     server.setServing(true);
-    // The port opened first, but stops before the layers: no new calls, answers for the rest.
+    // The port opened first, but closes before the layers: it refuses new calls and drains the
+    // rest.
     context.onStop(() -> {
       services.endStreams();
       server.shutdown(LAST_ANSWERS.toMillis());
@@ -200,7 +203,9 @@ final class StorePorts {
     readiness.require("store_serving", () -> true);
   }
 
-  /** Fails {@code /ready}, so that no other store is stopped while this one hands over. */
+  /**
+   * Fails {@code /ready}, so that no other store is stopped while this one transfers its leaders.
+   */
   void reportStopping() {
     readiness.require("store_serving", () -> false);
   }

@@ -54,8 +54,7 @@ public final class StoreRebuild {
   }
 
   /**
-   * As {@link StoreNode#start}, but may wait for as long as a region of a corrupt store has no
-   * majority.
+   * Like {@link StoreNode#start}, but may wait for as long as a region of a corrupt store has no quorum.
    */
   public static StoreNode startOrRebuild(LiveConfig live, Fatal fatal) {
     try {
@@ -64,7 +63,7 @@ public final class StoreRebuild {
       if (e.category() != ErrorCategory.CORRUPTION) {
         throw e;
       }
-      // What passes its checksum but makes no sense may be a bug, or come from elsewhere.
+      // Invalid data with a valid checksum may be a bug, or may have come from another store.
       if (!EngineException.isCorruption(e) && !e.code().equals(ErrorCodes.ENGINE_DATA_LOSS)) {
         throw StoreStartException.notRebuilt(
             e, "neither the engine nor the Raft log reports a corrupt file");
@@ -73,7 +72,9 @@ public final class StoreRebuild {
     }
   }
 
-  /** Starts a store again that was closed because it {@linkplain StoreNode#restartNeeded asked}. */
+  /**
+   * Restarts a store that was closed because it {@linkplain StoreNode#restartNeeded needed a restart}.
+   */
   public static StoreNode restart(StoreNode closed, Fatal fatal) {
     LiveConfig live = closed.config().withoutListeners();
     return closed

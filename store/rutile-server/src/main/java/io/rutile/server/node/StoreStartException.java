@@ -8,7 +8,9 @@ import io.rutile.base.text.Causes;
 import java.io.IOException;
 import java.nio.file.Path;
 
-/** A store could not start with its directory. The message is for the operator and names it. */
+/**
+ * Thrown when a store cannot start from its data directory. The message is written for the operator.
+ */
 public final class StoreStartException extends RutileException {
   static final String REPLACE =
       "If the data is lost and every region has a majority without this store, run `rutile pd-ctl store"

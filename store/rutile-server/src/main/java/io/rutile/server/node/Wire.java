@@ -16,9 +16,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The threads and connections with which a store talks to others.
- *
- * @param tls null for none
+ * A store's networking resources: event loops, timers, TLS identity and connections.
+ * @param tls null without TLS
  * @param directFrames whether small messages bypass gRPC, in both directions
  */
 record Wire(

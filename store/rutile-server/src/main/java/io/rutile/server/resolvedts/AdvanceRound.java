@@ -19,16 +19,9 @@ import java.util.function.ObjLongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One attempt to move the safe timestamps of led regions to a timestamp of the oracle.
- *
- * <p>First the stores of the regions' peers are asked whether they still follow. A region whose
- * majority does is resolved: the locks that are open then bound its timestamp, and the index that
- * is applied then tells replicas how far they must be. Once every region has its majority, or every
- * store has answered or failed to, the followers are told and the round is over. So a frozen store
- * delays no round unless a region needs its answer. TiKV tells followers with the next round's
- * question instead, which leaves them one interval behind. A round for watches tells no followers.
- *
- * <p>Safe for use by any thread: answers come on any.
+ * One attempt to advance the resolved ts of led regions to a TSO timestamp.
+ * <p>First, CheckLeader requests ask the other stores whether their peers still follow this one's leaders. A region that a quorum confirms is resolved: its open locks bound the resolved ts, and its applied index is the one that replicas must reach to use it. Once every region has a quorum, or every store has responded or failed, the results are sent to the followers and the round ends. So a frozen store delays a round only if a region needs its response. TiKV sends the results with the next round's requests instead, which leaves followers one interval behind. A round for watches sends no results.
+ * <p>Thread-safe: responses arrive on any thread.
  */
 final class AdvanceRound {
   private record Resolved(LedRegion region, LeaderInfo info) {}
@@ -47,10 +40,9 @@ final class AdvanceRound {
   private boolean over;
 
   /**
-   * @param timestamp drawn from the oracle before the regions were collected, and lowered to the
-   *     oldest lock in memory
-   * @param onResolved hears of each region that is resolved, and up to when
-   * @param done is run once, when the round is over
+   * @param timestamp fetched from the TSO before the regions were collected, and lowered to the oldest memory lock
+   * @param onResolved receives each resolved region and its resolved ts
+   * @param done runs once, when the round ends
    */
   AdvanceRound(
       long ownStore,
@@ -142,7 +134,7 @@ final class AdvanceRound {
     }
     open.remove(regionId);
     long safeTs = region.resolver().resolve(timestamp);
-    // A scan may have seen a commit that feeds have yet to hear of. This is checked before the
+    // A scan may have seen a commit that CDC has not observed yet. This is checked before the
     // applied index is read, so that the index covers that commit too.
     boolean observed = progress.isObserved(regionId, region.resolver().readIndex());
     ReadProgress.State state = progress.state(regionId);
@@ -175,7 +167,7 @@ final class AdvanceRound {
     told.forEach((store, infos) -> {
       CheckLeaderRequest announcement =
           CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build();
-      // The next round makes up for an announcement that is lost.
+      // If this is lost, the next round supersedes it.
       Async.whenComplete(checks.ask(store, announcement), (_, _) -> {});
     });
   }

@@ -5,11 +5,12 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * Those who want the resolved timestamps of some regions sooner than replicas need them. Called by
- * any thread; must not block.
+ * Consumers that need the resolved ts of some regions more often than replicas do. Called by any thread; must not block.
  */
 public interface Followers {
-  /** Whether nobody follows any region. */
+  /**
+   * Whether no region is followed.
+   */
   boolean isEmpty();
 
   boolean follows(long regionId);

@@ -26,19 +26,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the promise that CDC, watches, log backup and stale reads rest on: no commit arrives at or
- * below a resolved ts that was published.
- *
- * <p>It knows nothing of locks, {@code max_ts} or how a transaction commits, so it shares no
- * reasoning with {@link ResolvedTs}. Just before a leader writes a version, it compares the
- * version's timestamp with what has been handed out for that key: the region's safe ts, and the
- * resolved ts of watches and RawKV subscriptions. Only a version at or below those is decoded and
- * looked up.
- *
- * <p>A late commit is still written, because the other replicas write it too. It ends the
- * subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
- *
- * <p>Threads: apply workers check; any thread may ask for the results.
+ * Checks the guarantee that CDC, watches, log backup and stale reads rely on: no commit arrives at or below a published resolved ts.
+ * <p>It does not use locks, {@code max_ts} or the commit protocol, so it is independent of {@link ResolvedTs}. Just before a leader writes a version, it compares the version's timestamp with those published for that key: the region's safe ts, and the resolved ts of watches and RawKV subscriptions. Only a version at or below those is decoded and looked up.
+ * <p>A late commit is still written, because the other replicas write it too. It ends the subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
+ * <p>Threads: apply workers run the check; any thread may read the results.
  */
 public final class LateCommitCheck implements RegionObserver {
   private static final Logger LOG = LoggerFactory.getLogger(LateCommitCheck.class);
@@ -48,7 +39,9 @@ public final class LateCommitCheck implements RegionObserver {
   /** The txn source of a log restore's records, which are old by design and have their own gap. */
   private static final long WRITTEN_BY_RESTORE = 1L << 16;
 
-  /** How the keys of TiDB's databases, tables and auto IDs start. */
+  /**
+   * The key prefix of TiDB's databases, tables and auto IDs.
+   */
   private static final byte[] SCHEMA_PREFIX = {'m', 'D', 'B'};
 
   /**
@@ -65,7 +58,9 @@ public final class LateCommitCheck implements RegionObserver {
 
   private record Report(String description, long atNanos) {}
 
-  /** Some versions of one entry: the range of their keys, and the oldest of them. */
+  /**
+   * A summary of versions in one entry: their key range, their count and the oldest of them.
+   */
   private record Versions(KeyRange range, int count, long commitTs, long resolvedTs) {
     Versions plus(@Nullable Versions others) {
       if (others == null) {

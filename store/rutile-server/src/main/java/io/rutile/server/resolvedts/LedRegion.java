@@ -12,12 +12,13 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * A region during one leadership of this store and one epoch. A change of the range makes a new
- * one, whose locks are read anew: those of the keys that left would never be seen to go.
+ * A region that this store leads, in one term and epoch. A range change creates a new resolver, which rescans the locks, because the old one would never see the locks of departed keys released.
  */
 record LedRegion(Region region, long term, RegionResolver resolver) {
 
-  /** The same region after a change: with the same locks while the range is the same. */
+  /**
+   * This region after a change. It keeps its resolver if the range is the same.
+   */
   LedRegion with(Region changed) {
     return sameRange(changed)
         ? new LedRegion(changed, term, resolver)
@@ -40,7 +41,9 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
     return region.getId();
   }
 
-  /** Whether the region has keys of [start, end), a range of encoded keys. */
+  /**
+   * Whether the region overlaps [start, end), a range of encoded keys.
+   */
   boolean overlaps(byte[] start, byte[] end) {
     return Bytes.overlap(
         region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), start, end);
@@ -68,7 +71,9 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
         .setRegionEpoch(region.getRegionEpoch());
   }
 
-  /** Whether the voters on these stores are a majority, of both sides while peers change. */
+  /**
+   * Whether the voters on these stores form a quorum, of both configurations in a joint state.
+   */
   boolean isQuorum(Set<Long> stores) {
     int incoming = 0;
     int incomingYes = 0;

@@ -48,27 +48,17 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Advances the resolved ts of the regions that this store leads.
- *
- * <p>It hears of every applied change and so knows the open locks of each led region. Every
- * interval it draws a timestamp and runs an {@link AdvanceRound} with it. The order is what makes
- * it right:
- *
+ * <p>It observes every applied change, and so tracks the open locks of each led region. Every interval it fetches a timestamp and runs an {@link AdvanceRound} with it. Correctness depends on this order:
  * <ol>
- *   <li>a timestamp of the oracle: who gets a commit timestamp from it later gets a larger one;
- *   <li>max_ts is raised to it: commits that are computed from max_ts from now on lie above;
- *   <li>the oldest lock in memory: a commit computed before, whose lock is not applied, is there;
- *   <li>a majority confirms the leader: whoever leads next begins with a newer timestamp;
- *   <li>the open locks of the region: a commit drawn from the oracle before has its lock applied,
- *       since its client heard of that before it asked for the commit timestamp.
+ * <li>Fetch a TSO timestamp: any commit ts fetched later is larger.
+ * <li>Raise max_ts to it: any commit ts computed from max_ts from now on is larger.
+ * <li>Take the oldest memory lock: it covers a commit ts computed earlier whose lock is not applied yet.
+ * <li>Confirm leadership with a quorum: the next leader starts with a newer timestamp.
+ * <li>Take the region's open locks: a transaction that fetched its commit ts earlier has its lock applied, since its prewrite was acknowledged before that.
  * </ol>
- *
- * So no commit at or below the resulting timestamp can still come.
- *
- * <p>A region that has just got its leader or a new range does not wait for the interval: its locks
- * are scanned at once, and it gets a round of its own.
- *
- * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
- * the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
+ * So no commit can arrive at or below the resulting timestamp.
+ * <p>A region with a new leader or a new range does not wait for the interval: its locks are scanned at once, and it gets a round of its own.
+ * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
@@ -77,12 +67,11 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final long FIRST_ROUND_DELAY_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   /**
-   * What it works with once the store and its transactions are there.
-   *
-   * @param oracle one timestamp
-   * @param reportMin hears the least safe timestamp of the led regions after each round
-   * @param followers have rounds of their own in between, for the regions that they follow
-   * @param worker a pool of one thread; closed with this
+   * The dependencies of {@link #start}.
+   * @param oracle fetches one TSO timestamp
+   * @param reportMin receives the minimum safe ts of the led regions after each round
+   * @param followers get extra rounds for the regions that they follow
+   * @param worker a single-threaded pool, closed with this object
    */
   public record Parts(
       Store store,
@@ -116,7 +105,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     this.memory = new MemoryQuota(settings.memoryQuotaBytes());
   }
 
-  /** Begins to run rounds; leaderships of before are known. */
+  /**
+   * Starts the rounds, including for regions that were already led.
+   */
   public void start(Parts given) {
     minTs =
         given
@@ -175,7 +166,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     rounds.start();
   }
 
-  /** Changes the settings that may change while running: all but whether it is enabled. */
+  /**
+   * Applies the online settings, which are all except {@code enable}.
+   */
   public void setSettings(ResolvedTsSettings changed) {
     settings = changed;
     memory.setLimitBytes(changed.memoryQuotaBytes());
@@ -188,7 +181,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Somebody follows a region that nobody did. */
+  /**
+   * Called when a region gets its first follower.
+   */
   public void onFollowed() {
     RoundTimes rounds = times;
     if (rounds != null) {
@@ -196,7 +191,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Somebody reads above a safe timestamp. */
+  /**
+   * Requests an early round, because a read arrived above a safe ts.
+   */
   public void hurry() {
     RoundTimes rounds = times;
     if (rounds != null) {
@@ -284,7 +281,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return regionIds.stream().map(led::get).filter(Objects::nonNull).toList();
   }
 
-  /** An answer can name all regions of the store, which is too much work for an event loop. */
+  /**
+   * A response can list all regions of the store, which is too much work for an event loop.
+   */
   private static LeaderChecks answeringOnWorker(Parts with) {
     return (store, request) ->
         with.checks()
@@ -292,7 +291,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
             .whenCompleteAsync((_, _) -> {}, task -> with.worker().resume(Priority.NORMAL, task));
   }
 
-  /** Steps 2 and 3: returns the timestamp above which every commit without an applied lock lies. */
+  /**
+   * Steps 2 and 3. Every commit whose lock is not applied yet will be above the returned timestamp.
+   */
   private static long fence(Parts with, long timestamp) {
     ConcurrencyManager concurrency = with.storage().concurrency();
     concurrency.raiseMaxTs(timestamp);
@@ -302,7 +303,9 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
         : timestamp;
   }
 
-  /** Whether the region's locks are known. If not, they are read for a later round. */
+  /**
+   * Returns whether the region's locks are known. Starts a scan for a later round if one is needed.
+   */
   private boolean prepare(Parts with, LedRegion region) {
     boolean ready = region.resolver().isReady();
     if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
@@ -368,7 +371,6 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Scans the locks of a region. */
   private void read(Parts with, LedRegion region) {
     ReadProgress.State state = with.store().readProgress().state(region.id());
     long number = state == null ? 0 : region.resolver().begin();
@@ -452,8 +454,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Keys went without an entry in the log. Whatever locks they had are gone: those of the regions
-   * that hold them are read anew.
+   * Keys were deleted without a Raft entry, along with their locks, so the overlapping regions must be rescanned.
    */
   private void onDestroyed(byte[] start, byte[] end) {
     for (LedRegion region : led.values()) {

@@ -4,7 +4,9 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
 
-/** Section {@code [resolved-ts]}: safe timestamps. */
+/**
+ * The {@code [resolved-ts]} section.
+ */
 @Section("resolved-ts")
 public record ResolvedTsSettings(
     @Setting(

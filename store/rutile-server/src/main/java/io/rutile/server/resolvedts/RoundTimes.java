@@ -5,12 +5,12 @@ import io.rutile.base.clock.Timers;
 import java.util.function.Supplier;
 
 /**
- * When rounds begin. One for all regions comes some time after the end of the last one, and sooner
- * when somebody waits; in between, those who follow some regions have rounds of their own. Safe for
- * use by any thread; a round that was begun ends with {@link #ended}.
+ * Schedules resolved ts rounds. A round for all regions starts an interval after the previous one ended, or sooner if a read is waiting. In between, followed regions get rounds of their own. Thread-safe; every round that starts must call {@link #ended}.
  */
 final class RoundTimes implements AutoCloseable {
-  /** Between two rounds for all regions at least, when somebody waits for the next one. */
+  /**
+   * The interval between rounds for all regions when a read is waiting.
+   */
   private static final long HURRIED_NANOS = 5_000_000_000L;
 
   private static final long NEVER = Long.MAX_VALUE;
@@ -24,7 +24,9 @@ final class RoundTimes implements AutoCloseable {
   private long nextNanos;
   private boolean closed;
 
-  /** Whether the round that runs is for all regions. */
+  /**
+   * Whether the current round is for all regions.
+   */
   private boolean isForAll;
 
   /** End of the last round for all regions, and when the next one is due. */
@@ -75,13 +77,17 @@ final class RoundTimes implements AutoCloseable {
         : wait;
   }
 
-  /** Whether the round that begins now is for all regions, not only for those that are followed. */
+  /**
+   * Starts a round, and returns whether it is for all regions or only for the followed ones.
+   */
   synchronized boolean beginForAll() {
     isForAll = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
     return isForAll;
   }
 
-  /** Somebody reads above a safe timestamp: the next round begins 5 s after the last one. */
+  /**
+   * A read arrived above a safe ts: the next round starts at most 5 s after the last one.
+   */
   synchronized void hurry() {
     long sooner = endedNanos + HURRIED_NANOS;
     if (sooner - dueNanos < 0) {
@@ -90,7 +96,9 @@ final class RoundTimes implements AutoCloseable {
     }
   }
 
-  /** Somebody follows a region that nobody did: the next round comes as soon as he wants it. */
+  /**
+   * A region got its first follower: the next round starts within the followers' interval.
+   */
   synchronized void onFollowed() {
     reschedule();
   }

@@ -1,8 +1,5 @@
 /**
- * Moves the safe timestamp of regions, below which replicas may be read without asking anybody.
- * Owns the thread {@code resolved-ts-0}, on which rounds begin; answers of other stores come in on
- * any thread. Invariant: a timestamp is announced only after a majority has confirmed the leader
- * since the timestamp was drawn from the oracle.
+ * Advances the resolved ts of regions, at or below which replicas can serve stale reads locally. Owns the thread {@code resolved-ts-0}, on which rounds start; responses from other stores arrive on any thread. Invariant: a timestamp is published only if a quorum has confirmed the leader after it was fetched from the TSO.
  */
 @NullMarked
 package io.rutile.server.resolvedts;

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * One BatchCommandsResponse, ready to be encoded. Items are written as what they hold, so that no
- * object is made that only says of which kind the answer is. Immutable.
- *
+ * A BatchCommandsResponse, ready to be encoded. Responses are written directly, without allocating the {@link Response} wrapper of each item. Immutable.
  * @param size of the encoded message
  */
 record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
-  /** Stands for the kind of answers that are whole items already. */
+  /**
+   * The field number for responses that are already wrapped as items.
+   */
   static final int ITEMS = 0;
 
   byte[] toByteArray() {
@@ -27,7 +27,9 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     }
   }
 
-  /** Answers of one kind, each to be an item. */
+  /**
+   * Responses of one type, each of which becomes an item.
+   */
   private record Part(int field, List<? extends MessageLite> answers) {
     int itemSize(MessageLite answer) {
       int size = answer.getSerializedSize();
@@ -39,7 +41,9 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     }
   }
 
-  /** Collects one answer. Owned by one thread. */
+  /**
+   * Owned by one thread.
+   */
   static final class Builder {
     private static final int ITEM_FIELD = BatchCommandsResponse.RESPONSES_FIELD_NUMBER;
 
@@ -47,7 +51,9 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     private final List<Part> parts = new ArrayList<>(1);
     private int itemBytes;
 
-    /** What the message says beside its items and their ids. */
+    /**
+     * The message's other fields, besides its items and their IDs.
+     */
     BatchCommandsResponse.Builder rest() {
       return rest;
     }
@@ -58,9 +64,8 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     }
 
     /**
-     * Adds answers, as many as there are ids.
-     *
-     * @param field which field of {@link Response} they are, or {@link #ITEMS}
+     * Adds one response for each ID.
+     * @param field their field number in {@link Response}, or {@link #ITEMS}
      */
     void add(long[] ids, int field, List<? extends MessageLite> answers) {
       Part part = new Part(field, answers);

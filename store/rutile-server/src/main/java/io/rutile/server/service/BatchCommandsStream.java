@@ -42,39 +42,27 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The read side of one BatchCommands stream: a multiplexer of independent requests, each answered
- * under its id in any order.
- *
- * <p>The point gets of a frame are handed over together, so that those of one region share a
- * snapshot and a task, and so are its raw puts, which share a write. Everything else is one
- * request, one answer. A stream with {@value #IN_FLIGHT_MAX} requests unanswered is not read until
- * half of them are answered. Nor is it read while its connection has too many bytes of unsent
- * responses.
- *
- * <p>A frame counts against the {@link MemoryQuota} until all of it is answered. Where it does not
- * fit any more, its items are refused as busy and the stream goes on: other requests on it have
- * nothing to do with this one.
- *
- * <p>Each item of a tenant passes the same filter as the RPC of its kind, and is refused by itself.
- *
- * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked;
- * answers come from any thread and leave through the {@link BatchWriter}.
- *
- * <p>Loops over the items of a frame are in small methods of their own: what takes a whole frame
- * along, down to the socket, is then compiled once rather than once for each loop within it, and a
- * new server is fast sooner.
- *
- * <p>Invariant: each request id of a frame is answered exactly once, unless the stream ends.
+ * The read side of one BatchCommands stream, which multiplexes independent requests. Each is answered under its ID, in any order.
+ * <p>A frame's point gets are submitted together, so that those of one region share a snapshot and a task. So are its raw puts, which share a write. Other requests are served individually. A stream with {@value #IN_FLIGHT_MAX} requests in flight is not read until half of them are answered. Nor is it read while its connection has too many bytes of unsent responses.
+ * <p>A frame counts against the {@link MemoryQuota} until all its items are answered. If it does not fit, its items are rejected as busy, but the stream stays open for the unrelated requests that share it.
+ * <p>A tenant's items pass the same filter as the corresponding RPCs, and are denied individually.
+ * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked; responses come from any thread and leave through the {@link BatchWriter}.
+ * <p>Loops over a frame's items are in small methods of their own. The JIT then compiles the path from the frame to the socket once, instead of once for each loop in it, and a new server warms up sooner.
+ * <p>Invariant: each request ID of a frame is answered exactly once, unless the stream ends.
  */
 final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private static final Logger LOG = LoggerFactory.getLogger(BatchCommandsStream.class);
 
-  /** Requests that may be unanswered before the stream is not read any more. */
+  /**
+   * The number of requests in flight at which reading pauses.
+   */
   static final int IN_FLIGHT_MAX = 1 << 15;
 
   private static final long DELAY_MILLIS_MAX = 60_000;
 
-  /** What a queued refusal counts as. */
+  /**
+   * The memory charged for a queued refusal.
+   */
   private static final long REFUSAL_BYTES = 512;
 
   private final ServerCallStreamObserver<BatchAnswer> call;
@@ -111,7 +99,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** Reads no more, and ends the stream when all that was read is answered. */
+  /**
+   * Stops reading, and ends the stream once all requests in flight are answered.
+   */
   private void end() {
     halfClosed = true;
     completeWhenAnswered();
@@ -131,7 +121,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** Takes a frame past gRPC, which remains in charge of backpressure and of malformed frames. */
+  /**
+   * Receives a frame directly, bypassing gRPC, which still handles backpressure and malformed frames.
+   */
   private boolean receive(byte[] message) {
     if (refused || halfClosed || paused.get() || !hasRoom(IN_FLIGHT_MAX / 2)) {
       return false;
@@ -174,7 +166,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** Beyond 1.5 times the quota, only a usual batch of a client that reads is still answered. */
+  /**
+   * Beyond 1.5 times the quota, only a normal-sized batch from a client that keeps reading is answered.
+   */
   private boolean mayQueue(int refusals) {
     return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
         || (refusals <= BatchWriter.FRAME_ITEMS_MAX && (call.isReady() || !writer.isOverShare()));
@@ -249,7 +243,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** One frame being handed out. Used by the thread that read it; its sinks by any thread. */
+  /**
+   * A frame being served. Used by the thread that read it; its sinks are used by any thread.
+   */
   private final class Frame {
     private final BatchFrame frame;
     private final Thread eventLoop = Thread.currentThread();
@@ -261,7 +257,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /** Null unless the caller is limited to some keys. */
     private final @Nullable Caller tenant;
 
-    /** Requests that are not answered yet, and one for the taking of them. */
+    /**
+     * The number of unanswered requests, plus one while they are being dispatched.
+     */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private @Nullable Points<GetRequest, GetResponse> gets;
@@ -277,7 +275,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       this.tenant = caller == null || caller.privileges().has(Right.ADMIN) ? null : caller;
     }
 
-    /** Takes the items in their order, up to the first one that ends the stream. */
+    /**
+     * Dispatches the items in order, up to the first one that ends the stream.
+     */
     void takeAll(int count) {
       for (int i = 0; i < count && !refused; i++) {
         if (!refuseIfSkipped(i)) {
@@ -286,7 +286,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    /** An item that only the rest of its frame left no room for is busy; alone it would fit. */
+    /**
+     * A skipped item that would fit on its own gets ServerIsBusy; any other is too large.
+     */
     private boolean refuseIfSkipped(int index) {
       BatchFrame.Skipped skipped = frame.skipped(index);
       if (skipped == null) {
@@ -382,7 +384,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
             gets.add(id, get);
           }
         }
-        // One that came with another command in the same item, of which the last one counts.
+        // The item had several commands, of which the last one wins.
         case RAWGET -> take(id, RawGet.of(item.getRawGet()));
         case CMD_NOT_SET -> writer.add(id, Response.getDefaultInstance());
         case EMPTY -> answerEmpty(id, item.getEmpty(), this);
@@ -406,7 +408,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return new Points<>(command, field, this);
     }
 
-    /** Gives the frame's memory back with the last answer. */
+    /**
+     * Releases the frame's memory with the last response.
+     */
     void answered(int count) {
       if (open.addAndGet(-count) == 0) {
         context.memory().release(memoryBytes);
@@ -460,7 +464,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /** The requests of one kind for single keys: the sink that answers each under its id. */
+  /**
+   * A frame's point requests of one type, and the sink that answers each under its ID.
+   */
   private final class Points<Q, R extends Message> implements BatchSink<R> {
     private final Command<?, R> command;
     private final int field;
@@ -469,7 +475,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     private final long[] ids;
 
     /**
-     * @param field which field of an answer's item the responses are
+     * @param field the responses' field number in {@link Response}
      */
     Points(Command<?, R> command, int field, Frame frame) {
       int capacity = frame.frame.count();

@@ -23,15 +23,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One BatchCommandsRequest, decoded for serving.
- *
- * <p>A raw get or put costs less to serve than the objects that describe it in protobuf: request,
- * context, epoch, peer. So those of a frame are read straight off the wire, and the context, which
- * is the same bytes for all requests of a client in one region, once for each run of equal ones.
- *
- * <p>What is accepted and what it means is protobuf's encoding: unknown fields are passed over,
- * repeated occurrences of a context are merged, the last one of a key counts. Immutable once
- * decoded.
+ * A BatchCommandsRequest, decoded for serving.
+ * <p>Serving a raw get or put costs less than allocating its protobuf objects: request, context, epoch and peer. So these are decoded straight from the wire. A client's requests to one region have identical context bytes, which are parsed once for each run.
+ * <p>Decoding follows protobuf's rules: unknown fields are skipped, repeated contexts are merged, and the last key wins. Immutable once decoded.
  */
 final class BatchFrame {
   private static final int REQUESTS_TAG =
@@ -61,7 +55,9 @@ final class BatchFrame {
   /** Clients send about a hundred; each item needs an answer, even if it is refused. */
   private static final int ITEMS_MAX = 1 << 17;
 
-  /** In such a frame, a rough estimate of its small items would add up to needless refusals. */
+  /**
+   * From this frame size on, items are sized exactly, since rough estimates would add up to needless refusals.
+   */
   private static final int SCANNED_FROM_BYTES = 256 << 10;
 
   /**
@@ -80,7 +76,9 @@ final class BatchFrame {
   private final long limitBytes;
   private long decodedBytes;
 
-  /** Where in {@link #encoded} the context lies that was read last, and what it says. */
+  /**
+   * The position in {@link #encoded} of the last context read, and its parsed value.
+   */
   private int contextFrom;
 
   private int contextTo;
@@ -92,10 +90,9 @@ final class BatchFrame {
   }
 
   /**
-   * Decodes a message, which belongs to the frame from now on.
-   *
-   * @param limitBytes the memory that the items may take; others are skipped
-   * @throws InvalidProtocolBufferException when it is not a BatchCommandsRequest
+   * Decodes a message, taking ownership of the array.
+   * @param limitBytes the memory that the items may take; those that do not fit are skipped
+   * @throws InvalidProtocolBufferException if it is not a BatchCommandsRequest
    */
   static BatchFrame decode(byte[] encoded, long limitBytes) throws IOException {
     BatchFrame frame = new BatchFrame(encoded, limitBytes);
@@ -103,7 +100,6 @@ final class BatchFrame {
     return frame;
   }
 
-  /** The message as it came. */
   byte[] encoded() {
     return encoded;
   }
@@ -122,7 +118,9 @@ final class BatchFrame {
     return skipped.size();
   }
 
-  /** Items that have an id, which are those that can be answered. */
+  /**
+   * The number of items that have an ID, and so can be answered.
+   */
   int count() {
     return Math.min(points.size(), idCount);
   }
@@ -209,7 +207,9 @@ final class BatchFrame {
     in.popLimit(outer);
   }
 
-  /** Counts the next item against the limit, or notes it as skipped. */
+  /**
+   * Charges the next item against the limit, or records it as skipped.
+   */
   private boolean reserve(int tag, int from, int length) {
     long bytes =
         encoded.length < SCANNED_FROM_BYTES
@@ -249,7 +249,9 @@ final class BatchFrame {
     return new RawGet(of == null ? Context.getDefaultInstance() : of, key, family);
   }
 
-  /** Reads a RawPutRequest that ends at the limit; null when it is one for_cas. */
+  /**
+   * Reads a RawPutRequest that ends at the limit; null if it has {@code for_cas}.
+   */
   private @Nullable RawPut readRawPut(CodedInputStream in) throws IOException {
     Context of = null;
     byte[] key = NO_BYTES;

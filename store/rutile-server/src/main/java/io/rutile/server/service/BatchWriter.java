@@ -19,26 +19,13 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write side of one BatchCommands stream: collects answers from whichever threads finish them
- * and writes them in frames of up to {@value #FRAME_ITEMS_MAX}.
- *
- * <p>Answers leave in the order in which they are finished, so a slow item delays nobody. Frames
- * form by themselves: whoever adds the first answer starts a turn, and what is finished until that
- * turn reaches the queue goes along. While the transport is not ready nothing is written; its ready
- * callback starts the next turn.
- *
- * <p>A turn is the work of encoding. Pool threads that have served gets do it themselves ({@link
- * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
- * for the socket anyway.
- *
- * <p>Answers count as {@link UnsentResponses} from when they are added until the transport has
- * passed them on, so that clients which do not read them cannot fill the heap.
- *
- * <p>Threads: answers are added by any thread. A turn runs on one thread at a time; {@code
- * feedbackDueNanos} and {@code unsentBytes} belong to the turn.
+ * The write side of one BatchCommands stream. It collects responses from any thread and writes them in frames of up to {@value #FRAME_ITEMS_MAX}.
+ * <p>Responses are sent in order of completion, so a slow item delays no others. Batching needs no timer: adding the first response schedules a flush, which also takes all that complete before it runs. Nothing is written while the transport is not ready; its ready callback schedules the next flush.
+ * <p>A flush encodes the responses. Pool threads that have served gets do that themselves ({@link #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up for the socket anyway.
+ * <p>Responses count as {@link UnsentResponses} from when they are added until the transport has sent them, so that clients that do not read them cannot fill the heap.
+ * <p>Threads: any thread adds responses. A flush runs on one thread at a time, and owns {@code feedbackDueNanos} and {@code unsentBytes}.
  */
 final class BatchWriter {
-  /** Items of one answer frame. */
   static final int FRAME_ITEMS_MAX = 128;
 
   /** A frame is closed early at this size, so that 128 large scans do not make one huge message. */
@@ -48,11 +35,10 @@ final class BatchWriter {
   private static final int ITEM_OVERHEAD_BYTES = 192;
 
   /**
-   * Answers that were finished together, at most {@link #FRAME_ITEMS_MAX}.
-   *
-   * @param field which field of an item the responses are, or {@link BatchAnswer#ITEMS}
-   * @param health whether the frame is to carry health feedback
-   * @param bytes which they take
+   * Responses that completed together, at most {@link #FRAME_ITEMS_MAX}.
+   * @param field their field number in an item, or {@link BatchAnswer#ITEMS}
+   * @param health whether their frame must carry health feedback
+   * @param bytes their memory size
    */
   private record Answers(
       long[] ids, int field, List<? extends MessageLite> responses, boolean health, long bytes) {
@@ -60,7 +46,9 @@ final class BatchWriter {
       this(ids, field, responses, health, sizeOf(responses));
     }
 
-    /** Messages remember their size, which is asked for again when they are encoded. */
+    /**
+     * Messages cache their size, so encoding does not compute it again.
+     */
     private static long sizeOf(List<? extends MessageLite> responses) {
       long bytes = 0;
       for (MessageLite response : responses) {
@@ -89,11 +77,13 @@ final class BatchWriter {
   private boolean ended;
   private long feedbackDueNanos;
 
-  /** Of answers that were handed to the transport since it was last ready. */
+  /**
+   * Bytes of the responses handed to the transport since it was last ready.
+   */
   private long unsentBytes;
 
   /**
-   * @param written told after each turn how many answers left
+   * @param written receives the number of responses that each flush removed from the queue
    */
   BatchWriter(
       ServerCallStreamObserver<BatchAnswer> call,
@@ -129,18 +119,18 @@ final class BatchWriter {
     startTurn();
   }
 
-  /** Like {@link #add}, and the frame that carries the answer carries health feedback too. */
+  /**
+   * Like {@link #add}, and adds health feedback to the response's frame.
+   */
   void addWithHealth(long id, BatchCommandsResponse.Response response) {
     queue(new Answers(new long[] {id}, BatchAnswer.ITEMS, List.of(response), true));
     startTurn();
   }
 
   /**
-   * Adds answers, as many as there are ids. Both belong to the writer from now on.
-   *
-   * @param field which field of an item the responses are
-   * @param here whether the calling thread writes them, unless another one is writing already and
-   *     takes them along
+   * Adds one response for each ID, taking ownership of both collections.
+   * @param field the responses' field number in an item
+   * @param here whether to flush on the calling thread, unless a flush is already pending and will include them
    */
   void addAll(long[] ids, int field, List<? extends MessageLite> responses, boolean here) {
     for (int from = 0; from < ids.length; from += FRAME_ITEMS_MAX) {

@@ -23,14 +23,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One kind of data request: an RPC of its own and, if a BatchCommands frame has a place for it, an
- * item of one. Both are served alike. Immutable; any thread may use it.
- *
- * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Others do
- * not know it and take it for a refusal, so they would report a committed transaction as failed.
- * They doubt a write only after a transport error, which for a unary call is a status. A batch item
- * has no status, but client-go turns an item without a response into a transport error of that
- * request alone, so the rest of the stream is unaffected.
+ * One type of data request, served in the same way as a unary RPC and, where it has a field there, as a BatchCommands item. Immutable.
+ * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Other clients treat it as a definite failure, so they would report a committed transaction as failed. They consider a write undetermined only after a transport error, which for a unary call is a status. A batch item has no status, but client-go turns an item without a response into a transport error of that request alone, so the rest of the stream is unaffected.
  */
 final class Command<Q extends Message, R> {
 
@@ -49,9 +43,7 @@ final class Command<Q extends Message, R> {
   private final @Nullable FieldDescriptor responseItem;
 
   /**
-   * @param writes whether serving it may change data: then a failure that nobody foresaw leaves the
-   *     result undetermined, and the response is written by a response writer rather than by the
-   *     apply thread that completes it
+   * @param writes whether it may change data. An unexpected failure then leaves the result undetermined, and the response is not written by the apply thread that completes it.
    * @param serve serves a request without blocking
    */
   Command(
@@ -87,7 +79,9 @@ final class Command<Q extends Message, R> {
     return Objects.requireNonNull(((PrototypeMarshaller<M>) marshaller).getMessagePrototype());
   }
 
-  /** Where an item of a frame has messages of that type, null when it has none. */
+  /**
+   * The field of a batch item that has this message type, or null.
+   */
   private static @Nullable FieldDescriptor place(Descriptor item, Descriptor type) {
     for (FieldDescriptor field : item.getFields()) {
       if (field.getMessageType().equals(type)) {
@@ -117,7 +111,9 @@ final class Command<Q extends Message, R> {
     return context.of(request);
   }
 
-  /** The number of the command in the frame's items, 0 when it cannot be one. */
+  /**
+   * The command's field number in a batch item; 0 if it cannot be batched.
+   */
   int itemNumber() {
     return requestItem == null ? 0 : requestItem.getNumber();
   }
@@ -167,7 +163,9 @@ final class Command<Q extends Message, R> {
     return false;
   }
 
-  /** Serves {@code request}; a failure of any kind is in the stage, never thrown. */
+  /**
+   * Serves {@code request}. Never throws: any failure completes the stage.
+   */
   CompletionStage<R> start(Q request) {
     try {
       return serve.apply(request);
@@ -176,7 +174,9 @@ final class Command<Q extends Message, R> {
     }
   }
 
-  /** The answer when serving failed: the client must never be left waiting for its deadline. */
+  /**
+   * The response for a failure, so that the client never waits for its deadline.
+   */
   R failed(Throwable failure) {
     return form.of()
         .apply(
@@ -190,7 +190,9 @@ final class Command<Q extends Message, R> {
     return item(failed(failure), false);
   }
 
-  /** The item that tells the client that it may not make this request. */
+  /**
+   * The item for a request that access control denied.
+   */
   Response deniedItem(AccessDeniedException denial) {
     return item(
         form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))),

@@ -25,9 +25,7 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every kind of data request that a store serves, each in one line: which method, whether it may
- * change data, and who serves it. The RPC, the item of BatchCommands and the metrics follow from
- * that. Immutable once made; any thread may use it.
+ * The table of all data requests that a store serves: the method, whether it may change data, and its handler. The unary RPC, the BatchCommands item and the metrics derive from each entry. Immutable.
  */
 final class Commands {
   final Command<GetRequest, GetResponse> get;

@@ -4,7 +4,9 @@ import io.rutile.proto.coprocessor.Request;
 import io.rutile.proto.coprocessor.Response;
 import java.util.concurrent.CompletionStage;
 
-/** Serves a pushed-down request without blocking. */
+/**
+ * Serves a coprocessor request without blocking.
+ */
 @FunctionalInterface
 interface CoprocessorCall {
   CompletionStage<Response> serve(Request request);

@@ -15,8 +15,7 @@ import io.rutile.txn.deadlock.DeadlockDetector;
 import io.rutile.txn.lockwait.LockManager;
 
 /**
- * What other stores report to the store that leads the first region. A stream that reports to a
- * store which does not is ended, so that the reporter looks for the right one.
+ * The deadlock detector's gRPC service. Other stores report lock waits to the leader of the first region. On any other store the stream is ended, so that the sender looks up the leader again.
  */
 final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
   private final DeadlockDetector detector;

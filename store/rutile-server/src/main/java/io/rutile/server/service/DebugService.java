@@ -68,12 +68,8 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * What {@code tikv-ctl} asks a running store. Keys are those on disk, as {@code tikv-ctl} sends
- * them.
- *
- * <p>Everything here may read the disk or take long, so requests leave the event loop at once and
- * run on the executor that is passed in. Keys can be looked up in the data engine only: the Raft
- * log is no key-value store here, and shows its entries by region and index.
+ * The debug service that {@code tikv-ctl} calls. Keys are in their on-disk form, as {@code tikv-ctl} sends them.
+ * <p>Any call may read the disk or run long, so all of them move from the event loop to the given executor. Keys can be looked up only in the KV engine: the Raft log is not a key-value store, and its entries are read by region and index.
  */
 final class DebugService extends DebugGrpc.DebugImplBase {
   private final Store store;
@@ -85,7 +81,9 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   private final APIVersion apiVersion;
   private final Executor executor;
 
-  /** What a store keeps, and the quota for reading it. */
+  /**
+   * The store's data, and the memory quota for reading it.
+   */
   record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
 
   /**
@@ -189,7 +187,9 @@ final class DebugService extends DebugGrpc.DebugImplBase {
         engine, DataKeys.of(start.toByteArray()), DataKeys.endOf(end.toByteArray()));
   }
 
-  /** Of TiKV's figures those that there are here: others belong to how it computes them. */
+  /**
+   * Omits the fields that are specific to TiKV's implementation.
+   */
   @Override
   public void getRegionReadProgress(
       GetRegionReadProgressRequest request, StreamObserver<GetRegionReadProgressResponse> call) {

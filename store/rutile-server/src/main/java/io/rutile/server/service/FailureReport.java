@@ -10,9 +10,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs requests that failed for no reason of the caller's: damaged data and broken invariants. At
- * most one a second, since thousands of requests may meet the same damage. Safe for use by any
- * thread.
+ * Logs requests that failed through corrupt data or a broken invariant. It logs at most one per second, since thousands of requests may hit the same corruption. Thread-safe.
  */
 final class FailureReport {
   private static final Logger LOG = LoggerFactory.getLogger(FailureReport.class);

@@ -5,11 +5,8 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 
 /**
- * What clients are told about this store's health, so that they can turn to other replicas before
- * requests time out. Any thread may call.
- *
- * <p>Invariant: sequence numbers grow strictly, since a client ignores feedback that is not newer
- * than what it has.
+ * Produces health feedback, which lets clients switch to other replicas before their requests time out. Thread-safe.
+ * <p>Invariant: sequence numbers strictly increase, since a client ignores feedback that is not newer than its last.
  */
 final class HealthReporter {
   private final long storeId;

@@ -19,14 +19,9 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells which store of this cluster an address belongs to, according to PD.
- *
- * <p>A known address is answered from the cache, even when PD is unreachable, since forwarding
- * exists for network partitions; an old cache is refreshed in the background. An unknown address
- * waits for a lookup that starts after the question, so a store that just joined is found. All
- * waiting callers share that lookup, and lookups run one at a time with a pause between them.
- *
- * <p>Safe for use by any thread; never blocks.
+ * Maps addresses to the stores of this cluster, according to PD.
+ * <p>A known address is answered from the cache, even when PD is unreachable, since forwarding exists for network partitions; a stale cache is refreshed in the background. An unknown address waits for a lookup that starts after the call, so a store that just joined is found. All waiting callers share that lookup, and lookups run one at a time with a pause between them.
+ * <p>Thread-safe; never blocks.
  */
 public final class KnownStores {
   static final long LOOKUP_PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);

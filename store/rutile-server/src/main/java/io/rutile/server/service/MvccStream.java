@@ -13,8 +13,7 @@ import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.request.RequestMemory;
 
 /**
- * Sends what transactions left under the keys of a range, no faster than the client reads. Made on
- * the transport's thread; {@link #send} blocks its thread.
+ * Streams the MVCC records of a key range, no faster than the client reads. Created on the transport's thread; {@link #send} blocks.
  */
 final class MvccStream {
   private final ReadyStream<ScanMvccResponse> call;

@@ -12,8 +12,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Sends the answer to a query part by part, no faster than the client reads. The next part is begun
- * by whichever comes last: the end of the part before, or the client's readiness.
+ * Streams a coprocessor response in chunks, no faster than the client reads. The next chunk starts once the previous one has finished and the client is ready.
  */
 final class PartsCall {
   private final Command<Request, Response> query;
@@ -23,7 +22,9 @@ final class PartsCall {
   private final RequestReservation reservation = RequestReservation.ofCurrentCall();
   private final AtomicBoolean idle = new AtomicBoolean(true);
 
-  /** Size of the last part. Owned by the thread that has cleared {@link #idle}. */
+  /**
+   * Size of the last chunk. Owned by the thread that has cleared {@link #idle}.
+   */
   private long partBytes;
 
   PartsCall(
@@ -39,13 +40,15 @@ final class PartsCall {
     call.setOnReadyHandler(this::goOn);
   }
 
-  /** Begins the next part, unless one is under way or the client has enough to read. */
+  /**
+   * Starts the next chunk, unless one is in flight or the client is not ready.
+   */
   void goOn() {
     if (call.isReady() && idle.compareAndSet(true, false)) {
       unsent.release(partBytes);
       Request next = parts.next();
       if (next == null) {
-        call.onCompleted(); // and never idle again
+        call.onCompleted(); // The call never becomes idle again.
       } else {
         RequestScope.run(call::isCancelled, unsent::isOverShare, null, () -> ask(next));
       }

@@ -29,11 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What other stores send: Raft messages, snapshots, and questions about who leads.
- *
- * <p>Messages go straight to the store's mailboxes from the event loop. Snapshot chunks are written
- * to files, which may block, so each is written by {@code files} and the next is asked for only
- * when it is on its way to the disk.
+ * The RPCs between stores: Raft messages, snapshots and CheckLeader.
+ * <p>Messages go straight from the event loop to the store's mailboxes. Writing a snapshot chunk may block, so {@code files} does it, and the next chunk is requested only afterwards.
  */
 final class RaftRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(RaftRpcs.class);
@@ -46,7 +43,7 @@ final class RaftRpcs {
   /**
    * @param files runs file writes, one task per chunk
    * @param walks runs the calls that may visit every region
-   * @param streams those that other stores keep open
+   * @param streams the registry of long-lived streams
    */
   RaftRpcs(Store store, Executor files, Executor walks, OpenStreams streams) {
     this.store = store;
@@ -71,7 +68,9 @@ final class RaftRpcs {
     });
   }
 
-  /** Which of the leaders the peers here follow. */
+  /**
+   * Returns the regions whose local peers follow the given leaders.
+   */
   CheckLeaderResponse checkLeader(CheckLeaderRequest request) {
     CheckLeaderResponse.Builder response = CheckLeaderResponse.newBuilder().setTs(request.getTs());
     for (LeaderInfo leader : request.getRegionsList()) {
@@ -123,7 +122,9 @@ final class RaftRpcs {
     return new Snapshot((ServerCallStreamObserver<Done>) call);
   }
 
-  /** A stream of messages; one for another store ends it, so that the sender looks it up again. */
+  /**
+   * A stream of Raft messages. One for another store ends it, so that the sender looks up the address again.
+   */
   private abstract class Messages<M> extends StoreMessages<M, Done> {
     Messages(StreamObserver<Done> call) {
       super(LongLivedCall.open(call, streams), Done.getDefaultInstance());
@@ -152,9 +153,7 @@ final class RaftRpcs {
   }
 
   /**
-   * One incoming snapshot. The transport delivers one event at a time, but does not wait for what
-   * an event has started: the end of the stream comes right behind the last chunk. So each event
-   * becomes a task that runs after the one before.
+   * One incoming snapshot. The transport delivers one event at a time, but does not wait for the work that an event starts: the end of the stream directly follows the last chunk. So each event becomes a task that is chained to the previous one.
    */
   private final class Snapshot implements StreamObserver<SnapshotChunk> {
     private final ServerCallStreamObserver<Done> call;
@@ -162,7 +161,7 @@ final class RaftRpcs {
     /** The task of the newest event. Set by the transport only. */
     private CompletableFuture<?> newest = CompletableFuture.completedFuture(null);
 
-    // Of the tasks, of which one runs at a time.
+    // Owned by the tasks, which run one at a time.
     private @Nullable SnapshotSink sink;
     private long regionId;
     private boolean ended;

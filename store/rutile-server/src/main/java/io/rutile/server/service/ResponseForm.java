@@ -13,18 +13,17 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 
 /**
- * The form in which a command hands its responses over, and how they get to the wire.
- *
- * @param marshaller writes the response of an RPC
- * @param of puts a response that was made elsewhere into this form
- * @param item makes an item of a BatchCommands answer that has the response in that field
+ * The representation of a command's responses, and how to serialize it.
+ * @param marshaller writes the response of a unary RPC
+ * @param of converts a protobuf message to this representation
+ * @param item wraps a response in a BatchCommands item, in the given field
  */
 record ResponseForm<R>(
     Marshaller<R> marshaller,
     Function<Message, R> of,
     BiFunction<FieldDescriptor, R, Response> item) {
 
-  @SuppressWarnings("unchecked") // A command makes responses of its own type only.
+  @SuppressWarnings("unchecked") // A command only produces responses of its own type.
   static <M extends Message> ResponseForm<M> messages(MethodDescriptor<?, M> method) {
     return new ResponseForm<>(
         method.getResponseMarshaller(),
@@ -40,7 +39,9 @@ record ResponseForm<R>(
         (field, response) -> itemOf(field, response.bytes()));
   }
 
-  /** Protobuf writes a field that it does not know as it is; the client's does know it. */
+  /**
+   * Protobuf writes an unknown field verbatim, and the client parses it as the known field.
+   */
   private static Response itemOf(FieldDescriptor field, ByteString response) {
     return Response.newBuilder()
         .setUnknownFields(

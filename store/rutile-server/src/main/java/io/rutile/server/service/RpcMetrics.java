@@ -16,7 +16,9 @@ final class RpcMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00005, 2, 22);
   private static final double[] GETS = {1, 2, 4, 8, 12, 16, 20, 24, 28, 32, 64};
 
-  /** Clients make the names, so that there may be any number of them: later ones are one. */
+  /**
+   * Clients choose these label values, so their number is capped. Further ones count as "others".
+   */
   private static final int NAMES_MAX = 200;
 
   private static final int NAME_CHARS_MAX = 256;
@@ -91,7 +93,9 @@ final class RpcMetrics {
     return durations;
   }
 
-  /** Counts a request by whom it is from. */
+  /**
+   * Counts a request by its source and resource group.
+   */
   void from(Context context) {
     String source = context.getRequestSource();
     if (!source.isEmpty()) {
@@ -114,7 +118,9 @@ final class RpcMetrics {
             known.size() < NAMES_MAX && name.length() <= NAME_CHARS_MAX ? name : OTHERS, made);
   }
 
-  /** Gets that came together. */
+  /**
+   * Records the size of a batch of gets.
+   */
   void getsTogether(int count) {
     gets.observe(count);
   }
@@ -136,7 +142,6 @@ final class RpcMetrics {
     responseBatch.observe(items);
   }
 
-  /** One kind of request. */
   final class Rpc {
     private final String type;
     private final Histogram.Child duration;
@@ -149,10 +154,9 @@ final class RpcMetrics {
     }
 
     /**
-     * Counts requests that arrived together and are answered together.
-     *
+     * Records requests that arrived and were answered together.
      * @param beginNanos monotonic time at which they arrived
-     * @param context of the first of them
+     * @param context the first request's context
      */
     void served(long beginNanos, Context context, int requests) {
       long nanos = clock.monotonicNanos() - beginNanos;
@@ -163,7 +167,7 @@ final class RpcMetrics {
 
     /**
      * @param beginNanos monotonic time at which the request arrived
-     * @param failure why it was not served, null when it was
+     * @param failure null on success
      */
     void served(long beginNanos, Context context, @Nullable Throwable failure) {
       long nanos = clock.monotonicNanos() - beginNanos;

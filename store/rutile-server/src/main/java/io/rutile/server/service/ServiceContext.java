@@ -12,20 +12,15 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What the services of one store share. Immutable.
- *
- * @param cluster refuses requests for other clusters
- * @param eventLoop gives the loop of the connection that is being read, which also encodes the
- *     responses that other threads finish
- * @param clock time for durations and delays
- * @param transportLoad CPU use of the transport's threads in percent of one core
- * @param health health feedback
+ * The context shared by a store's services. Immutable.
+ * @param cluster rejects requests for other clusters
+ * @param eventLoop supplies the loop of the connection being read, which also encodes the responses that other threads complete
+ * @param transportLoad CPU use of the transport's threads, in percent of one core
  * @param healthFeedbackInterval how often a stream carries health feedback
- * @param delays runs the answers that a client asked to get late
- * @param metrics counts and times requests
- * @param memory limits what requests and responses under way hold
- * @param streams those that clients keep open
- * @param inlineLoop gives the calling event loop, or null if requests must run on the pools
+ * @param delays schedules the responses that a client asked to be delayed
+ * @param memory limits the memory of requests and responses in flight
+ * @param streams the registry of long-lived streams
+ * @param inlineLoop supplies the calling event loop, or null if requests must run on the pools
  */
 record ServiceContext(
     ClusterGuard cluster,

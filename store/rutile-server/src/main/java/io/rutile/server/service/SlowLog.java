@@ -18,7 +18,9 @@ import org.slf4j.LoggerFactory;
  * for use by any thread.
  */
 public final class SlowLog {
-  /** A name of its own, by which the log sends it to a file of its own. */
+  /**
+   * A separate logger, so that its lines can go to a separate file.
+   */
   public static final String LOGGER = "slow";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
@@ -43,7 +45,9 @@ public final class SlowLog {
     this.secondBegan = clock.monotonicNanos();
   }
 
-  /** Latencies from which requests and queries are slow; 0 for never. */
+  /**
+   * Sets the thresholds for requests and for coprocessor queries, in nanoseconds; 0 disables one.
+   */
   public void setThresholds(long requests, long queries) {
     requestNanos = requests;
     queryNanos = queries;
@@ -54,7 +58,9 @@ public final class SlowLog {
     return List.copyOf(recent);
   }
 
-  /** A request was answered. */
+  /**
+   * Records a completed request if it was slow.
+   */
   void served(String type, long nanos, Context context) {
     long threshold = type.equals(QUERY) ? queryNanos : requestNanos;
     if (threshold > 0 && nanos >= threshold) {

@@ -12,8 +12,7 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Splitting a region on request. Clients name user keys; regions are bounded by encoded ones,
- * except for raw data of API V1, which is stored as it comes. Immutable; any thread may use it.
+ * Serves SplitRegion. Clients send user keys, but region boundaries are encoded keys, except for RawKV in API V1, which stores keys unencoded. Immutable.
  */
 record SplitRpc(Store store, APIVersion apiVersion) {
   CompletionStage<SplitRegionResponse> split(SplitRegionRequest request) {

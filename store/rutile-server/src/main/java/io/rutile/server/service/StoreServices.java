@@ -43,10 +43,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The gRPC services of one store, put together.
- *
- * <p>Owns the virtual threads of debug requests and snapshot files. Close it after the server that
- * its services were added to: until then responses are still to be written.
+ * Assembles a store's gRPC services.
+ * <p>Owns the virtual threads for debug requests and snapshot files. Close it after the server that hosts the services, which may still be writing responses until then.
  */
 public final class StoreServices implements AutoCloseable {
 
@@ -64,11 +62,9 @@ public final class StoreServices implements AutoCloseable {
   private final OpenStreams streams = new OpenStreams();
 
   /**
-   * What the services stand on; all of it belongs to the caller.
-   *
-   * @param dataDir where the store keeps its data
-   * @param transportThreads what the names of the transport's threads begin with
-   * @param memory limits what requests and responses under way hold
+   * The services' dependencies, all owned by the caller.
+   * @param transportThreads the name prefix of the transport's threads
+   * @param memory limits the memory of requests and responses in flight
    */
   public record Parts(
       Store store,

@@ -33,13 +33,8 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store service of TiKV: requests for data as {@link Commands} lists them, and the methods
- * here. Others end with UNIMPLEMENTED, by the generated interface. BatchCommands is read and
- * written by {@link BatchFrame} and {@link BatchAnswer}.
- *
- * <p>Threads: methods are called on the transport's event loops and never block. A read's response
- * is written by the thread that finished it; a write's by the event loop, so that apply threads
- * only apply.
+ * The {@code tikvpb.Tikv} service: the data requests in {@link Commands}, and the methods of this class. The generated interface answers all others with UNIMPLEMENTED. {@link BatchFrame} and {@link BatchAnswer} decode and encode BatchCommands.
+ * <p>Threads: methods are called on the transport's event loops and never block. A read's response is written by the thread that finished it; a write's by the event loop, so that apply threads only apply.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;
@@ -152,7 +147,7 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
       return;
     }
     ServerCallStreamObserver<R> client = (ServerCallStreamObserver<R>) call;
-    // Without this the observer throws when the client has gone; with it late answers are dropped.
+    // With a cancel handler, a response to a cancelled call is dropped instead of throwing.
     client.setOnCancelHandler(() -> {});
     RequestScope.run(
         client::isCancelled,

@@ -9,11 +9,8 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * CPU use of the transport's threads, in percent of one core (280 means 2.8 cores). Clients use it
- * to decide how long to collect requests into one frame.
- *
- * <p>Measured at most once a second, by whichever thread asks first; the others get the last
- * figure. Safe for use by any thread.
+ * CPU use of the transport's threads, in percent of one core (280 means 2.8 cores). Clients use it to decide how long to batch requests.
+ * <p>Measured at most once a second, by the first thread that asks; the others get the last value. Thread-safe.
  */
 final class TransportLoad implements LongSupplier {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -27,7 +24,7 @@ final class TransportLoad implements LongSupplier {
   private long lastCpuNanos;
 
   /**
-   * @param threadPrefix what the names of the transport's threads begin with
+   * @param threadPrefix the name prefix of the transport's threads
    */
   TransportLoad(String threadPrefix, Clock clock) {
     this.threadPrefix = threadPrefix;

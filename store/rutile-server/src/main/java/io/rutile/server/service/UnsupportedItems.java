@@ -8,9 +8,7 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request.CmdCase;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 
 /**
- * Answers to items of a BatchCommands frame that this server does not serve. A unary call of the
- * same kind ends with UNIMPLEMENTED; an item has no status of its own, so the error travels in the
- * field of its response that says "do not retry".
+ * Responses to BatchCommands items that this server does not support. The unary call ends with UNIMPLEMENTED, but an item has no status, so the error goes in the response field that clients do not retry.
  */
 final class UnsupportedItems {
   private UnsupportedItems() {}

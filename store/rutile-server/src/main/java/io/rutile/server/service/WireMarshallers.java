@@ -12,10 +12,14 @@ import io.rutile.txn.read.Encoded;
 import java.io.IOException;
 import java.io.InputStream;
 
-/** How gRPC reads and writes the messages that the store encodes by itself. Stateless. */
+/**
+ * gRPC marshallers for the messages that the store encodes itself. Stateless.
+ */
 final class WireMarshallers {
 
-  /** Does not look into what it reads: that is only passed on to whoever asked. */
+  /**
+   * Parsing keeps the bytes opaque, since they are only forwarded to the caller.
+   */
   static final Marshaller<BatchAnswer> ANSWERS =
       new Marshaller<>() {
         @Override
@@ -55,7 +59,9 @@ final class WireMarshallers {
     };
   }
 
-  /** For responses of that type; does not look into what it reads, either. */
+  /**
+   * A marshaller for encoded responses. Parsing keeps the bytes opaque.
+   */
   static <M extends MessageLite> Marshaller<Encoded<M>> encoded(Parser<M> parser) {
     return new Marshaller<>() {
       @Override

@@ -1,11 +1,7 @@
 /**
- * The gRPC services of a store: requests in, the storage facade behind, responses out.
- *
- * <p>Runs on the transport's event loops, so nothing here blocks: a request is handed to the pools
- * of the storage facade, and its response is written by whoever completes it.
- *
- * <p>Invariant: every request gets exactly one answer, even when what served it failed in a way
- * nobody foresaw.
+ * A store's gRPC services, in front of the storage facade.
+ * <p>They run on the transport's event loops, so nothing here blocks: a request is handed to the storage pools, and its response is written once it completes.
+ * <p>Invariant: every request gets exactly one response, even after an unexpected failure.
  */
 @NullMarked
 package io.rutile.server.service;

@@ -45,8 +45,8 @@ public final class DashboardRoutes {
   private final Supplier<@Nullable Activity> activity;
 
   /**
-   * @param about who this store is and what it holds
-   * @param logFile where the process logs at present
+   * @param about the store's identity and region counts
+   * @param logFile the current log file
    * @param activity null while the store starts
    */
   public DashboardRoutes(

@@ -6,7 +6,9 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.Router;
 
-/** Times the pages of the status port, under TiKV's name. */
+/**
+ * Times requests to the status port, under TiKV's metric name.
+ */
 final class HttpMetrics implements Router.Around {
   private final Clock clock;
   private final Histogram seconds;

@@ -5,13 +5,14 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * Whether the store is ready to serve: when every condition holds. Conditions are added while the
- * store starts and asked by any thread.
+ * The conditions that must all hold for the store to be ready. They are added during startup, and checked by any thread.
  */
 public final class Readiness {
   private final Map<String, BooleanSupplier> conditions = new TreeMap<>();
 
-  /** A condition that must hold, by the name that {@code /ready?verbose} shows. */
+  /**
+   * Adds or replaces a condition, under the name that {@code /ready?verbose} shows.
+   */
   public synchronized void require(String name, BooleanSupplier holds) {
     conditions.put(name, holds);
   }

@@ -9,8 +9,7 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * One region as {@code /region/{id}} shows it, by TiKV's field names. Stateless. Keys are lists of
- * byte values there, as TiKV writes them.
+ * Renders {@code /region/{id}} in TiKV's format, in which keys are lists of byte values. Stateless.
  */
 final class RegionPage {
   private RegionPage() {}

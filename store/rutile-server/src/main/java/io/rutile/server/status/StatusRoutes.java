@@ -24,10 +24,8 @@ import tools.jackson.core.type.TypeReference;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The paths of the status port, by TiKV's names and shapes. Anything else is 404.
- *
- * <p>Safe for use by any thread; {@link #stop} is called before the server that uses the routes is
- * closed.
+ * The routes of the status port, with TiKV's paths and formats. Anything else is 404.
+ * <p>Thread-safe. Call {@link #stop} before closing the server that uses the routes.
  */
 public final class StatusRoutes {
   private static final JsonMapper JSON = JsonMapper.shared();
@@ -40,8 +38,8 @@ public final class StatusRoutes {
   private final ProfilePages profiles;
 
   /**
-   * @param regions a region of this store by id
-   * @param name what profiles call this store
+   * @param regions looks up a region of this store by ID
+   * @param name the store's name in profiles
    */
   public StatusRoutes(
       MetricRegistry metrics,
@@ -77,7 +75,9 @@ public final class StatusRoutes {
         .allow(Right.CLIENT, "/metrics");
   }
 
-  /** Ends requests that would otherwise take long. */
+  /**
+   * Ends long-running requests.
+   */
   public void stop() {
     profiles.close();
   }
@@ -87,7 +87,9 @@ public final class StatusRoutes {
     return profiles.answer(request, event, PROFILE_SECONDS, ProfilePages.Format.HTML);
   }
 
-  /** Live objects by class; {@code go tool pprof} gets where memory is allocated. */
+  /**
+   * Live objects by class, or an allocation profile for {@code go tool pprof}.
+   */
   private HttpResponse heap(HttpRequest request) throws InterruptedException {
     return ProfilePages.isGoTool(request)
         ? profile(request, ProfileEvent.ALLOCATION)

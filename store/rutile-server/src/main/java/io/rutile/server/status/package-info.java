@@ -1,8 +1,6 @@
 /**
- * The status port of a store: what operators, dashboards and Prometheus ask over HTTP.
- *
- * <p>Handlers run on virtual threads and may block. They read images that others publish and own
- * nothing but the one profile that may be running.
+ * A store's HTTP status port, for operators, dashboards and Prometheus.
+ * <p>Handlers run on virtual threads and may block. They read state that other threads publish, and own only the profile that may be running.
  */
 @NullMarked
 package io.rutile.server.status;

@@ -61,8 +61,7 @@ class LiveConfigTest {
   }
 
   /**
-   * What the manual of TiKV 8.5 lists as changeable while running changes here, in the file as well
-   * as in what holds, or is refused with the reason. {@code docs/compatibility.md} has the numbers.
+   * Each setting that TiKV 8.5's manual lists as online either changes here too, in memory and in the file, or is rejected with a reason. {@code docs/compatibility.md} has the counts.
    */
   @Test
   void itemsThatTikvChangesWhileRunningChangeHere() throws Exception {

@@ -13,7 +13,9 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryBudgetTest {
   private static final long GIB = 1L << 30;
 
-  /** Whether that is a machine or the limit of a control group makes no difference. */
+  /**
+   * The memory may be a machine's or a cgroup's limit.
+   */
   @ParameterizedTest
   @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
   void allPartsStayBelowTheMemory(long gib, int cachePercent) {
@@ -109,7 +111,9 @@ class MemoryBudgetTest {
     return TikvConfig.load(null, Map.of(), machine(memory)).rocks().dbWriteBufferBytes();
   }
 
-  /** With the heap that the launcher gives. */
+  /**
+   * A machine with the launcher's default heap.
+   */
   private static Machine machine(long memory) {
     return new Machine(2, memory, memory / 4);
   }

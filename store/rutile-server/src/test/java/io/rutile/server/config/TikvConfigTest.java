@@ -54,7 +54,9 @@ class TikvConfigTest {
     assertThat(config.security().tls()).isEmpty();
   }
 
-  /** The engine's own brake stops the writes of all regions at once, those of followers too. */
+  /**
+   * A RocksDB write stall stops the writes of all regions at once, including followers.
+   */
   @Test
   void flowControlComesLongBeforeTheEnginesBrake() {
     TikvConfig config = TikvConfig.load(null, Map.of(), MACHINE);

@@ -19,7 +19,9 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** What a new store sees of TiKV's before it joins them. */
+/**
+ * Compatibility checks of a new store against a fake TiKV status port.
+ */
 class JoinCheckTest {
   private static final String PLAIN =
       """
@@ -99,7 +101,9 @@ class JoinCheckTest {
     assertThat(obstacles(APIVersion.V1)).singleElement().asString().contains("method = raw");
   }
 
-  /** A leader whose lease outlasts the patience of its followers would read old data. */
+  /**
+   * A leader whose lease outlasts its followers' election timeout could serve stale reads.
+   */
   @Test
   void leasesHaveToBeShorterThanTheOthersElections() {
     page = "{\"raftstore\": {\"raft-base-tick-interval\": \"500ms\"}}";
@@ -139,7 +143,9 @@ class JoinCheckTest {
     assertThat(new JoinCheck(List.of(gone), null).obstacles(PLAIN_ONES)).isEmpty();
   }
 
-  /** So that TiKV can come back, and PD refuses no store. */
+  /**
+   * So that TiKV stores can restart without PD rejecting them.
+   */
   @Test
   void aStoreCallsItselfAsOldAsTheOldestOfTikv() {
     assertThat(new JoinCheck(List.of(), null).versionToReport(null)).isEqualTo("8.5.0");
@@ -155,7 +161,9 @@ class JoinCheckTest {
         .isEqualTo("9.0.0");
   }
 
-  /** PD asks to be upgraded when the cluster is above it. */
+  /**
+   * PD asks to be upgraded when the cluster version exceeds its own.
+   */
   @Test
   void aStoreDoesNotRaiseTheClusterAbovePd() {
     ReleaseVersion pd = ReleaseVersion.parse("v7.5.4");

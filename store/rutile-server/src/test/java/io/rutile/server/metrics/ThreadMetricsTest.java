@@ -19,7 +19,7 @@ class ThreadMetricsTest {
       throws IOException {
     thread(tasks, 7, "store-loop-1", 250, 50);
     thread(tasks, 8, "odd (name) #3", 0, 0);
-    Files.createDirectory(tasks.resolve("9")); // has just ended
+    Files.createDirectory(tasks.resolve("9")); // A thread that has just exited.
     new ThreadMetrics(tasks)
         .read((name, labels, value) -> shown.add(name + new TreeMap<>(labels) + " " + value));
     assertThat(shown)

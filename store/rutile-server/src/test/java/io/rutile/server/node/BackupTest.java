@@ -55,7 +55,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Backups of three stores, as BR asks for them, and the way back. */
+/**
+ * Backup and restore on three stores, with the requests that BR sends.
+ */
 class BackupTest {
   private static final String LONG_VALUE = "v".repeat(300);
 
@@ -122,7 +124,9 @@ class BackupTest {
     return new Crc64().update(bytes(key)).update(bytes(value)).value();
   }
 
-  /** Takes all files of a backup into regions, renamed, through every store. */
+  /**
+   * Downloads a backup's files to every store with a key rewrite, and ingests them.
+   */
   private static void restore(
       List<File> files, StorageBackend storage, CipherInfo cipher, String from, String to) {
     for (File file : files) {
@@ -297,7 +301,7 @@ class BackupTest {
     assertThat(locked.getError().getKvError().getLocked().getLockVersion()).isEqualTo(start);
     assertThat(locked.getStartKey()).isEmpty();
     stores.commit(bytes("l1"), start);
-    assertThat(files(askAll(request))).isEmpty(); // committed after the backup's time
+    assertThat(files(askAll(request))).isEmpty(); // committed after the backup ts
   }
 
   @Test
@@ -346,7 +350,9 @@ class BackupTest {
     assertThat(ask(stores.leaderStore(left), request("s5", "t", 1, "split").build())).isEmpty();
   }
 
-  /** As an operator may cut them, or regions that once had raw keys. */
+  /**
+   * An operator can create such boundaries, as can earlier RawKV data.
+   */
   @Test
   void regionsMayBeCutAtKeysThatAreNotEncoded() throws Exception {
     put("w1", "1");

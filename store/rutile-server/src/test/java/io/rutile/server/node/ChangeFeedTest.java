@@ -49,7 +49,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Change feeds of three stores, read as TiCDC reads them. */
+/**
+ * CDC on three stores, read as TiCDC reads it.
+ */
 class ChangeFeedTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
@@ -220,7 +222,9 @@ class ChangeFeedTest {
     }
   }
 
-  /** A follower that replays the feed has what readers see, at every timestamp that is resolved. */
+  /**
+   * Replaying the feed gives the same data as a snapshot read, at every resolved ts.
+   */
   @Test
   void aFollowerIsEqualAtEveryResolvedTimestamp() throws Exception {
     AtomicBoolean on = new AtomicBoolean(true);

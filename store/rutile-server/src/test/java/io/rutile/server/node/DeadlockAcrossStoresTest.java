@@ -33,7 +33,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Transactions that wait for each other in regions of different stores. */
+/**
+ * Deadlocks between transactions that wait in regions on different stores.
+ */
 class DeadlockAcrossStoresTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final byte[] LOW = "a".getBytes();

@@ -23,12 +23,12 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows regions of one store as TiCDC does, and fails at what would end TiCDC: a commit without
- * its beginning, or one at or below a timestamp that was called resolved. Safe for use by any
- * thread.
+ * Subscribes to regions of one store as TiCDC does, and fails on what would be fatal to TiCDC: a commit without its prewrite, or one at or below the resolved ts. Thread-safe.
  */
 final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable {
-  /** A region by the request that asked for it. */
+  /**
+   * Identifies a subscription.
+   */
   record Key(long requestId, long regionId) {}
 
   private final CompletableFuture<Void> completed = new CompletableFuture<>();
@@ -84,7 +84,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     Key key = new Key(event.getRequestId(), event.getRegionId());
     assertThat(errors).as("more after an error").doesNotContainKey(key);
     if (event.getError().hasDuplicateRequest()) {
-      duplicates++; // the one before it goes on
+      duplicates++; // The earlier subscription continues.
       return;
     }
     if (event.hasError()) {
@@ -141,7 +141,9 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     return duplicates;
   }
 
-  /** Values as a follower has them that applied all commits up to a timestamp, in their order. */
+  /**
+   * The values after replaying all commits up to a timestamp, in commit order.
+   */
   synchronized Map<ByteString, ByteString> replay(Key key, long timestamp) {
     check();
     Map<String, Row> begun = new HashMap<>();

@@ -171,7 +171,7 @@ class FileEncryptionTest {
     assertRefused(decrypting(), "a data key that is not in " + keys);
     Files.move(away, keys, StandardCopyOption.REPLACE_EXISTING);
 
-    // Earlier releases numbered the keys of every store alike, so the wrong one has the right id.
+    // Earlier releases gave every store's keys the same IDs, so a wrong key has the right ID.
     Path current = encrypted.engineDir().resolve("CURRENT");
     byte[] intact = Files.readAllBytes(current);
     byte[] garbled = intact.clone();

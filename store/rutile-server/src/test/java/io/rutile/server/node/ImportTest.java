@@ -67,7 +67,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What ADD INDEX and IMPORT INTO do, on three stores. */
+/**
+ * The SST import calls of ADD INDEX and IMPORT INTO, on three stores.
+ */
 class ImportTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
   private static final String LONG_VALUE = "v".repeat(256);
@@ -94,7 +96,9 @@ class ImportTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  /** The description of new files for the region of {@code first}. */
+  /**
+   * The metadata of new SST files for the region of {@code first}.
+   */
   private static SSTMeta meta(String first, String last) {
     Region region = stores.regionOf(encoded(first)).getRegion();
     UUID uuid = UUID.randomUUID();
@@ -122,7 +126,9 @@ class ImportTest {
     return Pair.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
   }
 
-  /** Sends messages as one stream; fails with the status. */
+  /**
+   * Sends the chunks as one stream; throws if it ends with an error status.
+   */
   private static List<SSTMeta> write(long storeId, WriteRequest... chunks) {
     CompletableFuture<List<SSTMeta>> metas = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =
@@ -206,7 +212,7 @@ class ImportTest {
     }
     Context leader = stores.leader(encoded("t_a")).build();
     assertThat(ingest(leader, files)).isEqualTo(Error.getDefaultInstance());
-    // Once more, as a client does that did not hear the answer.
+    // Retry, like a client that lost the response.
     Error again = ingest(leader, files);
     assertThat(again.hasStaleCommand() || again.equals(Error.getDefaultInstance())).isTrue();
     for (StoreNode node : stores.nodes()) {
@@ -234,7 +240,9 @@ class ImportTest {
     await().atMost(PATIENCE).until(() -> get("u_a", ts).equals(LONG_VALUE));
   }
 
-  /** Its replica gets a snapshot when it is back. The third store has its own data keys. */
+  /**
+   * The stopped store's replica gets a snapshot when it returns. The third store has its own data keys.
+   */
   @Test
   void aStoreThatIsGoneKeepsNobodyWaiting() throws Exception {
     StoreGroup whole = stores;
@@ -287,7 +295,7 @@ class ImportTest {
     RegionEpoch old = unsent.getRegionEpoch().toBuilder().setConfVer(1).build();
     Error stale = ingest(leader, List.of(unsent.toBuilder().setRegionEpoch(old).build()));
     assertThat(stale.getEpochNotMatch().getCurrentRegionsCount()).isPositive();
-    // A question whether the store knows the call.
+    // Clients send an empty request to check that the store supports the call.
     blocking(stores.leaderStore(key)).multiIngest(MultiIngestRequest.getDefaultInstance());
   }
 
@@ -334,7 +342,9 @@ class ImportTest {
     assertThat(stores.tikv(leader).rawGet(get).getValue().toStringUtf8()).isEqualTo("1");
   }
 
-  /** BR writes the schema of a restore to a moment in this way, versions and all. */
+  /**
+   * BR's PITR restores the schema in this way, writing MVCC records directly.
+   */
   @Test
   void versionsCanBeWrittenRaw() {
     long ts = stores.pd.timestamp();
@@ -363,7 +373,9 @@ class ImportTest {
     assertThat(get("m_1", ts)).isEqualTo(LONG_VALUE);
   }
 
-  /** A file that waits for a region is as good as one of a backup. */
+  /**
+   * A staged import file serves as the backup file.
+   */
   @Test
   void aBackupComesBackUnderOtherKeys() throws Exception {
     long ts = stores.pd.timestamp();
@@ -483,7 +495,7 @@ class ImportTest {
     WriteRequest chunk = WriteRequest.newBuilder().setBatch(pairs).build();
     assertThatThrownBy(() -> write(stores.leaderStore(encoded("x")), first(meta("x", "x")), chunk))
         .hasMessageContaining("INVALID_ARGUMENT: request is too large");
-    // The stores share this JVM, and such a chunk can hold them up for an election timeout.
+    // The stores share this JVM, and such a chunk can stall them for an election timeout.
     await()
         .atMost(PATIENCE)
         .until(

@@ -19,20 +19,23 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A client that retries sees a handed-over leadership as a short wait, never as an error. */
+/**
+ * A client that retries sees a leader transfer as a short delay, never as an error.
+ */
 class LeaderTransferTest {
   private static final byte[] KEY = "k".getBytes(StandardCharsets.UTF_8);
   private static final int TRANSFERS = 7;
 
   /**
-   * Below an election timeout, which is one to two seconds here: nobody waited for one. Busy
-   * machines are slow; the goal is 200 ms.
+   * Below the election timeout of one to two seconds, which shows that no transfer waited for one. The goal is 200 ms, but busy machines are slow.
    */
   private static final Duration MEDIAN_MAX = Duration.ofMillis(900);
 
   @TempDir Path directory;
 
-  /** Puts one key again and again, following the hints of stores that do not lead. */
+  /**
+   * Puts one key repeatedly, following NotLeader hints.
+   */
   private static final class Writer implements Runnable {
     private final StoreGroup stores;
     private final AtomicBoolean stopped = new AtomicBoolean();

@@ -32,7 +32,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of logs, written as TiKV writes them, are applied as BR's restore to a moment asks. */
+/**
+ * Applies log backup files in TiKV's format, with the requests of BR's PITR.
+ */
 class LogApplyTest {
   private static final int BEFORE = 7;
   private static final Duration PATIENCE = Duration.ofSeconds(60);
@@ -73,7 +75,9 @@ class LogApplyTest {
     return new Write(WriteType.PUT, 1, bytes(value)).encode();
   }
 
-  /** The file lies in an object behind something else. */
+  /**
+   * Stores the file at an offset inside a larger object.
+   */
   private KVMeta.Builder store(String name) throws Exception {
     byte[] packed = Zstd.compress(log.toByteArray());
     ByteArrayOutputStream object = new ByteArrayOutputStream();
@@ -139,7 +143,9 @@ class LogApplyTest {
     assertThat(apply(meta, follower).getStoreError().hasNotLeader()).isTrue();
   }
 
-  /** What a restore writes is of another time: TiCDC must not carry it. */
+  /**
+   * Restored writes have old timestamps, so TiCDC must not replicate them.
+   */
   @Test
   void changeFeedsDoNotSeeWhatIsRestored() throws Exception {
     byte[] key = KeyCodec.encode(bytes("newf"));

@@ -54,15 +54,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** A Placement Driver of one member that keeps everything in memory: what one store needs. */
+/**
+ * A fake single-member PD that keeps its state in memory.
+ */
 final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   final long clusterId;
   final Map<Long, Store> stores = new ConcurrentHashMap<>();
 
-  /** The newest report of each region. */
+  /**
+   * The latest heartbeat of each region.
+   */
   final Map<Long, RegionHeartbeatRequest> regions = new ConcurrentHashMap<>();
 
-  /** What each store reported last. */
+  /**
+   * The last value that each store reported.
+   */
   final Map<Long, Long> minResolvedTs = new ConcurrentHashMap<>();
 
   final List<ResourceGroup> resourceGroups = new CopyOnWriteArrayList<>();
@@ -74,7 +80,9 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   private final OnePortServer server;
   volatile long safePoint;
 
-  /** Whether nobody answers who could be asked for the leader. */
+  /**
+   * Whether {@code GetMembers} fails with UNAVAILABLE.
+   */
   volatile boolean away;
 
   private volatile boolean bootstrapped;
@@ -93,7 +101,9 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return "127.0.0.1:" + server.port();
   }
 
-  /** From now on the cluster is there, with this store. */
+  /**
+   * Marks the cluster as bootstrapped, with this store.
+   */
   void found(Store store) {
     stores.put(store.getId(), store);
     bootstrapped = true;
@@ -103,7 +113,9 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return regions.values().iterator().next().getRegion();
   }
 
-  /** A timestamp above all that were given out. */
+  /**
+   * A timestamp above all earlier ones.
+   */
   long timestamp() {
     return physical.incrementAndGet() << 18;
   }
@@ -201,7 +213,9 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
             .build());
   }
 
-  /** Sends an order to the leader of a region, as it reported itself last. */
+  /**
+   * Sends an operator step to the region's last reported leader.
+   */
   void order(long regionId, RegionHeartbeatResponse.Builder order) {
     RegionHeartbeatRequest report = regions.get(regionId);
     StreamObserver<RegionHeartbeatResponse> stream = orders.get(report.getLeader().getStoreId());
@@ -220,7 +234,9 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return ids.incrementAndGet();
   }
 
-  /** The newest report of the region that holds an encoded key. */
+  /**
+   * The latest heartbeat of the region that holds an encoded key.
+   */
   RegionHeartbeatRequest regionOf(byte[] key) {
     RegionHeartbeatRequest found = RegionHeartbeatRequest.getDefaultInstance();
     for (RegionHeartbeatRequest report : regions.values()) {

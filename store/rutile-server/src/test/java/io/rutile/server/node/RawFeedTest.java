@@ -36,7 +36,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Change feeds of raw pairs in API V2. */
+/**
+ * RawKV CDC in API V2.
+ */
 class RawFeedTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final int KEYSPACE_BYTES = 4;
@@ -84,7 +86,9 @@ class RawFeedTest {
     return new RawOps(router(Keyspace.rawV2(keyspace)), PATIENCE, false);
   }
 
-  /** Follows all keys from a keyspace on. */
+  /**
+   * Subscribes to all keys from the start of a keyspace.
+   */
   private static FeedReader follow(int keyspace, long since) {
     Region region = stores.regionOf(Bytes.EMPTY).getRegion();
     FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(Bytes.EMPTY)));
@@ -143,7 +147,9 @@ class RawFeedTest {
     }
   }
 
-  /** A pair before the range, and a transaction's long value, which lies in the same family. */
+  /**
+   * Writes a key before the range, and a transaction's long value, which is also in the default CF.
+   */
   private static void writeBeside() {
     client(1).put(bytes("other"), bytes("v"), NO_TTL).join();
     TxnSettings settings = new TxnSettings(false, false, false, PATIENCE, false, PATIENCE);
@@ -152,7 +158,9 @@ class RawFeedTest {
     transaction.commit().join();
   }
 
-  /** The reader fails at a row at or below a timestamp that was resolved. */
+  /**
+   * The reader fails on any row at or below the resolved ts.
+   */
   @Test
   void everyWriteComesOnceAndBeforeItsTimestampIsResolved() {
     RawOps raw = client(5);

@@ -18,8 +18,7 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A region of usual size moves to a store that has nothing of it: snapshot, files, streams. How
- * long that takes depends on the machine; it is printed, the goal is 10 s.
+ * Moves a region of typical size to an empty store by snapshot. The duration depends on the machine, so it is only printed; the goal is 10 s.
  */
 class RegionMoveTest {
   private static final int MEGABYTES = 96;

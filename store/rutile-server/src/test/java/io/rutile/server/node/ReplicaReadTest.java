@@ -26,7 +26,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Reads of followers on three stores: stale ones by safe timestamp, others through the leader. */
+/**
+ * Stale reads and follower reads on three stores.
+ */
 class ReplicaReadTest {
   private static final Duration PATIENCE = Duration.ofSeconds(30);
 
@@ -122,7 +124,7 @@ class ReplicaReadTest {
       GetResponse held = stores.get(stale(low, node.storeId()), low, commit);
       assertThat(held.getRegionError().hasDataIsNotReady() || held.getError().hasLocked()).isTrue();
     }
-    // A store that waits for the processor may lose its leadership meanwhile.
+    // A store that is starved of CPU may lose its leadership meanwhile.
     await()
         .atMost(PATIENCE)
         .ignoreExceptionsInstanceOf(AssertionError.class)

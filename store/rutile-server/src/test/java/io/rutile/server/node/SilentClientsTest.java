@@ -40,7 +40,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients of change feeds that do not read, and those that have nothing to read. */
+/**
+ * CDC clients that do not read, or that have nothing to read.
+ */
 class SilentClientsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final Duration NIGHT = Duration.ofSeconds(Nightly.rounds(45, 600));
@@ -77,7 +79,9 @@ class SilentClientsTest {
     return stores.regionOf(KeyCodec.encode(KEY)).getRegion();
   }
 
-  /** Bytes of changes that wait for clients. */
+  /**
+   * Bytes of events buffered for clients.
+   */
   private static long waitingBytes() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
       HttpRequest request =
@@ -90,7 +94,9 @@ class SilentClientsTest {
     }
   }
 
-  /** A client that reads nothing until it is told to. */
+  /**
+   * A client that reads nothing until {@link #read} is called.
+   */
   private static final class Unread
       implements ClientResponseObserver<ChangeDataRequest, ChangeDataEvent> {
     private final Queue<Event> events = new ConcurrentLinkedQueue<>();
@@ -128,7 +134,9 @@ class SilentClientsTest {
         .build();
   }
 
-  /** Writes a megabyte; returns how many nanoseconds it took. */
+  /**
+   * Writes a megabyte, and returns the elapsed nanoseconds.
+   */
   private static long write(StoreGroup to) {
     long began = Clock.system().monotonicNanos();
     for (int i = 0; i < 16; i++) {
@@ -137,7 +145,9 @@ class SilentClientsTest {
     return Clock.system().monotonicNanos() - began;
   }
 
-  /** Runs the writes again and again beside a client that does not read. */
+  /**
+   * Repeats the writes while a subscribed client does not read.
+   */
   private static void writeUnread(Duration time, Runnable writes) {
     Unread client = new Unread();
     ManagedChannel channel =
@@ -158,7 +168,7 @@ class SilentClientsTest {
       await()
           .atMost(PATIENCE)
           .until(() -> {
-            stores.commit(KEY, stores.prewrite(KEY, VALUE)); // until there is no room for it
+            stores.commit(KEY, stores.prewrite(KEY, VALUE)); // until the quota is exhausted
             return waitingBytes() < VALUE.length();
           });
       client.read();
@@ -177,7 +187,9 @@ class SilentClientsTest {
     await().atMost(PATIENCE).until(() -> waitingBytes() == 0);
   }
 
-  /** By turns with a store that nobody follows, so that a busy machine slows both. */
+  /**
+   * Interleaved with a store that has no subscriber, so that a busy machine slows both.
+   */
   @Test
   @Tag("night")
   void writesKeepTheirSpeedWhoeverDoesNotRead(@TempDir Path elsewhere) throws Exception {
@@ -194,7 +206,9 @@ class SilentClientsTest {
     assertThat((double) aloneNanos.get() / followedNanos.get()).isGreaterThan(0.7);
   }
 
-  /** A call without a message, in frames of HTTP/2, since gRPC's clients ping so rarely. */
+  /**
+   * Opens an idle call with raw HTTP/2 frames, since gRPC clients cannot ping this often.
+   */
   @Test
   void whoPingsOftenIsNotCutOff() throws Exception {
     String[] address = store().address().split(":");
@@ -225,7 +239,7 @@ class SilentClientsTest {
           {"content-type", "application/grpc"},
           {"te", "trailers"}
         }) {
-      block.append('\0'); // a name and a value as they are
+      block.append('\0'); // HPACK: a literal name and value
       for (String text : header) {
         block.append((char) text.length()).append(text);
       }
@@ -244,7 +258,9 @@ class SilentClientsTest {
     out.flush();
   }
 
-  /** Reads frames up to the answer to a ping; fails at one that ends the connection or the call. */
+  /**
+   * Reads frames up to a PING ack; fails on one that ends the connection or the call.
+   */
   private static byte pong(DataInputStream in) throws IOException {
     while (true) {
       int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();

@@ -31,7 +31,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/** Several stores over real sockets and files under one Placement Driver. */
+/**
+ * Several stores with real sockets and files, under one fake PD.
+ */
 final class StoreGroup implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
 
@@ -40,9 +42,8 @@ final class StoreGroup implements AutoCloseable {
   private final Map<Long, ManagedChannel> channels = new HashMap<>();
 
   /**
-   * All stores have every region.
-   *
-   * @param items configuration beside that of a small store
+   * Replicates the first region to all stores.
+   * @param items overrides of the small-machine settings
    */
   StoreGroup(Path directory, int stores, Map<String, String> items) throws Exception {
     this(items, directory, stores);
@@ -113,8 +114,7 @@ final class StoreGroup implements AutoCloseable {
   }
 
   /**
-   * What the leader of the region that holds an encoded key reported last; waits for the first
-   * report, which comes a while after a split.
+   * The latest heartbeat of the region that holds an encoded key. Waits for the first one, which lags a split.
    */
   RegionHeartbeatRequest regionOf(byte[] key) {
     return await()
@@ -182,7 +182,9 @@ final class StoreGroup implements AutoCloseable {
     return context(key, leaderStore(key));
   }
 
-  /** Prewrites one key and returns the start_ts; the lock stands until {@link #commit}. */
+  /**
+   * Prewrites one key and returns the start_ts; the lock remains until {@link #commit}.
+   */
   long prewrite(byte[] key, String value) {
     return prewrite(
         Mutation.newBuilder()

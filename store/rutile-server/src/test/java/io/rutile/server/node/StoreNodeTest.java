@@ -61,7 +61,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A whole store over real sockets and files, under a Placement Driver of one member. */
+/**
+ * A whole store with real sockets and files, under a fake PD.
+ */
 class StoreNodeTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 

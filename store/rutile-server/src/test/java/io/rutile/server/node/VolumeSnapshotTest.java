@@ -43,7 +43,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stores whose volumes are about to be copied, as the operator of a cloud has them prepared. */
+/**
+ * Preparing stores for a volume snapshot backup, as a cloud operator does.
+ */
 class VolumeSnapshotTest {
   private static final Duration PATIENCE = Duration.ofSeconds(40);
   private static final long LEASE_SECONDS = 60;
@@ -62,7 +64,9 @@ class VolumeSnapshotTest {
     stores.close();
   }
 
-  /** A stream to one store, and what it says. */
+  /**
+   * A PrepareSnapshotBackup stream to one store, and its responses.
+   */
   private static final class Preparation implements StreamObserver<PrepareSnapshotBackupResponse> {
     private final BlockingQueue<PrepareSnapshotBackupResponse> answers =
         new LinkedBlockingQueue<>();

@@ -29,7 +29,9 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/** A timestamp becomes safe by the word of a majority, of both sides while peers change. */
+/**
+ * The resolved ts advances only with a quorum, of both configurations in a joint state.
+ */
 class AdvanceRoundTest {
   private static final long OWN_STORE = 1;
   private static final long TERM = 7;
@@ -90,7 +92,9 @@ class AdvanceRoundTest {
     assertThat(run(joint)).isEqualTo(TIMESTAMP);
   }
 
-  /** Others may write to its keys by then, who have applied what this leader has not. */
+  /**
+   * Another leader, which has applied more than this one, may already be writing to its keys.
+   */
   @Test
   void aRegionThatIsBeingSplitOrMergedStaysWhereItIs() {
     following.addAll(List.of(2L, 3L));
@@ -126,7 +130,9 @@ class AdvanceRoundTest {
     return run(region, AdvanceRound::start);
   }
 
-  /** The safe timestamp of the region after a round. */
+  /**
+   * Runs a round and returns the region's safe ts.
+   */
   private long run(Region region, Consumer<AdvanceRound> start) {
     RegionHandle handle = new RegionHandle(region.getId(), 1, 0);
     RegionImage image = new RegionImage(region, region.getPeers(0));
@@ -174,7 +180,9 @@ class AdvanceRoundTest {
     return CompletableFuture.completedFuture(response.build());
   }
 
-  /** A region whose first peer is here and leads; peer and store ids count from 1. */
+  /**
+   * A region led by its first peer, which is local; peer and store IDs start at 1.
+   */
   private static Region region(PeerRole... roles) {
     Region.Builder region =
         Region.newBuilder()

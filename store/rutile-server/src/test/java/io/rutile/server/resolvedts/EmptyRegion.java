@@ -8,7 +8,9 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;
 
-/** The view of a region in which nothing was ever written. */
+/**
+ * A snapshot of an empty region.
+ */
 record EmptyRegion(EngineSnapshot engine) implements RegionSnapshot {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {

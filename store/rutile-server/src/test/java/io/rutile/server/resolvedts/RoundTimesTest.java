@@ -9,7 +9,9 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/** Rounds take no time here, but for those that a test holds. */
+/**
+ * Rounds complete instantly here, unless a test holds them.
+ */
 class RoundTimesTest {
   private final ManualTimers clock = new ManualTimers(0);
   private final long from = clock.monotonicNanos();
@@ -80,7 +82,9 @@ class RoundTimesTest {
     assertThat(began).containsExactly("all 5", "all 12");
   }
 
-  /** It is no reason to begin another one at once: a read that still waits asks again. */
+  /**
+   * No new round starts right away: a read that is still waiting will request one again.
+   */
   @Test
   void whoAsksDuringARoundPutsNothingForward() {
     held = true;
@@ -103,7 +107,9 @@ class RoundTimesTest {
     assertThat(began).containsExactly("all 2");
   }
 
-  /** Who reads and who follows do not keep each other from theirs. */
+  /**
+   * Waiting reads and followers do not delay each other's rounds.
+   */
   @Test
   void whoFollowsARegionHasRoundsInBetween() {
     times.start();

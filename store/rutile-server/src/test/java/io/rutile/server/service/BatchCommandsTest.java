@@ -535,7 +535,7 @@ class BatchCommandsTest {
     }
 
     /**
-     * @param framesRead unasked
+     * @param framesRead how many frames to read without a further request
      */
     Stream(TikvGrpc.TikvStub stub, int framesRead) {
       this.framesRead = framesRead;

@@ -19,7 +19,9 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/** What follows from a line of the table. */
+/**
+ * The behaviour that derives from an entry in the command table.
+ */
 class CommandsTest {
   private final Commands commands = commands();
 

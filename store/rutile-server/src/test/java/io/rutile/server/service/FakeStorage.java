@@ -21,21 +21,29 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/** A storage facade whose methods are given by the test, by the name of the method. */
+/**
+ * A storage facade whose methods the test supplies by name.
+ */
 final class FakeStorage {
   final Map<String, Function<Message, CompletionStage<?>>> methods = new ConcurrentHashMap<>();
 
-  /** Sizes of the lists of point gets that were handed over together. */
+  /**
+   * The sizes of the point get batches.
+   */
   final List<Integer> getBatches = new CopyOnWriteArrayList<>();
 
-  /** The same of raw puts. */
+  /**
+   * The sizes of the raw put batches.
+   */
   final List<Integer> putBatches = new CopyOnWriteArrayList<>();
 
   Storage storage() {
     return new Storage(proxy(RawKv.class), proxy(TxnKv.class), UnloggedWrites.UNRECORDED);
   }
 
-  /** A store that serves nothing: for tests that do not reach it. */
+  /**
+   * A store that throws on every call, for tests that must not reach it.
+   */
   static Store store() {
     return (Store)
         Proxy.newProxyInstance(

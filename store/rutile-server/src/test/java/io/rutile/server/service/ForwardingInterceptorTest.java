@@ -216,7 +216,9 @@ class ForwardingInterceptorTest {
     return "127.0.0.1:" + server.port();
   }
 
-  /** Says who answered. */
+  /**
+   * Puts its name into each response.
+   */
   private static final class Named extends TikvGrpc.TikvImplBase {
     private final String name;
 

@@ -20,8 +20,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Snapshots that come in: whatever the order in which an executor runs what it was given, chunks
- * are written in the order of the stream and its end comes last.
+ * Incoming snapshots: chunks are written in stream order, and the snapshot completes last, whatever order the executor runs its tasks in.
  */
 class RaftRpcsTest {
   private final List<String> done = new ArrayList<>();
@@ -32,7 +31,9 @@ class RaftRpcsTest {
     return new RaftRpcs(store(), given::add, Runnable::run, new OpenStreams()).snapshot(call);
   }
 
-  /** Runs what waits, in an order of its own. */
+  /**
+   * Runs the queued tasks in random order.
+   */
   private void runAll(Random random) {
     while (!given.isEmpty()) {
       given.remove(random.nextInt(given.size())).run();
