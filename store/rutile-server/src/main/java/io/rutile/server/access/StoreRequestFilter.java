@@ -50,7 +50,9 @@ import java.util.Optional;
 import java.util.function.LongFunction;
 
 /**
- * Confines a tenant's requests to its keys, for RPCs and BatchCommands items alike. A request type that is not listed here is refused. That includes coprocessor requests, whose plans can read beyond their ranges. Immutable.
+ * Confines a tenant's requests to its keys, for RPCs and BatchCommands items alike. A request type
+ * that is not listed here is refused. That includes coprocessor requests, whose plans can read
+ * beyond their ranges. Immutable.
  */
 public final class StoreRequestFilter implements RequestFilter {
   private final TenantScans scans;
@@ -141,9 +143,7 @@ public final class StoreRequestFilter implements RequestFilter {
     }
   }
 
-  /**
-   * With a foreign primary, resolving these locks would act on another tenant's key.
-   */
+  /** With a foreign primary, resolving these locks would act on another tenant's key. */
   private static void checkLocking(Caller tenant, List<Mutation> mutations, ByteString primary) {
     TenantKeys keys = writable(tenant);
     for (Mutation mutation : mutations) {

@@ -21,9 +21,7 @@ public final class StoreTransactions implements Transactions {
   private static final Logger LOG = LoggerFactory.getLogger(StoreTransactions.class);
   private static final Duration TIMEOUT = Duration.ofSeconds(10);
 
-  /**
-   * Further requests are dropped, and their readers retry.
-   */
+  /** Further requests are dropped, and their readers retry. */
   private static final int MAX_IN_FLIGHT = 64;
 
   /** So that a primary whose prewrite is still in flight is not rolled back. */

@@ -10,7 +10,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The keys on which a tenant may perform one kind of operation. Each {@code require} throws {@link AccessDeniedException} for other keys.
+ * The keys on which a tenant may perform one kind of operation. Each {@code require} throws {@link
+ * AccessDeniedException} for other keys.
+ *
  * @param verb names the operation in error messages
  */
 public record TenantKeys(Caller tenant, KeySet allowed, String verb) {

@@ -65,7 +65,8 @@ final class TenantLocks {
   }
 
   /**
-   * A reader from the future waits for the lock: pushing min_commit_ts would stall the writer until that time.
+   * A reader from the future waits for the lock: pushing min_commit_ts would stall the writer until
+   * that time.
    */
   private boolean isAhead(long callerStartTs) {
     return !TimeStamp.isMax(callerStartTs)
@@ -73,7 +74,8 @@ final class TenantLocks {
   }
 
   /**
-   * Allows for the TSO estimate lagging slightly behind a timestamp that a client has just received.
+   * Allows for the TSO estimate lagging slightly behind a timestamp that a client has just
+   * received.
    */
   private boolean isOld(long startTs) {
     long ageMillis = transactions.tsoMillis() - TimeStamp.physicalMillis(startTs);

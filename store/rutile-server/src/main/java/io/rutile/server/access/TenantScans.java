@@ -48,37 +48,37 @@ final class TenantScans {
   }
 
   ScanRequest confine(Caller tenant, ScanRequest scan) {
-    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
-    Bounds allowed = narrow(TenantKeys.readable(tenant), asked, scan.getContext(), true);
+    Bounds requested = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
+    Bounds allowed = narrow(TenantKeys.readable(tenant), requested, scan.getContext(), true);
     return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
   }
 
   ScanLockRequest confine(Caller tenant, ScanLockRequest scan) {
-    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), false);
-    Bounds allowed = narrow(TenantKeys.readable(tenant), asked, scan.getContext(), true);
+    Bounds requested = new Bounds(scan.getStartKey(), scan.getEndKey(), false);
+    Bounds allowed = narrow(TenantKeys.readable(tenant), requested, scan.getContext(), true);
     return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
   }
 
   RawScanRequest confine(Caller tenant, RawScanRequest scan) {
     TenantKeys keys = TenantKeys.readable(tenant).inColumnFamily(scan.getCf());
-    Bounds asked = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
+    Bounds requested = new Bounds(scan.getStartKey(), scan.getEndKey(), scan.getReverse());
     boolean encoded = scan.getContext().getApiVersion() == APIVersion.V2;
-    Bounds allowed = narrow(keys, asked, scan.getContext(), encoded);
+    Bounds allowed = narrow(keys, requested, scan.getContext(), encoded);
     return scan.toBuilder().setStartKey(allowed.start).setEndKey(allowed.end).build();
   }
 
   /**
    * @param encoded whether the region's boundaries are encoded keys
    */
-  private Bounds narrow(TenantKeys keys, Bounds asked, Context context, boolean encoded) {
-    KeyRange range = asked.range();
+  private Bounds narrow(TenantKeys keys, Bounds requested, Context context, boolean encoded) {
+    KeyRange range = requested.range();
     if (keys.allowed().contains(range)) {
-      return asked;
+      return requested;
     }
     Optional<KeyRange> region = regionRange(context, encoded);
     if (keys.allowed().within(range).isEmpty()
         && region.isPresent()
-        && !startsAtBoundary(asked, region.get())) {
+        && !startsAtBoundary(requested, region.get())) {
       throw keys.deny(range, "");
     }
     KeyRange inRegion = range.intersection(region.orElse(KeyRange.ALL));
@@ -88,7 +88,8 @@ final class TenantScans {
       throw keys.deny(range, ": it spans several granted prefixes, so scan them one by one");
     }
     return Bounds.of(
-        parts.isEmpty() ? nothingAt(inRegion, asked.reverse) : parts.getFirst(), asked.reverse);
+        parts.isEmpty() ? nothingAt(inRegion, requested.reverse) : parts.getFirst(),
+        requested.reverse);
   }
 
   /** Empty if the client's view of the region is stale, which the scan itself will report. */

@@ -3,9 +3,7 @@ package io.rutile.server.config;
 import io.rutile.base.config.ConfigException;
 import io.rutile.base.config.WildcardHost;
 
-/**
- * Validates {@code host:port} addresses in the configuration.
- */
+/** Validates {@code host:port} addresses in the configuration. */
 final class Addresses {
   private Addresses() {}
 
@@ -27,6 +25,7 @@ final class Addresses {
 
   /**
    * Rejects a wildcard address, which cannot be advertised.
+   *
    * @param remedy the setting that the error message tells the operator to change
    */
   static void requireReachable(String item, String address, String remedy) {

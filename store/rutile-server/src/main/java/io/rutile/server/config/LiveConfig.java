@@ -23,7 +23,10 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The configuration of a running store. Only settings that are declared as online can change; a change to any other is rejected, since it would have no effect. To support a new one, a module declares it as online in its section and registers with {@link #onChange}.
+ * The configuration of a running store. Only settings that are declared as online can change; a
+ * change to any other is rejected, since it would have no effect. To support a new one, a module
+ * declares it as online in its section and registers with {@link #onChange}.
+ *
  * <p>Changes are serialized, and readers never see a partial one.
  */
 public final class LiveConfig implements OnlineConfig {
@@ -38,7 +41,8 @@ public final class LiveConfig implements OnlineConfig {
   /**
    * @param started the result of {@link TikvConfig#load}
    * @param file where changes are saved; null if the store was started without a file
-   * @param logLevel applies {@code log.level}; the process that owns the log passes {@code Logging::setLevel}
+   * @param logLevel applies {@code log.level}; the process that owns the log passes {@code
+   *     Logging::setLevel}
    */
   public LiveConfig(TikvConfig started, @Nullable Path file, Consumer<String> logLevel) {
     this.current = started;
@@ -50,9 +54,7 @@ public final class LiveConfig implements OnlineConfig {
     });
   }
 
-  /**
-   * A copy of the current settings, for a store that restarts in this process.
-   */
+  /** A copy of the current settings, for a store that restarts in this process. */
   public LiveConfig withoutListeners() {
     return new LiveConfig(current, file, logLevel);
   }
@@ -61,9 +63,7 @@ public final class LiveConfig implements OnlineConfig {
     return current;
   }
 
-  /**
-   * The settings that differ from their defaults, with their values.
-   */
+  /** The settings that differ from their defaults, with their values. */
   public Map<String, @Nullable Object> unusual() {
     Map<String, @Nullable Object> values = mapper.values(current);
     values.keySet().retainAll(mapper.differences(current, mapper.defaults()));
@@ -98,9 +98,9 @@ public final class LiveConfig implements OnlineConfig {
   }
 
   @Override
-  public synchronized void change(Map<String, String> asked, boolean persist) {
+  public synchronized void change(Map<String, String> requested, boolean persist) {
     TikvConfig before = current;
-    Map<String, String> items = withMaxima(before, asked);
+    Map<String, String> items = withMaxima(before, requested);
     TikvConfig changed = mapper.change(before, items);
     publish(changed);
     boolean saved = false;
@@ -134,17 +134,15 @@ public final class LiveConfig implements OnlineConfig {
     RegionLimits.requirePartsFit(TikvConfig.withRegionLimits(draft).config().raftstore().split());
   }
 
-  /**
-   * Adds the region limits that must grow with the requested changes.
-   */
-  private Map<String, String> withMaxima(TikvConfig before, Map<String, String> asked) {
-    Map<String, String> items = new LinkedHashMap<>(asked);
-    Split changed = mapper.change(before, asked).raftstore().split();
+  /** Adds the region limits that must grow with the requested changes. */
+  private Map<String, String> withMaxima(TikvConfig before, Map<String, String> requested) {
+    Map<String, String> items = new LinkedHashMap<>(requested);
+    Split changed = mapper.change(before, requested).raftstore().split();
     RegionLimits.grown(before.raftstore().split(), changed).forEach(items::putIfAbsent);
     return items;
   }
 
-  private void log(TikvConfig before, TikvConfig after, boolean lasts) {
+  private void log(TikvConfig before, TikvConfig after, boolean persisted) {
     Map<String, @Nullable Object> old = mapper.values(before);
     Map<String, @Nullable Object> now = mapper.values(after);
     for (String key : mapper.differences(before, after)) {
@@ -152,12 +150,13 @@ public final class LiveConfig implements OnlineConfig {
           .addKeyValue("item", key)
           .addKeyValue("from", old.get(key))
           .addKeyValue("to", now.get(key))
-          .log(lasts ? "setting changed" : "setting changed until the next restart");
+          .log(persisted ? "setting changed" : "setting changed until the next restart");
     }
   }
 
   /**
-   * Applies the file's values to the online settings. Other settings keep their startup values, as do derived settings that the file does not set.
+   * Applies the file's values to the online settings. Other settings keep their startup values, as
+   * do derived settings that the file does not set.
    */
   @Override
   public synchronized void reload() {
@@ -182,9 +181,7 @@ public final class LiveConfig implements OnlineConfig {
     log(before, current, true);
   }
 
-  /**
-   * Notifies all listeners. If one rejects the change, all are rolled back.
-   */
+  /** Notifies all listeners. If one rejects the change, all are rolled back. */
   private void publish(TikvConfig changed) {
     RegionLimits.requirePartsFit(changed.raftstore().split());
     TikvConfig before = current;

@@ -6,6 +6,7 @@ import java.lang.management.ManagementFactory;
 
 /**
  * The machine resources from which defaults are derived.
+ *
  * @param cores CPUs that this process may use
  * @param memoryBytes memory of the machine or container
  * @param heapBytes maximum size of the Java heap
@@ -15,16 +16,12 @@ public record Machine(int cores, long memoryBytes, long heapBytes) {
     return new Machine(cores, Math.min(memoryBytes, bytes), heapBytes);
   }
 
-  /**
-   * The default memory budget.
-   */
+  /** The default memory budget. */
   public MemoryBudget budget() {
     return MemoryBudget.of(memoryBytes, heapBytes);
   }
 
-  /**
-   * The machine that this process runs on.
-   */
+  /** The machine that this process runs on. */
   public static Machine here() {
     Runtime runtime = Runtime.getRuntime();
     long memory =

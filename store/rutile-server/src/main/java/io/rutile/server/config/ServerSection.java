@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.regex.Pattern;
 
-/**
- * The {@code [server]} settings for addresses, labels, request handling and shutdown.
- */
+/** The {@code [server]} settings for addresses, labels, request handling and shutdown. */
 @Section("server")
 public record ServerSection(
     @Setting(
@@ -103,7 +101,8 @@ public record ServerSection(
   }
 
   /**
-   * Rejects advertised addresses that other nodes cannot use. A wildcard status address is allowed, since it is advertised with the store's host.
+   * Rejects advertised addresses that other nodes cannot use. A wildcard status address is allowed,
+   * since it is advertised with the store's host.
    */
   void requireReachable(boolean tls) {
     String advertised = advertiseAddr.isEmpty() ? addr : advertiseAddr;

@@ -70,9 +70,7 @@ public record StorageSection(
             online = true)
         long backgroundMinBytesPerSecond) {
 
-  /**
-   * The API version, which determines the storage format.
-   */
+  /** The API version, which determines the storage format. */
   public APIVersion api() {
     if (apiVersion == 2) {
       return APIVersion.V2;

@@ -37,8 +37,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's configuration, as written in {@code tikv.toml}. TiKV settings that have no effect in Rutile are accepted too, so that existing files work; the resource {@code keys-without-effect.txt} lists them with the reason. Any other key is reported with its file, its line and what is allowed.
- * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining defaults from the machine. The methods that build a module's settings require such a complete configuration. To start a store, wrap it in a {@link LiveConfig}.
+ * A store's configuration, as written in {@code tikv.toml}. TiKV settings that have no effect in
+ * Rutile are accepted too, so that existing files work; the resource {@code
+ * keys-without-effect.txt} lists them with the reason. Any other key is reported with its file, its
+ * line and what is allowed.
+ *
+ * <p>{@link #load} reads the file, applies the command line's overrides, and derives the remaining
+ * defaults from the machine. The methods that build a module's settings require such a complete
+ * configuration. To start a store, wrap it in a {@link LiveConfig}.
  */
 public record TikvConfig(
     @Setting(
@@ -114,7 +120,8 @@ public record TikvConfig(
   }
 
   /**
-   * Overrides for {@link #load} that let a store share a small machine with other processes: small caches, buffers and reserves.
+   * Overrides for {@link #load} that let a store share a small machine with other processes: small
+   * caches, buffers and reserves.
    */
   public static Map<String, String> sharedMachine() {
     Map<String, String> items = new HashMap<>();
@@ -126,9 +133,7 @@ public record TikvConfig(
     return items;
   }
 
-  /**
-   * The parser and schema of {@code tikv.toml}.
-   */
+  /** The parser and schema of {@code tikv.toml}. */
   public static ConfigMapper<TikvConfig> mapper() {
     InputStream list = Objects.requireNonNull(TikvConfig.class.getResourceAsStream(WITHOUT_EFFECT));
     return new ConfigMapper<>(TikvConfig.class, OtherKeys.read(list));
@@ -136,6 +141,7 @@ public record TikvConfig(
 
   /**
    * Loads a complete configuration.
+   *
    * @param file the configuration file, or null for none
    * @param items command-line overrides, by key
    * @throws io.rutile.base.config.ConfigException listing all errors in either
@@ -147,6 +153,7 @@ public record TikvConfig(
 
   /**
    * Loads the configuration at startup, where unknown keys are ignored.
+   *
    * @param warnings receives a line for each unknown key, and for each setting that has no effect
    */
   public static TikvConfig load(
@@ -163,15 +170,14 @@ public record TikvConfig(
     return draft.complete(draft.config().derived(machine, draft.open()));
   }
 
-  /**
-   * Derives the region limits that are not set; they do not depend on the machine.
-   */
+  /** Derives the region limits that are not set; they do not depend on the machine. */
   static Draft<TikvConfig> withRegionLimits(Draft<TikvConfig> draft) {
     return draft.withDerived(RegionLimits.derived(draft.config().raftstore.split(), draft.open()));
   }
 
   /**
    * The defaults that derive from the machine and from other settings.
+   *
    * @param open the settings that are not set explicitly
    */
   private Map<String, String> derived(Machine whole, Set<String> open) {
@@ -216,9 +222,7 @@ public record TikvConfig(
     return cores <= 2 ? 1 : Math.max(Math.min(cores, 5), cores / 2);
   }
 
-  /**
-   * The memory budget on the given machine.
-   */
+  /** The memory budget on the given machine. */
   public MemoryBudget memory(Machine machine) {
     return memory(limited(machine), Set.of());
   }
@@ -249,16 +253,12 @@ public record TikvConfig(
     return Path.of(storage.dataDir()).resolve("snap");
   }
 
-  /**
-   * The directory of SST files that await ingestion.
-   */
+  /** The directory of SST files that await ingestion. */
   public Path importDir() {
     return Path.of(storage.dataDir()).resolve("import");
   }
 
-  /**
-   * The KV engine's options, including the I/O rate limit and flow control from other sections.
-   */
+  /** The KV engine's options, including the I/O rate limit and flow control from other sections. */
   public RocksConfig rocks() {
     long own = rocksdb.rateBytesPerSecond();
     long limit = storage.ioBytesPerSecond();

@@ -35,7 +35,10 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A store or PD member that calls are forwarded to.
- * <p>Clients abandon a dead store when its address fails a health check, but their checks reach the gateway and name no store. So the gateway runs the checks for them.
+ *
+ * <p>Clients abandon a dead store when its address fails a health check, but their checks reach the
+ * gateway and name no store. So the gateway runs the checks for them.
+ *
  * <p>Thread-safe, except for {@link #heldBytes}.
  */
 final class Backend {
@@ -44,9 +47,7 @@ final class Backend {
 
   final ServerTarget target;
 
-  /**
-   * The quota that requests for this store hold. Owned by the event loop.
-   */
+  /** The quota that requests for this store hold. Owned by the event loop. */
   long heldBytes;
 
   private final ChannelPool channels;
@@ -54,7 +55,7 @@ final class Backend {
   private final AtomicBoolean probing = new AtomicBoolean();
   private final ConnectionLeases leases = new ConnectionLeases();
   private final IntSupplier connectionsMax;
-  private volatile boolean heardDuringProbe;
+  private volatile boolean respondedDuringProbe;
   private volatile boolean up = true;
 
   /**
@@ -110,7 +111,7 @@ final class Backend {
   /** Starts a health check, unless one is in flight. */
   void probe() {
     if (probing.compareAndSet(false, true)) {
-      heardDuringProbe = false;
+      respondedDuringProbe = false;
       HealthGrpc.newStub(channels.channel(target, "probe"))
           .withDeadlineAfter(PROBE_TIMEOUT_MILLIS, TimeUnit.MILLISECONDS)
           .check(HealthCheckRequest.getDefaultInstance(), new Probe());
@@ -136,12 +137,13 @@ final class Backend {
     }
 
     /**
-     * A store that is busy or rejects the gateway counts as up: it can report that to callers itself.
+     * A store that is busy or rejects the gateway counts as up: it can report that to callers
+     * itself.
      */
     @Override
     public void onError(Throwable failure) {
       Status.Code code = Status.fromThrowable(failure).getCode();
-      boolean silent = code == Status.Code.DEADLINE_EXCEEDED && !heardDuringProbe;
+      boolean silent = code == Status.Code.DEADLINE_EXCEEDED && !respondedDuringProbe;
       finish(code != Status.Code.UNAVAILABLE && !silent, CallFailures.describe(failure));
     }
 
@@ -177,7 +179,7 @@ final class Backend {
               new SimpleForwardingClientCallListener<>(listener) {
                 @Override
                 public void onMessage(R response) {
-                  heardDuringProbe = true;
+                  respondedDuringProbe = true;
                   super.onMessage(response);
                 }
 

@@ -41,17 +41,13 @@ final class BatchSplitter extends ServerCall.Listener<byte[]> {
   private static final LogThrottle WARNINGS =
       new LogThrottle(Clock.system(), Duration.ofSeconds(1));
 
-  /**
-   * The memory overhead of tracking a request until it is answered.
-   */
+  /** The memory overhead of tracking a request until it is answered. */
   private static final int ITEM_BYTES = 128;
 
   private static final int FRAME_BYTES = 256 << 10;
   private static final int FRAME_ITEMS = 128;
 
-  /**
-   * Passed on to the client, since a new stream would fail in the same way.
-   */
+  /** Passed on to the client, since a new stream would fail in the same way. */
   private static final Set<Status.Code> FINAL =
       Set.of(
           Status.Code.PERMISSION_DENIED,

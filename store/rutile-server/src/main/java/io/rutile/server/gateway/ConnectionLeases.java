@@ -17,9 +17,7 @@ final class ConnectionLeases {
   private final Map<SocketAddress, Lease> leases = new HashMap<>();
   private final BitSet taken = new BitSet();
 
-  /**
-   * Returns the number of the onward connection for a new call.
-   */
+  /** Returns the number of the onward connection for a new call. */
   synchronized int acquire(SocketAddress client) {
     Lease held = leases.get(client);
     Lease lease =

@@ -105,7 +105,8 @@ final class Messages {
   }
 
   /**
-   * Sends every client to another peer or back to PD, after a short backoff. On {@code StoreNotMatch}, client-go would close the connections that all its stores share.
+   * Sends every client to another peer or back to PD, after a short backoff. On {@code
+   * StoreNotMatch}, client-go would close the connections that all its stores share.
    */
   static Error notLeader(String reason) {
     return Error.newBuilder()

@@ -20,7 +20,8 @@ public final class ClusterApiVersion {
   private ClusterApiVersion() {}
 
   /**
-   * @param isMember whether the store has joined before. It is not refused then, since its regions may need it for a quorum.
+   * @param isMember whether the store has joined before. It is not refused then, since its regions
+   *     may need it for a quorum.
    * @param others the version of the existing stores, for clusters whose release recorded none
    * @throws StoreRefusedException if a new store's version differs from the cluster's
    */

@@ -12,9 +12,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Detects a data directory that is an old image or a clone of the store's own. Such a copy lacks entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
- * <p>A running store increments its generation every {@link #INTERVAL}, first on disk and then in PD, so the disk is never behind PD unless it was replaced by a copy. That is checked before any peer starts. A copy may be too recent to be behind; if it starts at another location, it waits to see whether the original is still incrementing. If two processes run nonetheless, the one that finds the other's generation in PD stops.
+ * Detects a data directory that is an old image or a clone of the store's own. Such a copy lacks
+ * entries that the store acknowledged and votes that it cast, so it must not take part in Raft.
+ *
+ * <p>A running store increments its generation every {@link #INTERVAL}, first on disk and then in
+ * PD, so the disk is never behind PD unless it was replaced by a copy. That is checked before any
+ * peer starts. A copy may be too recent to be behind; if it starts at another location, it waits to
+ * see whether the original is still incrementing. If two processes run nonetheless, the one that
+ * finds the other's generation in PD stops.
+ *
  * <p>PD's record may be lost or stale, and the disk may have none. Both only weaken the check.
+ *
  * <p>Used by one thread at a time; methods block.
  */
 public final class DiskGeneration {
@@ -24,9 +32,7 @@ public final class DiskGeneration {
   private static final Duration ORIGINAL_SILENCE = INTERVAL.multipliedBy(2).plusSeconds(1);
   private static final Duration POLL = Duration.ofMillis(250);
 
-  /**
-   * The local storage of the generation.
-   */
+  /** The local storage of the generation. */
   public interface Disk {
     OptionalLong read() throws IOException;
 
@@ -87,6 +93,7 @@ public final class DiskGeneration {
 
   /**
    * Checks the data directory. Call it before any peer starts, and {@link #advance} right after.
+   *
    * @param isOnlyStore whether the cluster has no other store, so that no newer data exists
    * @throws StoreRefusedException if it is a copy; nothing has been changed then
    */
@@ -125,6 +132,7 @@ public final class DiskGeneration {
 
   /**
    * Increments the generation.
+   *
    * @param running false for the last call, after the store has stopped
    * @throws StoreRefusedException if another process has taken over this store's identity
    * @throws RutileException if PD did not record it; the next call catches up

@@ -38,7 +38,8 @@ public final class GenerationFile implements DiskGeneration.Disk {
   }
 
   /**
-   * Marks the directory as an old copy that passed the startup check, so that no later start accepts it.
+   * Marks the directory as an old copy that passed the startup check, so that no later start
+   * accepts it.
    */
   public synchronized void markOutdated() throws IOException {
     outdated = true;

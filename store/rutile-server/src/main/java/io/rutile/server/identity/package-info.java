@@ -1,5 +1,6 @@
 /**
- * Checks a store's identity against its data directory, and its compatibility with the cluster. The records are kept in PD's key-value store, so the checks work with any PD that has the etcd API.
+ * Checks a store's identity against its data directory, and its compatibility with the cluster. The
+ * records are kept in PD's key-value store, so the checks work with any PD that has the etcd API.
  */
 @NullMarked
 package io.rutile.server.identity;

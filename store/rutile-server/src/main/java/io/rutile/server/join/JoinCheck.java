@@ -22,15 +22,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that a new store is compatible with a cluster's existing stores. It runs before the store registers, because PD then moves regions to it, and a peer that cannot work there would hold up its region. Used by one thread.
+ * Checks that a new store is compatible with a cluster's existing stores. It runs before the store
+ * registers, because PD then moves regions to it, and a peer that cannot work there would hold up
+ * its region. Used by one thread.
  */
 public final class JoinCheck {
   private static final Logger LOG = LoggerFactory.getLogger(JoinCheck.class);
 
   private final List<Store> stores;
   private final @Nullable TlsIdentity tls;
-  private final List<String> silent = new ArrayList<>();
-  private @Nullable Map<Long, TikvSettings> told;
+  private final List<String> unreachable = new ArrayList<>();
+  private @Nullable Map<Long, TikvSettings> tikvSettings;
 
   /**
    * @param stores all stores that PD lists
@@ -85,18 +87,16 @@ public final class JoinCheck {
     return stores.stream().allMatch(store -> store.getId() == storeId);
   }
 
-  /**
-   * Fetches the settings of all TiKV stores on the first call, and caches them.
-   */
-  private Map<Long, TikvSettings> told() {
-    Map<Long, TikvSettings> known = told;
+  /** Fetches the settings of all TiKV stores on the first call, and caches them. */
+  private Map<Long, TikvSettings> tikvSettings() {
+    Map<Long, TikvSettings> known = tikvSettings;
     if (known == null) {
       known = new LinkedHashMap<>();
       for (Store store : tikvStores()) {
         try {
           known.put(store.getId(), TikvSettings.read(store.getStatusAddress(), tls));
         } catch (IOException e) {
-          silent.add(
+          unreachable.add(
               "store "
                   + store.getId()
                   + " at \""
@@ -105,19 +105,23 @@ public final class JoinCheck {
                   + Causes.describe(e));
         }
       }
-      told = known;
+      tikvSettings = known;
     }
     return known;
   }
 
   /**
    * The obstacles that remain if a new store adopts the TiKV stores' settings.
+   *
    * @param advice receives the settings that it needs
    */
   public List<String> fewestObstacles(List<String> advice) {
     SharedSettings usual = SharedSettings.of(APIVersion.V1, RaftstoreConfig.defaults());
     LeaderTiming timing =
-        told().values().stream().findFirst().map(TikvSettings::timing).orElse(usual.timing());
+        tikvSettings().values().stream()
+            .findFirst()
+            .map(TikvSettings::timing)
+            .orElse(usual.timing());
     SharedSettings fitting = usual;
     List<String> fewest = null;
     for (String method : List.of("mvcc", "raw")) {
@@ -147,9 +151,7 @@ public final class JoinCheck {
     return fewest == null ? List.of() : fewest;
   }
 
-  /**
-   * All obstacles to joining, as messages for the operator. Queries each TiKV store.
-   */
+  /** All obstacles to joining, as messages for the operator. Queries each TiKV store. */
   public List<String> obstacles(SharedSettings own) {
     ClusterStore joining =
         new ClusterStore("this store", StoreProgram.RUTILE, ReleaseVersion.CURRENT.toString());
@@ -157,19 +159,23 @@ public final class JoinCheck {
     for (Store store : stores) {
       MixedCluster.refusal(joining, describe(store)).ifPresent(obstacles::add);
     }
-    told()
+    tikvSettings()
         .forEach((id, settings) ->
             settings.obstacles(own).forEach(one -> obstacles.add("store " + id + " " + one)));
-    if (told().isEmpty() && !silent.isEmpty()) {
+    if (tikvSettings().isEmpty() && !unreachable.isEmpty()) {
       obstacles.add(
           "failed to read the configuration of any TiKV store from its status port: "
-              + String.join("; ", silent));
+              + String.join("; ", unreachable));
     }
     return obstacles;
   }
 
   /**
-   * The version that this store should report to PD. PD rejects stores below the cluster version, and raises that to the version of the oldest store. TiKV stores must be able to restart, so in a mixed cluster this store reports the oldest version. It also never raises the cluster version above PD's own, which would make PD ask for an upgrade.
+   * The version that this store should report to PD. PD rejects stores below the cluster version,
+   * and raises that to the version of the oldest store. TiKV stores must be able to restart, so in
+   * a mixed cluster this store reports the oldest version. It also never raises the cluster version
+   * above PD's own, which would make PD ask for an upgrade.
+   *
    * @param pd the version of the oldest PD member; null if none reports one
    */
   public String versionToReport(@Nullable ReleaseVersion pd) {

@@ -13,11 +13,9 @@ import tools.jackson.core.JacksonException;
 import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
-/**
- * A minimal HTTP client for the JSON endpoints of other servers in the cluster.
- */
+/** A minimal HTTP client for the JSON endpoints of other servers in the cluster. */
 public final class JsonPage {
-  private static final Duration PATIENCE = Duration.ofSeconds(20);
+  private static final Duration TIMEOUT = Duration.ofSeconds(20);
   private static final int OK = 200;
 
   private JsonPage() {}
@@ -31,12 +29,10 @@ public final class JsonPage {
     return send("GET", address, path, tls);
   }
 
-  /**
-   * Like {@link #read}, with any HTTP method.
-   */
+  /** Like {@link #read}, with any HTTP method. */
   public static JsonNode send(String method, String address, String path, @Nullable TlsIdentity tls)
       throws IOException {
-    HttpClient.Builder builder = HttpClient.newBuilder().connectTimeout(PATIENCE);
+    HttpClient.Builder builder = HttpClient.newBuilder().connectTimeout(TIMEOUT);
     if (tls != null) {
       builder.sslContext(tls.httpClientContext());
     }
@@ -46,7 +42,7 @@ public final class JsonPage {
       HttpRequest request =
           HttpRequest.newBuilder(HostPort.httpUri(url))
               .method(method, HttpRequest.BodyPublishers.noBody())
-              .timeout(PATIENCE)
+              .timeout(TIMEOUT)
               .build();
       HttpResponse<String> page = client.send(request, BodyHandlers.ofString());
       if (page.statusCode() != OK) {

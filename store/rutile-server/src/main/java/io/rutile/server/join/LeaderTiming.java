@@ -4,7 +4,10 @@ import io.rutile.store.settings.ElectionConfig;
 import java.time.Duration;
 
 /**
- * A store's leader lease and election timeout. Every store's lease must be shorter than every other store's election timeout. Otherwise two leaders of a region could serve reads, one of them with stale data.
+ * A store's leader lease and election timeout. Every store's lease must be shorter than every other
+ * store's election timeout. Otherwise two leaders of a region could serve reads, one of them with
+ * stale data.
+ *
  * @param lease {@code raft-store-max-leader-lease}
  * @param election {@code raft-base-tick-interval} times {@code raft-election-timeout-ticks}
  */

@@ -12,7 +12,8 @@ import org.slf4j.LoggerFactory;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Determines PD's release. Newer members report it in {@code GetMembers}; up to 8.5, only the HTTP API has it.
+ * Determines PD's release. Newer members report it in {@code GetMembers}; up to 8.5, only the HTTP
+ * API has it.
  */
 public final class PdRelease {
   private static final Logger LOG = LoggerFactory.getLogger(PdRelease.class);
@@ -22,6 +23,7 @@ public final class PdRelease {
 
   /**
    * The oldest member's release, or null if none reports one.
+   *
    * @param members the result of {@code GetMembers}
    * @param tls the client identity, or null without TLS
    */

@@ -5,6 +5,7 @@ import io.rutile.store.settings.RaftstoreConfig;
 
 /**
  * The settings on which all stores of a cluster must agree.
+ *
  * @param api the storage format
  * @param consistencyMethod how replicas are compared, {@code mvcc} or {@code raw}
  * @param timing may differ slightly between stores

@@ -10,9 +10,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 import tools.jackson.databind.JsonNode;
 
-/**
- * The configuration of a running TiKV, read from its status port.
- */
+/** The configuration of a running TiKV, read from its status port. */
 final class TikvSettings {
   private final JsonNode settings;
 
@@ -28,9 +26,7 @@ final class TikvSettings {
     return new TikvSettings(JsonPage.read(statusAddress, "/config", tls));
   }
 
-  /**
-   * This store's incompatibilities with a Rutile store, each worded to follow "store N".
-   */
+  /** This store's incompatibilities with a Rutile store, each worded to follow "store N". */
   List<String> obstacles(SharedSettings own) {
     List<String> obstacles = new ArrayList<>();
     String engine = text("/storage/engine", "raft-kv");
@@ -93,12 +89,12 @@ final class TikvSettings {
     return new LeaderTiming(lease, tick.multipliedBy(ticks));
   }
 
-  private Duration duration(String path, String unsaid) {
-    return ReadableDuration.parse(text(path, unsaid)).duration();
+  private Duration duration(String path, String fallback) {
+    return ReadableDuration.parse(text(path, fallback)).duration();
   }
 
-  private String text(String path, String unsaid) {
+  private String text(String path, String fallback) {
     JsonNode value = settings.at(path);
-    return value.isString() ? value.asString() : unsaid;
+    return value.isString() ? value.asString() : fallback;
   }
 }

@@ -20,7 +20,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's {@link MetadataCopy}, in memory and in its data directory. Its access policy and safe points never regress, even if PD's do. Thread-safe; no lock is held during I/O.
+ * A store's {@link MetadataCopy}, in memory and in its data directory. Its access policy and safe
+ * points never regress, even if PD's do. Thread-safe; no lock is held during I/O.
  */
 public final class KeptMetadata {
   public static final String FILE = "pd-metadata";
@@ -47,13 +48,13 @@ public final class KeptMetadata {
   private long leaderId;
   private long seenMillis;
   private long boundMillis;
-  private long heardNanos;
+  private long lastSyncNanos;
   private long highestSavedId;
 
   private KeptMetadata(Path file, Clock clock) {
     this.file = file;
     this.clock = clock;
-    this.heardNanos = clock.monotonicNanos();
+    this.lastSyncNanos = clock.monotonicNanos();
   }
 
   /** A file that is missing or corrupt is an empty copy, which the next contact with PD fills. */
@@ -84,9 +85,7 @@ public final class KeptMetadata {
     pairs = copy.pairs();
   }
 
-  /**
-   * Sets the store's cluster, and drops any metadata of another one.
-   */
+  /** Sets the store's cluster, and drops any metadata of another one. */
   public synchronized void join(long cluster) {
     if (clusterId != cluster) {
       MetadataCopy.Seen nothing = new MetadataCopy.Seen(0, 0, 0, 0, 0);
@@ -98,6 +97,7 @@ public final class KeptMetadata {
 
   /**
    * Attaches the running store.
+   *
    * @param highestId the highest ID of its regions and their peers
    * @param highestReadMillis the physical part of the newest timestamp that a client has read at
    */
@@ -120,9 +120,7 @@ public final class KeptMetadata {
     return policy;
   }
 
-  /**
-   * Records the safe points that GC acts on, which are {@link SafePoints#exclusive} of PD's.
-   */
+  /** Records the safe points that GC acts on, which are {@link SafePoints#exclusive} of PD's. */
   public synchronized SafePoints onSafePoints(SafePoints collected) {
     raise(MetadataCopy.CLUSTER_SCOPE, collected.cluster());
     collected.keyspaces().forEach(this::raise);
@@ -142,16 +140,14 @@ public final class KeptMetadata {
     leaderId = leader;
     seenMillis = physicalMillis;
     boundMillis = physicalMillis + SLACK_MILLIS;
-    heardNanos = clock.monotonicNanos();
+    lastSyncNanos = clock.monotonicNanos();
   }
 
   synchronized void onPairs(Map<String, ByteString> fromPd) {
     pairs = Map.copyOf(fromPd);
   }
 
-  /**
-   * Empty until the store has synced with a PD that can use the copy.
-   */
+  /** Empty until the store has synced with a PD that can use the copy. */
   public Optional<MetadataCopy> copy() {
     long localId = highestLocalId.getAsLong();
     long readMillis = highestReadMillis.getAsLong();
@@ -159,7 +155,7 @@ public final class KeptMetadata {
       if (leaderId == 0) {
         return Optional.empty();
       }
-      long silentMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - heardNanos);
+      long silentMillis = TimeUnit.NANOSECONDS.toMillis(clock.monotonicNanos() - lastSyncNanos);
       highestSavedId = Math.max(highestSavedId, Math.max(localId, storeId));
       MetadataCopy.Seen seen =
           new MetadataCopy.Seen(

@@ -1,6 +1,4 @@
-/**
- * A store's view of PD: a copy of its metadata, from which PD can be rebuilt, and its clock.
- */
+/** A store's view of PD: a copy of its metadata, from which PD can be rebuilt, and its clock. */
 @NullMarked
 package io.rutile.server.metadata;
 

@@ -8,21 +8,15 @@ import io.rutile.engine.raftlog.SegmentRaftLog;
 import io.rutile.store.disk.DiskSpace;
 import java.util.Map;
 
-/**
- * Metrics of the KV engine, the Raft log and disk usage.
- */
+/** Metrics of the KV engine, the Raft log and disk usage. */
 public record DiskMetrics(KvEngine engine, SegmentRaftLog log, DiskSpace space)
     implements Readings {
   private static final String STORE_SIZE = "tikv_store_size_bytes";
 
-  /**
-   * There is only one kind of segment; TiKV also has a rewrite queue.
-   */
-  private static final Map<String, String> APPENDED = Map.of("type", "append");
+  /** There is only one kind of segment; TiKV also has a rewrite queue. */
+  private static final Map<String, String> APPEND_QUEUE = Map.of("type", "append");
 
-  /**
-   * Maps the engine's flow metrics to the labels of {@code tikv_io_bytes}.
-   */
+  /** Maps the engine's flow metrics to the labels of {@code tikv_io_bytes}. */
   private static final Map<String, Map<String, String>> TRAFFIC =
       Map.of(
           "tikv_engine_compaction_flow_bytes/bytes_read",
@@ -46,9 +40,9 @@ public record DiskMetrics(KvEngine engine, SegmentRaftLog log, DiskSpace space)
     long logBytes = log.usedBytes();
     sink.put("tikv_engine_size_bytes", Map.of("db", "raft", "type", "default"), logBytes);
     SegmentRaftLog.Contents contents = log.contents();
-    sink.put("raft_engine_log_file_count", APPENDED, contents.files());
-    sink.put("raft_engine_recycled_file_count", APPENDED, contents.spareFiles());
-    sink.put("raft_engine_log_entry_count", APPENDED, contents.entries());
+    sink.put("raft_engine_log_file_count", APPEND_QUEUE, contents.files());
+    sink.put("raft_engine_recycled_file_count", APPEND_QUEUE, contents.spareFiles());
+    sink.put("raft_engine_log_entry_count", APPEND_QUEUE, contents.entries());
     sink.put(STORE_SIZE, Map.of("type", "capacity"), space.capacityBytes());
     sink.put(STORE_SIZE, Map.of("type", "available"), space.availableBytes());
     sink.put(STORE_SIZE, Map.of("type", "used"), space.usedBytes());

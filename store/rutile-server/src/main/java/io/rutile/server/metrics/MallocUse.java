@@ -14,14 +14,13 @@ import java.util.Optional;
 
 /**
  * Statistics of the C allocator, available from glibc 2.33 on.
+ *
  * @param usedBytes allocated: for memtables, caches, buffers and the JVM itself
  * @param freeBytes free in the arenas; only the pages that were touched are resident
  */
 @SuppressWarnings("restricted") // One call into the C library.
 record MallocUse(long usedBytes, long freeBytes) {
-  /**
-   * Field count and indexes of {@code struct mallinfo2}, whose fields are all sizes.
-   */
+  /** Field count and indexes of {@code struct mallinfo2}, whose fields are all sizes. */
   private static final int FIELDS = 10;
 
   private static final int MAPPED = 4;

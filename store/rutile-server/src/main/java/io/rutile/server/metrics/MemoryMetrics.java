@@ -10,7 +10,8 @@ import java.util.Map;
 import java.util.TreeMap;
 
 /**
- * Process memory held by the JVM and the C allocator, by component. The engine reports, under TiKV's metric names, how much of the allocator's share is memtables and block cache.
+ * Process memory held by the JVM and the C allocator, by component. The engine reports, under
+ * TiKV's metric names, how much of the allocator's share is memtables and block cache.
  */
 final class MemoryMetrics implements Readings {
   private static final String NAME = "rutile_memory_bytes";

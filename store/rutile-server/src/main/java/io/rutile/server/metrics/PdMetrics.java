@@ -11,9 +11,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.DoubleSupplier;
 import java.util.function.Supplier;
 
-/**
- * Metrics of a store's calls to PD and of its region heartbeats. Thread-safe.
- */
+/** Metrics of a store's calls to PD and of its region heartbeats. Thread-safe. */
 public final class PdMetrics {
   private final Clock clock;
   private final Histogram calls;
@@ -87,16 +85,12 @@ public final class PdMetrics {
     return answer;
   }
 
-  /**
-   * The heartbeat stream to PD has reconnected.
-   */
+  /** The heartbeat stream to PD has reconnected. */
   public void reconnected() {
     reconnections.increment();
   }
 
-  /**
-   * Sets the source of the number of pending heartbeats.
-   */
+  /** Sets the source of the number of pending heartbeats. */
   public void unsent(DoubleSupplier count) {
     unsent.callback(count);
   }
@@ -108,9 +102,7 @@ public final class PdMetrics {
     writtenKeys.observe(report.getKeysWritten());
   }
 
-  /**
-   * PD has sent an operator step for a region.
-   */
+  /** PD has sent an operator step for a region. */
   public void order() {
     answers.increment();
     orders.increment();

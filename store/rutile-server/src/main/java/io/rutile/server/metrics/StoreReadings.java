@@ -8,9 +8,7 @@ import io.rutile.base.metric.ProcessMetrics;
 import io.rutile.server.config.LiveConfig;
 import io.rutile.server.config.Machine;
 
-/**
- * Registers a store's process, disk and configuration metrics.
- */
+/** Registers a store's process, disk and configuration metrics. */
 public final class StoreReadings {
   private StoreReadings() {}
 

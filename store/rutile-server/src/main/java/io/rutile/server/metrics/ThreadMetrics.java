@@ -10,17 +10,16 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Per-thread CPU time, disk I/O and context switches from {@code /proc}, including RocksDB's and the garbage collector's threads. Threads are named after their TiKV counterparts, since TiKV's dashboards select by name. For a thread that has not used a whole tick, only the CPU time is read, which saves most of the system calls.
+ * Per-thread CPU time, disk I/O and context switches from {@code /proc}, including RocksDB's and
+ * the garbage collector's threads. Threads are named after their TiKV counterparts, since TiKV's
+ * dashboards select by name. For a thread that has not used a whole tick, only the CPU time is
+ * read, which saves most of the system calls.
  */
 public final class ThreadMetrics implements Readings {
-  /**
-   * The unit of CPU time in {@code /proc}, regardless of the kernel's tick rate.
-   */
+  /** The unit of CPU time in {@code /proc}, regardless of the kernel's tick rate. */
   private static final double TICKS_PER_SECOND = 100;
 
-  /**
-   * Indexes of the fields of {@code stat} that follow the thread name.
-   */
+  /** Indexes of the fields of {@code stat} that follow the thread name. */
   private static final int STATE = 0;
 
   private static final int USER_TICKS = 11;
@@ -29,9 +28,7 @@ public final class ThreadMetrics implements Readings {
   private static final String NAME = "name";
   private static final String TID = "tid";
 
-  /**
-   * Thread name prefixes and their TiKV equivalents.
-   */
+  /** Thread name prefixes and their TiKV equivalents. */
   private static final List<Map.Entry<String, String>> NAMES =
       List.of(
           Map.entry("store-loop-", "raftstore_"),
@@ -43,7 +40,7 @@ public final class ThreadMetrics implements Readings {
           Map.entry("gc-task-", "gc_worker_task_"),
           Map.entry("backup-", "bkwkr_"));
 
-  private static final Map<String, String> WAITS =
+  private static final Map<String, String> CONTEXT_SWITCHES =
       Map.of(
           "voluntary_ctxt_switches", "tikv_thread_voluntary_context_switches",
           "nonvoluntary_ctxt_switches", "tikv_thread_nonvoluntary_context_switches");
@@ -99,7 +96,7 @@ public final class ThreadMetrics implements Readings {
   private static void readTraffic(Path thread, Map<String, String> labels, Sink sink)
       throws IOException {
     for (String line : Files.readAllLines(thread.resolve("status"))) {
-      String metric = WAITS.get(key(line));
+      String metric = CONTEXT_SWITCHES.get(key(line));
       if (metric != null) {
         sink.put(metric, labels, value(line));
       }

@@ -1,5 +1,6 @@
 /**
- * A store's process-level metrics: threads, engine, disk and settings. They are collected on each scrape, and nothing here runs in between.
+ * A store's process-level metrics: threads, engine, disk and settings. They are collected on each
+ * scrape, and nothing here runs in between.
  */
 @NullMarked
 package io.rutile.server.metrics;

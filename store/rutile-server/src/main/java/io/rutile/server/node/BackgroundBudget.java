@@ -2,28 +2,26 @@ package io.rutile.server.node;
 
 /**
  * The rate limit for background work, adjusted once a second from the p99 of foreground requests.
- * <p>The budget drops sharply when p99 exceeds twice its baseline, and recovers while it does not. The baseline slowly tracks the median. That bounds the debt: work that keeps the store slow for minutes, or a heavier foreground load, becomes the baseline and gets its budget back. Recurring spikes never become the baseline, so the minimum budget also rises while work is throttled most of the time.
+ *
+ * <p>The budget drops sharply when p99 exceeds twice its baseline, and recovers while it does not.
+ * The baseline slowly tracks the median. That bounds the debt: work that keeps the store slow for
+ * minutes, or a heavier foreground load, becomes the baseline and gets its budget back. Recurring
+ * spikes never become the baseline, so the minimum budget also rises while work is throttled most
+ * of the time.
+ *
  * <p>Owned by one thread.
  */
 final class BackgroundBudget {
-  /**
-   * No limit, as in the settings.
-   */
+  /** No limit, as in the settings. */
   static final long UNLIMITED = 0;
 
-  /**
-   * A budget that grows beyond this becomes unlimited.
-   */
+  /** A budget that grows beyond this becomes unlimited. */
   private static final long MAX_BYTES_PER_SECOND = 256L << 20;
 
-  /**
-   * Fewer requests per second give no meaningful p99.
-   */
+  /** Fewer requests per second give no meaningful p99. */
   private static final int MIN_REQUESTS = 100;
 
-  /**
-   * A p99 below this never causes throttling.
-   */
+  /** A p99 below this never causes throttling. */
   private static final double GOOD_SECONDS = 0.004;
 
   private static final double TOLERANCE = 2;
@@ -31,29 +29,24 @@ final class BackgroundBudget {
   private static final double MIN_CPU_SHARE = 1 / 16.0;
   private static final double GROWTH = 1.2;
 
-  /**
-   * Per second; it doubles the baseline in four minutes.
-   */
+  /** Per second; it doubles the baseline in four minutes. */
   private static final double DRIFT = 1.003;
 
-  /**
-   * Per second, for a baseline that is far too high, such as that of a cold start.
-   */
+  /** Per second, for a baseline that is far too high, such as that of a cold start. */
   private static final double FALL = 0.8;
 
-  /**
-   * How far throttled time may exceed unthrottled time before the minimum budget rises.
-   */
+  /** How far throttled time may exceed unthrottled time before the minimum budget rises. */
   private static final int GRACE_SECONDS = 300;
 
   private static final double DOUBLING_SECONDS = 60;
 
-  private double usualSeconds;
+  private double baselineSeconds;
   private long debtSeconds;
   private long bytesPerSecond = UNLIMITED;
 
   /**
    * Updates the budget from the last second's requests, and returns it.
+   *
    * @param minBytesPerSecond the minimum budget; 0 disables throttling
    */
   long review(long requests, double p99Seconds, long minBytesPerSecond) {
@@ -63,7 +56,7 @@ final class BackgroundBudget {
     }
     if (minBytesPerSecond == 0) {
       bytesPerSecond = UNLIMITED;
-    } else if (measured && p99Seconds > tolerableP99(usualSeconds)) {
+    } else if (measured && p99Seconds > tolerableP99(baselineSeconds)) {
       long before = bytesPerSecond == UNLIMITED ? MAX_BYTES_PER_SECOND : bytesPerSecond;
       bytesPerSecond = Math.max(floor(minBytesPerSecond), before / CUT);
     } else {
@@ -75,8 +68,8 @@ final class BackgroundBudget {
     return bytesPerSecond;
   }
 
-  static double tolerableP99(double usualSeconds) {
-    return Math.max(GOOD_SECONDS, TOLERANCE * usualSeconds);
+  static double tolerableP99(double baselineSeconds) {
+    return Math.max(GOOD_SECONDS, TOLERANCE * baselineSeconds);
   }
 
   private long floor(long minBytesPerSecond) {
@@ -93,12 +86,12 @@ final class BackgroundBudget {
   }
 
   private void follow(double p99Seconds) {
-    if (usualSeconds == 0) {
-      usualSeconds = p99Seconds;
-    } else if (p99Seconds > usualSeconds) {
-      usualSeconds *= DRIFT;
+    if (baselineSeconds == 0) {
+      baselineSeconds = p99Seconds;
+    } else if (p99Seconds > baselineSeconds) {
+      baselineSeconds *= DRIFT;
     } else {
-      usualSeconds *= TOLERANCE * p99Seconds < usualSeconds ? FALL : 1 / DRIFT;
+      baselineSeconds *= TOLERANCE * p99Seconds < baselineSeconds ? FALL : 1 / DRIFT;
     }
   }
 }

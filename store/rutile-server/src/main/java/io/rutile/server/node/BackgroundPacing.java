@@ -12,12 +12,11 @@ import java.util.Set;
 import java.util.function.LongSupplier;
 
 /**
- * Throttles compactions, GC, backups and long reads to a {@link BackgroundBudget}, and outgoing snapshots to a {@link MoveBudget}. Owned by its thread.
+ * Throttles compactions, GC, backups and long reads to a {@link BackgroundBudget}, and outgoing
+ * snapshots to a {@link MoveBudget}. Owned by its thread.
  */
 final class BackgroundPacing {
-  /**
-   * Requests whose latency reflects the store's health: they are short, and wait for no lock.
-   */
+  /** Requests whose latency reflects the store's health: they are short, and wait for no lock. */
   private static final Set<String> FOREGROUND =
       Set.of("kv_get", "kv_batch_get", "kv_prewrite", "kv_commit", "raw_get", "raw_put");
 

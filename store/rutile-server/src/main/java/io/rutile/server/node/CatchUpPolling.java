@@ -30,9 +30,7 @@ final class CatchUpPolling implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(CatchUpPolling.class);
   private static final long INTERVAL_NANOS = TimeUnit.MILLISECONDS.toNanos(250);
 
-  /**
-   * PD scans all regions to answer.
-   */
+  /** PD scans all regions to answer. */
   private static final int POLLS_PER_PD_REQUEST = 4;
 
   /** Until PD has answered, a replica may be missing. */

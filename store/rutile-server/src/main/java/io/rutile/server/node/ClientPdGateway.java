@@ -33,11 +33,17 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * {@link PdGateway} over the PD client.
- * <p>While there is no connection, the latest heartbeat of each region is buffered, to be sent on reconnection: a region reports only once a minute, and clients cannot find its leader until PD has the heartbeat. When the connection comes back, perhaps to another member, all regions report at once.
- * <p>Thread-safe, except that {@link #onRegionOrders} is called once, before the first heartbeat. Closing it ends the heartbeat stream; the client belongs to the caller.
+ *
+ * <p>While there is no connection, the latest heartbeat of each region is buffered, to be sent on
+ * reconnection: a region reports only once a minute, and clients cannot find its leader until PD
+ * has the heartbeat. When the connection comes back, perhaps to another member, all regions report
+ * at once.
+ *
+ * <p>Thread-safe, except that {@link #onRegionOrders} is called once, before the first heartbeat.
+ * Closing it ends the heartbeat stream; the client belongs to the caller.
  */
 final class ClientPdGateway implements PdGateway, AutoCloseable {
-  private static final Duration LOOKUP_PATIENCE = Duration.ofMillis(100);
+  private static final Duration LOOKUP_TIMEOUT = Duration.ofMillis(100);
 
   private final PdClient client;
   private final LastKnownStores stores;
@@ -53,7 +59,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
     this.stores =
         new LastKnownStores(
             id -> metrics.call("get_store", () -> client.getStore(id)).toCompletableFuture(),
-            LOOKUP_PATIENCE);
+            LOOKUP_TIMEOUT);
     metrics.unsent(unsent::size);
   }
 
@@ -127,7 +133,8 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
     if (!send(report)) {
       unsent.put(report.getRegion().getId(), report);
       if (connections.get() != before) {
-        sendUnsent(); // The stream has connected meanwhile, and its flush may have missed this heartbeat.
+        sendUnsent(); // The stream has connected meanwhile, and its flush may have missed this
+                      // heartbeat.
       }
     }
   }

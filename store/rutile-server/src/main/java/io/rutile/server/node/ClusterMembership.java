@@ -31,7 +31,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store's cluster membership: the checks before it joins, its registration, and its copy of PD's metadata. Used by the thread that starts the store; the accessors are thread-safe.
+ * A store's cluster membership: the checks before it joins, its registration, and its copy of PD's
+ * metadata. Used by the thread that starts the store; the accessors are thread-safe.
  */
 final class ClusterMembership {
   private static final Logger LOG = LoggerFactory.getLogger(ClusterMembership.class);
@@ -40,13 +41,11 @@ final class ClusterMembership {
   private final PdClient pd;
   private final ClientPdGateway gateway;
   private final StoreAddresses addresses;
-  private final PdMemory memory;
+  private final PdMetadataWiring memory;
   private final IdentityChecks identity;
   private final io.rutile.proto.metapb.Store meta;
 
-  /**
-   * The store ID found in the data at startup; 0 for a new store.
-   */
+  /** The store ID found in the data at startup; 0 for a new store. */
   private final long storedId;
 
   /** Refuses a store that does not fit the cluster, or whose data is a copy. */
@@ -55,7 +54,7 @@ final class ClusterMembership {
       Wire wire,
       StorePorts ports,
       PdClient pd,
-      PdMemory memory,
+      PdMetadataWiring memory,
       StoreData data)
       throws IOException {
     Clock clock = context.clock();
@@ -149,13 +148,11 @@ final class ClusterMembership {
     return addresses;
   }
 
-  PdMemory memory() {
+  PdMetadataWiring memory() {
     return memory;
   }
 
-  /**
-   * The metadata that the store registers with PD, without its ID.
-   */
+  /** The metadata that the store registers with PD, without its ID. */
   io.rutile.proto.metapb.Store meta() {
     return meta;
   }
@@ -179,9 +176,7 @@ final class ClusterMembership {
     }
   }
 
-  /**
-   * From now on, the store can supply a restored PD with the metadata that it has lost.
-   */
+  /** From now on, the store can supply a restored PD with the metadata that it has lost. */
   void bind(Store store, TxnStorage storage) {
     memory.bind(store, storage, () -> registerAgain(store.storeId()));
   }

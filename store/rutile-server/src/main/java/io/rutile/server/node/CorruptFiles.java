@@ -75,9 +75,7 @@ final class CorruptFiles {
     move(engine, EngineDirectory.CURRENT::equals);
   }
 
-  /**
-   * Includes the info log, which has RocksDB's account of the corruption.
-   */
+  /** Includes the info log, which has RocksDB's account of the corruption. */
   private static boolean isEngineFile(String name) {
     return EngineDirectory.isEncryptable(name)
         || name.startsWith("LOG")

@@ -35,13 +35,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Wires up the components that move data into and out of a store: import, backup, CDC and log backup.
- * <p>CDC and log backup are created before the store, so that they observe its very first change. All components start working at {@link #start}. Close this before the store, whose snapshots they read.
+ * Wires up the components that move data into and out of a store: import, backup, CDC and log
+ * backup.
+ *
+ * <p>CDC and log backup are created before the store, so that they observe its very first change.
+ * All components start working at {@link #start}. Close this before the store, whose snapshots they
+ * read.
  */
 final class DataMovement implements AutoCloseable {
-  /**
-   * The dependencies of {@link #start}.
-   */
+  /** The dependencies of {@link #start}. */
   record Parts(
       Store store,
       TxnStorage storage,
@@ -83,20 +85,20 @@ final class DataMovement implements AutoCloseable {
     });
   }
 
-  void start(Parts with) {
-    LogBackupWiring logWiring = new LogBackupWiring(log, config, with, feeds::onGap);
+  void start(Parts deps) {
+    LogBackupWiring logWiring = new LogBackupWiring(log, config, deps, feeds::onGap);
     started.push(logWiring);
     unlogged = logWiring.unloggedWrites();
-    startFeeds(with);
+    startFeeds(deps);
     lateCommits.start(
         new LateCommitCheck.Parts(
-            with.store().readProgress(),
-            with.engine(),
+            deps.store().readProgress(),
+            deps.engine(),
             unloggedWrites()::onLateCommit,
-            with.clock(),
-            with.metrics()));
-    openImports(with);
-    openBackups(with);
+            deps.clock(),
+            deps.metrics()));
+    openImports(deps);
+    openBackups(deps);
   }
 
   ChangeFeeds feeds() {
@@ -126,77 +128,75 @@ final class DataMovement implements AutoCloseable {
     return Objects.requireNonNull(backups);
   }
 
-  private void startFeeds(Parts with) {
-    TaskPools pools = TaskPools.threads(with.clock(), with.metrics());
+  private void startFeeds(Parts deps) {
+    TaskPools pools = TaskPools.threads(deps.clock(), deps.metrics());
     feeds.start(
         new ChangeFeeds.Parts(
-            with.store(),
-            with.engine(),
+            deps.store(),
+            deps.engine(),
             config.storage().api(),
-            with.storage()::resolveRaw,
-            GcWiring.safePoints(with.pd(), config.storage().api()),
+            deps.storage()::resolveRaw,
+            GcWiring.safePoints(deps.pd(), config.storage().api()),
             unloggedWrites()::since,
-            with.collected(),
+            deps.collected(),
             pools.create("cdc-scan", config.feeds().scans(), 1),
             pools.create("cdc", FEED_THREADS, 1),
-            with.clock(),
-            with.timers()),
-        with.resolvedTs()::onFollowed,
-        with.resolvedTs()::resolveNow);
-    feeds.registerMetrics(with.metrics());
+            deps.clock(),
+            deps.timers()),
+        deps.resolvedTs()::onFollowed,
+        deps.resolvedTs()::resolveNow);
+    feeds.registerMetrics(deps.metrics());
     started.push(feeds);
   }
 
-  private void openImports(Parts with) {
+  private void openImports(Parts deps) {
     ImportRuntime runtime = new ImportRuntime();
     started.push(runtime);
     ImportRuntime.Peers peers =
-        new ImportRuntime.Peers(with.channels(), with.addresses()::of, with.addresses()::suspect);
+        new ImportRuntime.Peers(deps.channels(), deps.addresses()::of, deps.addresses()::suspect);
     Importer opened =
         new Importer(
             new Importer.Parts(
-                with.store(),
-                with.engine(),
-                with.files(),
-                runtime.replicaFiles(peers, with.engine().files()),
+                deps.store(),
+                deps.engine(),
+                deps.files(),
+                runtime.replicaFiles(peers, deps.engine().files()),
                 unloggedWrites(),
-                with.space(),
+                deps.space(),
                 config.storage().api(),
-                with.clock(),
+                deps.clock(),
                 runtime.storages(),
-                with.memory()),
+                deps.memory()),
             config.imports());
-    runtime.scheduleCleanup(opened, with.timers());
+    runtime.scheduleCleanup(opened, deps.timers());
     live.onChange(changed -> opened.setSettings(changed.imports()));
     importer = opened;
   }
 
-  private void openBackups(Parts with) {
+  private void openBackups(Parts deps) {
     ExecutorService workers =
         Executors.newCachedThreadPool(Thread.ofPlatform().daemon().name("backup-", 0).factory());
     started.push(workers::shutdownNow);
     BackupEndpoint opened =
         new BackupEndpoint(
             new BackupEndpoint.Parts(
-                with.store(),
-                with.engine(),
-                with.storage().concurrency(),
-                with.storage().retention(),
-                with.storage().resourceGroups().quota(),
+                deps.store(),
+                deps.engine(),
+                deps.storage().concurrency(),
+                deps.storage().retention(),
+                deps.storage().resourceGroups().quota(),
                 config.storage().api(),
                 Path.of(config.storage().dataDir()).resolve("backup"),
-                with.clock(),
+                deps.clock(),
                 workers,
                 backend -> Storages.open(backend, live.current().backup().partBytes()),
-                with.memory()),
+                deps.memory()),
             config.backup());
     live.onChange(changed -> opened.setSettings(changed.backup()));
     backups = opened;
   }
 
-  /**
-   * Closes the started components in reverse order, even if some of them fail.
-   */
+  /** Closes the started components in reverse order, even if some of them fail. */
   @Override
   public void close() {
     while (!started.isEmpty()) {

@@ -4,9 +4,11 @@ import io.rutile.base.config.WildcardHost;
 
 /**
  * An address to listen on.
+ *
  * @param host without IPv6 brackets
  * @param port 0 picks a free one
- * @param advertised the advertised {@code host:port}, where port 0 means the bound port; empty to advertise the listen address
+ * @param advertised the advertised {@code host:port}, where port 0 means the bound port; empty to
+ *     advertise the listen address
  */
 record Endpoint(String host, int port, String advertised) {
   /**
@@ -30,7 +32,8 @@ record Endpoint(String host, int port, String advertised) {
   }
 
   /**
-   * Like {@link #advertisedAt}, but with the host of {@code other} when listening on a wildcard address.
+   * Like {@link #advertisedAt}, but with the host of {@code other} when listening on a wildcard
+   * address.
    */
   String advertisedBeside(String other, int actualPort) {
     return advertised.isEmpty() && WildcardHost.is(host)

@@ -12,7 +12,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The usage of the file system that holds the data directory. Callers get a cached value, so they never wait for the disk.
+ * The usage of the file system that holds the data directory. Callers get a cached value, so they
+ * never wait for the disk.
+ *
  * <p>Thread-safe. If a refresh fails, the last value stays.
  */
 final class FileDiskSpace implements DiskSpace {
@@ -21,10 +23,12 @@ final class FileDiskSpace implements DiskSpace {
 
   /**
    * The store's own disk usage.
+   *
    * @param usedBytes the size of its files
-   * @param promisedBytes the space needed to flush its in-memory data: a flush that runs out of space stops all writes, including deletes
+   * @param unflushedBytes the space needed to flush its in-memory data: a flush that runs out of
+   *     space stops all writes, including deletes
    */
-  record Use(long usedBytes, long promisedBytes) {}
+  record Use(long usedBytes, long unflushedBytes) {}
 
   private record Reading(long capacity, long available, long used, Usage usage) {}
 
@@ -38,7 +42,8 @@ final class FileDiskSpace implements DiskSpace {
 
   /**
    * @param configuredCapacity how much of the disk the store may use; 0 for all of it
-   * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it as full
+   * @param reservedBytes space kept free: below it the disk counts as almost full, below half of it
+   *     as full
    */
   FileDiskSpace(Path dataDirectory, long configuredCapacity, long reservedBytes, Supplier<Use> use)
       throws IOException {
@@ -76,14 +81,15 @@ final class FileDiskSpace implements DiskSpace {
 
   /**
    * Refreshes the usage every second.
+   *
    * @param timers whose thread may block on the disk
    */
-  void keepFresh(Timers timers) {
+  void refreshPeriodically(Timers timers) {
     timers.after(REFRESH_NANOS, () -> refresh(timers));
   }
 
   private void refresh(Timers timers) {
-    keepFresh(timers);
+    refreshPeriodically(timers);
     try {
       reading = take();
     } catch (IOException | EngineException e) {
@@ -100,7 +106,7 @@ final class FileDiskSpace implements DiskSpace {
     Use taken = use.get();
     long used = taken.usedBytes;
     long capacity = configuredCapacity == 0 ? total : Math.min(configuredCapacity, total);
-    long available = Math.max(0, Math.min(free - taken.promisedBytes, capacity - used));
+    long available = Math.max(0, Math.min(free - taken.unflushedBytes, capacity - used));
     return new Reading(capacity, available, used, Usage.of(available, reservedBytes));
   }
 }

@@ -22,7 +22,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Encrypts or decrypts a store's files to match its settings, before they are opened. No file is converted until all files have been read and all the keys that they need have been found.
+ * Encrypts or decrypts a store's files to match its settings, before they are opened. No file is
+ * converted until all files have been read and all the keys that they need have been found.
  */
 public final class FileEncryption {
   private FileEncryption() {}
@@ -32,7 +33,9 @@ public final class FileEncryption {
 
   /**
    * Converts the files if needed and returns the data keys; null if the files are plaintext.
-   * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another process has locked the store
+   *
+   * @throws io.rutile.engine.api.EngineException if a file or its key cannot be read, or another
+   *     process has locked the store
    * @throws io.rutile.engine.crypt.KmsException if the master key's KMS is unavailable
    */
   public static @Nullable FileKeys prepare(TikvConfig config, Clock clock) throws IOException {
@@ -64,9 +67,7 @@ public final class FileEncryption {
     }
   }
 
-  /**
-   * The keys for the engine's files in their current state; null if they are plaintext.
-   */
+  /** The keys for the engine's files in their current state; null if they are plaintext. */
   public static @Nullable FileKeys engineKeys(TikvConfig config, Clock clock) {
     Map<Long, Path> inUse =
         Conversion.keysInUse(config.engineDir(), EngineDirectory::isEncryptable);

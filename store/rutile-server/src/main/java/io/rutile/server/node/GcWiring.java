@@ -31,12 +31,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Connects MVCC GC and RawKV TTL expiry to PD's safe points, this store's regions and the live configuration. Stateless.
+ * Connects MVCC GC and RawKV TTL expiry to PD's safe points, this store's regions and the live
+ * configuration. Stateless.
  */
 final class GcWiring {
-  /**
-   * The state from which GC detects a bulk load in progress.
-   */
+  /** The state from which GC detects a bulk load in progress. */
   record Imports(StoredFiles files, Admission admission) {}
 
   private GcWiring() {}
@@ -90,9 +89,7 @@ final class GcWiring {
     }
   }
 
-  /**
-   * Tools that are unaware of keyspaces set cluster-level barriers, so those apply everywhere.
-   */
+  /** Tools that are unaware of keyspaces set cluster-level barriers, so those apply everywhere. */
   static SafePoints belowBarriers(GetAllKeyspacesGCStatesResponse states) {
     long cluster = TimeStamp.MAX;
     for (GlobalGCBarrierInfo barrier : states.getGlobalGcBarriersList()) {

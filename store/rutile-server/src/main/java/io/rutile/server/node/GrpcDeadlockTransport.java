@@ -23,8 +23,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The gRPC transport to the deadlock detector leader: the store that leads the first region, according to PD.
- * <p>The first request opens a stream. While it connects or applies backpressure, requests are buffered up to a limit, keeping only the latest for each wait. When the stream ends, because the other store has lost leadership or is down, requests in flight are lost, and the next request looks up the leader again.
+ * The gRPC transport to the deadlock detector leader: the store that leads the first region,
+ * according to PD.
+ *
+ * <p>The first request opens a stream. While it connects or applies backpressure, requests are
+ * buffered up to a limit, keeping only the latest for each wait. When the stream ends, because the
+ * other store has lost leadership or is down, requests in flight are lost, and the next request
+ * looks up the leader again.
  */
 final class GrpcDeadlockTransport implements DeadlockTransport {
   private static final Logger LOG = LoggerFactory.getLogger(GrpcDeadlockTransport.class);
@@ -66,9 +71,7 @@ final class GrpcDeadlockTransport implements DeadlockTransport {
     return leader.getStoreId();
   }
 
-  /**
-   * A wait-for edge. A later request for the same edge supersedes an earlier one.
-   */
+  /** A wait-for edge. A later request for the same edge supersedes an earlier one. */
   private record Wait(long txn, long waitForTxn, long keyHash) {
     static Wait of(WaitForEntry entry) {
       return new Wait(entry.getTxn(), entry.getWaitForTxn(), entry.getKeyHash());

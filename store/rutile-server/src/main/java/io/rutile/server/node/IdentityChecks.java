@@ -23,7 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs the checks of {@code io.rutile.server.identity} at startup, and then keeps incrementing the store's generation. Startup waits while PD is unavailable, but skips any check that PD does not support. Used by the thread that starts and stops the store.
+ * Runs the checks of {@code io.rutile.server.identity} at startup, and then keeps incrementing the
+ * store's generation. Startup waits while PD is unavailable, but skips any check that PD does not
+ * support. Used by the thread that starts and stops the store.
  */
 final class IdentityChecks implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(IdentityChecks.class);
@@ -56,7 +58,8 @@ final class IdentityChecks implements AutoCloseable {
   }
 
   /**
-   * The fatal error handler for the store's threads. If they find the data outdated, it records that on disk for later starts.
+   * The fatal error handler for the store's threads. If they find the data outdated, it records
+   * that on disk for later starts.
    */
   Fatal fatal() {
     return (reason, cause) -> {
@@ -73,9 +76,7 @@ final class IdentityChecks implements AutoCloseable {
     };
   }
 
-  /**
-   * Refuses a copy of the data directory, and starts incrementing the generation.
-   */
+  /** Refuses a copy of the data directory, and starts incrementing the generation. */
   void claim(long storeId, String address, boolean isOnlyStore) throws IOException {
     GenerationFile disk = new GenerationFile(directory, storeId);
     file = disk;

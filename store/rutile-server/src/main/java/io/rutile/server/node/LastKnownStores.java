@@ -10,11 +10,13 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.LongFunction;
 
 /**
- * Looks up stores in PD, and falls back on the last answer when PD fails or is slow, so that stores can reconnect to each other without it. A late answer is still cached, so the next lookup finds a store that has moved. Thread-safe.
+ * Looks up stores in PD, and falls back on the last answer when PD fails or is slow, so that stores
+ * can reconnect to each other without it. A late answer is still cached, so the next lookup finds a
+ * store that has moved. Thread-safe.
  */
 final class LastKnownStores {
   private final LongFunction<CompletableFuture<Store>> pd;
-  private final Duration patience;
+  private final Duration timeout;
   private final Map<Long, Store> known = new ConcurrentHashMap<>();
 
   /** At most one request for each store, however often a broken link retries. */
@@ -23,9 +25,9 @@ final class LastKnownStores {
   /**
    * @param timeout how long a lookup of a known store waits for PD
    */
-  LastKnownStores(LongFunction<CompletableFuture<Store>> pd, Duration patience) {
+  LastKnownStores(LongFunction<CompletableFuture<Store>> pd, Duration timeout) {
     this.pd = pd;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   void remember(Store store) {
@@ -33,16 +35,16 @@ final class LastKnownStores {
   }
 
   CompletableFuture<Store> lookUp(long storeId) {
-    CompletableFuture<Store> fresh =
+    CompletableFuture<Store> latest =
         inFlight
             .compute(
                 storeId, (id, request) -> request == null || request.isDone() ? ask(id) : request)
             .copy();
     Store last = known.get(storeId);
     return last == null
-        ? fresh
-        : fresh
-            .completeOnTimeout(last, patience.toNanos(), TimeUnit.NANOSECONDS)
+        ? latest
+        : latest
+            .completeOnTimeout(last, timeout.toNanos(), TimeUnit.NANOSECONDS)
             .exceptionallyCompose(failure ->
                 isRemoval(failure)
                     ? CompletableFuture.failedFuture(failure)

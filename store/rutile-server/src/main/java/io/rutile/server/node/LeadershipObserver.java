@@ -8,37 +8,40 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reports leadership changes to the transaction layer: the leader of the first region runs the cluster's deadlock detector, and requests that wait in a region are answered when its leadership is lost.
+ * Reports leadership changes to the transaction layer: the leader of the first region runs the
+ * cluster's deadlock detector, and requests that wait in a region are answered when its leadership
+ * is lost.
+ *
  * <p>Splits and merges can change which region is the first.
- * <p>The transaction layer is built on the store, so it is attached later by {@link #bind}, which passes on the current state. Called on store loops; never blocks.
+ *
+ * <p>The transaction layer is built on the store, so it is attached later by {@link #bind}, which
+ * passes on the current state. Called on store loops; never blocks.
  */
 public final class LeadershipObserver implements RegionObserver {
   private final Set<Long> led = new HashSet<>();
 
-  /**
-   * The led regions with an empty start key: one or none.
-   */
+  /** The led regions with an empty start key: one or none. */
   private final Set<Long> first = new HashSet<>();
 
   private @Nullable TxnStorage bound;
 
   public synchronized void bind(TxnStorage storage) {
     bound = storage;
-    tellFirst();
+    updateDetectorRole();
   }
 
   @Override
   public synchronized void onRoleChange(Region region, long term, boolean leader) {
     if (leader) {
       led.add(region.getId());
-      note(region);
+      trackFirst(region);
     } else {
       lose(region);
     }
-    tellFirst();
+    updateDetectorRole();
   }
 
-  private void note(Region region) {
+  private void trackFirst(Region region) {
     if (region.getStartKey().isEmpty()) {
       first.add(region.getId());
     } else {
@@ -57,18 +60,18 @@ public final class LeadershipObserver implements RegionObserver {
   @Override
   public synchronized void onRegionChange(Region region) {
     if (led.contains(region.getId())) {
-      note(region);
-      tellFirst();
+      trackFirst(region);
+      updateDetectorRole();
     }
   }
 
   @Override
   public synchronized void onRegionRemoved(Region region) {
     lose(region);
-    tellFirst();
+    updateDetectorRole();
   }
 
-  private void tellFirst() {
+  private void updateDetectorRole() {
     TxnStorage storage = bound;
     if (storage != null) {
       storage.deadlockDetector().setLeader(!first.isEmpty());

@@ -5,9 +5,7 @@ import io.rutile.store.transport.GrpcRaftTransport;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Forwards transport failures to the store once it is serving. Thread-safe.
- */
+/** Forwards transport failures to the store once it is serving. Thread-safe. */
 record LinkFailures(Supplier<@Nullable Store> serving) implements GrpcRaftTransport.Listener {
   @Override
   public void onUnreachable(long storeId) {

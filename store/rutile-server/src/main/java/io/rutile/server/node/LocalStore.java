@@ -56,9 +56,7 @@ public final class LocalStore {
     ExitHandler.leaveToHost();
   }
 
-  /**
-   * Starts the store inside an application's JVM, without changing its log level.
-   */
+  /** Starts the store inside an application's JVM, without changing its log level. */
   public StoreNode startEmbedded(Fatal fatal) {
     return StoreNode.start(new LiveConfig(config(), null, _ -> {}), fatal);
   }

@@ -4,8 +4,15 @@ import java.util.ArrayDeque;
 import java.util.Deque;
 
 /**
- * The rate limit for building and sending the snapshots of replica moves, adjusted once a second from the p99 of foreground requests.
- * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait, so the latency that they cause never becomes the baseline. The quiet value is measured about once a minute, when moves almost pause. The pauses follow the wall clock, so that all stores pause together and none measures while others move replicas.
+ * The rate limit for building and sending the snapshots of replica moves, adjusted once a second
+ * from the p99 of foreground requests.
+ *
+ * <p>The budget starts at its minimum, grows while it is used and p99 is well below twice its quiet
+ * value, and halves above that. Unlike the work under a {@link BackgroundBudget}, moves can wait,
+ * so the latency that they cause never becomes the baseline. The quiet value is measured about once
+ * a minute, when moves almost pause. The pauses follow the wall clock, so that all stores pause
+ * together and none measures while others move replicas.
+ *
  * <p>Owned by one thread.
  */
 final class MoveBudget {
@@ -14,9 +21,7 @@ final class MoveBudget {
   /** The share of the tolerable p99 at which the budget stops growing. */
   private static final double GROWTH_END = 0.75;
 
-  /**
-   * Per second without moves, since later moves may meet a different load.
-   */
+  /** Per second without moves, since later moves may meet a different load. */
   private static final double DECAY = 0.95;
 
   /**
@@ -35,9 +40,7 @@ final class MoveBudget {
   /** By then, every store has been pausing for a whole second. */
   private static final int FIRST_QUIET_SECOND = 2;
 
-  /**
-   * The samples of three pauses.
-   */
+  /** The samples of three pauses. */
   private static final int QUIET_SAMPLES = 12;
 
   /** Keeps the streams alive. */
@@ -49,6 +52,7 @@ final class MoveBudget {
 
   /**
    * Updates the budget from the last second, and returns it.
+   *
    * @param minBytesPerSecond the minimum budget outside pauses; 0 disables throttling
    */
   long review(

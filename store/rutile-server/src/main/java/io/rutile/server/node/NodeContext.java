@@ -11,7 +11,9 @@ import java.util.Deque;
 import java.util.function.Consumer;
 
 /**
- * The context shared by all components of a store. Closing it closes everything passed to {@link #opened}, in reverse order. Used by the thread that starts and stops the store.
+ * The context shared by all components of a store. Closing it closes everything passed to {@link
+ * #opened}, in reverse order. Used by the thread that starts and stops the store.
+ *
  * @param config the configuration at startup
  * @param fatal ends the process when an owner thread of the store dies
  */

@@ -10,7 +10,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A startup step that runs on its own thread, in parallel with the others. It owns the resources that the step opens, whether or not the step or the startup succeeds. Used by the thread that starts the store.
+ * A startup step that runs on its own thread, in parallel with the others. It owns the resources
+ * that the step opens, whether or not the step or the startup succeeds. Used by the thread that
+ * starts the store.
  */
 final class Opening<T> implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Opening.class);
@@ -60,9 +62,7 @@ final class Opening<T> implements AutoCloseable {
     closeAll(opened);
   }
 
-  /**
-   * Closes the components in reverse order, even if some of them fail.
-   */
+  /** Closes the components in reverse order, even if some of them fail. */
   static void closeAll(Deque<AutoCloseable> parts) {
     while (!parts.isEmpty()) {
       try {

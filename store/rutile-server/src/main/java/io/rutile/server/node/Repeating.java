@@ -11,7 +11,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs a periodic step that may block on PD or the disk, on its own thread. A failed step is logged and retried at the next interval.
+ * Runs a periodic step that may block on PD or the disk, on its own thread. A failed step is logged
+ * and retried at the next interval.
  */
 final class Repeating implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(Repeating.class);

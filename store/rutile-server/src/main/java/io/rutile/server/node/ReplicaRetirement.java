@@ -25,7 +25,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Has PD remove all peers of a store that cannot start, by reporting them as corrupt. The store takes no part in Raft meanwhile, so each removal is committed by a majority of the other replicas. That proves that they have every entry, and makes this store's lost votes and acknowledgments irrelevant. Then the store ID is retired permanently, which frees the address. Used by the thread that starts the store; methods block.
+ * Has PD remove all peers of a store that cannot start, by reporting them as corrupt. The store
+ * takes no part in Raft meanwhile, so each removal is committed by a majority of the other
+ * replicas. That proves that they have every entry, and makes this store's lost votes and
+ * acknowledgments irrelevant. Then the store ID is retired permanently, which frees the address.
+ * Used by the thread that starts the store; methods block.
  */
 public final class ReplicaRetirement {
   private static final Logger LOG = LoggerFactory.getLogger(ReplicaRetirement.class);
@@ -33,9 +37,7 @@ public final class ReplicaRetirement {
   private static final int POLLS_PER_LOG_LINE = 30;
   private static final int PAGE = 1024;
 
-  /**
-   * With fewer voters, the others are not a majority.
-   */
+  /** With fewer voters, the others are not a majority. */
   private static final int VOTERS_MIN = 3;
 
   /**
@@ -101,9 +103,7 @@ public final class ReplicaRetirement {
     return survey(storeId).isClear();
   }
 
-  /**
-   * A region that would have no quorum without the store's replica.
-   */
+  /** A region that would have no quorum without the store's replica. */
   public Optional<Long> dependentRegion(long storeId) {
     return survey(storeId).held().stream()
         .filter(region ->
@@ -128,6 +128,7 @@ public final class ReplicaRetirement {
 
   /**
    * Returns once the store ID is retired, which waits for as long as a region lacks a quorum.
+   *
    * @return false if an operator is scaling the store in, so that it must not come back
    */
   public boolean retire(long storeId) {

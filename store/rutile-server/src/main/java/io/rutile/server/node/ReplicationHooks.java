@@ -24,7 +24,11 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The hooks from replication into the transaction layer, backed by the concurrency manager.
- * <p>The transaction layer is built on the store, so the manager is attached later by {@link #bind}. Until then no client is served: there are no memory locks, and max_ts updates are buffered for the manager.
+ *
+ * <p>The transaction layer is built on the store, so the manager is attached later by {@link
+ * #bind}. Until then no client is served: there are no memory locks, and max_ts updates are
+ * buffered for the manager.
+ *
  * <p>Called on store loops; never blocks.
  */
 public final class ReplicationHooks implements TxnHooks {
@@ -49,9 +53,7 @@ public final class ReplicationHooks implements TxnHooks {
     lockHandover = storage::handOverLocks;
   }
 
-  /**
-   * Sets the source of GC's upper bound, which is unknown until then.
-   */
+  /** Sets the source of GC's upper bound, which is unknown until then. */
   public void bindCollection(CollectionLimit limit) {
     collection = limit;
   }

@@ -13,7 +13,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
 /**
- * Updates the transaction layer with PD's resource groups and this process's CPU load, every five seconds. While PD is unavailable, the last groups stay in force.
+ * Updates the transaction layer with PD's resource groups and this process's CPU load, every five
+ * seconds. While PD is unavailable, the last groups stay in force.
+ *
  * <p>Runs on the store's timer and the PD client's threads, one poll at a time.
  */
 final class ResourceGroupWatch implements AutoCloseable {
@@ -23,7 +25,7 @@ final class ResourceGroupWatch implements AutoCloseable {
   private final ResourceGroups groups;
   private final Clock clock;
   private final Timers timers;
-  private long lookedNanos;
+  private long polledNanos;
   private long usedNanos;
   private volatile boolean closed;
   private volatile Timers.Timeout next = () -> false;
@@ -37,17 +39,17 @@ final class ResourceGroupWatch implements AutoCloseable {
     this.groups = groups;
     this.clock = clock;
     this.timers = timers;
-    this.lookedNanos = clock.monotonicNanos();
-    this.usedNanos = processorNanos();
+    this.polledNanos = clock.monotonicNanos();
+    this.usedNanos = processCpuNanos();
   }
 
-  void look() {
+  void poll() {
     groups.adjust(load());
     Async.whenComplete(
         source.get(),
         (all, failure) -> {
           if (!closed) {
-            next = timers.after(INTERVAL_NANOS, this::look);
+            next = timers.after(INTERVAL_NANOS, this::poll);
           }
           if (failure == null) {
             groups.update(all);
@@ -55,20 +57,18 @@ final class ResourceGroupWatch implements AutoCloseable {
         });
   }
 
-  /**
-   * The share of all CPUs that this process has used since the last poll.
-   */
+  /** The share of all CPUs that this process has used since the last poll. */
   private double load() {
     long now = clock.monotonicNanos();
-    long used = processorNanos();
-    double passed = Math.max(1, now - lookedNanos);
-    double load = (used - usedNanos) / passed / Runtime.getRuntime().availableProcessors();
-    lookedNanos = now;
+    long used = processCpuNanos();
+    double elapsed = Math.max(1, now - polledNanos);
+    double load = (used - usedNanos) / elapsed / Runtime.getRuntime().availableProcessors();
+    polledNanos = now;
     usedNanos = used;
     return load;
   }
 
-  private static long processorNanos() {
+  private static long processCpuNanos() {
     return ManagementFactory.getOperatingSystemMXBean() instanceof OperatingSystemMXBean system
         ? system.getProcessCpuTime()
         : 0;

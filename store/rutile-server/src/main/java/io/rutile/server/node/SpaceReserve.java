@@ -13,7 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A placeholder file that reserves disk space, so that a store that filled its disk can restart: each start deletes the file first, since replaying the log needs space. An operator may delete it in an emergency. Its name and its share of {@code storage.reserve-space} are as in TiKV.
+ * A placeholder file that reserves disk space, so that a store that filled its disk can restart:
+ * each start deletes the file first, since replaying the log needs space. An operator may delete it
+ * in an emergency. Its name and its share of {@code storage.reserve-space} are as in TiKV.
  */
 final class SpaceReserve {
   private static final Logger LOG = LoggerFactory.getLogger(SpaceReserve.class);
@@ -27,15 +29,15 @@ final class SpaceReserve {
 
   private SpaceReserve() {}
 
-  /**
-   * Releases the space. Call it before anything in the directory is opened.
-   */
+  /** Releases the space. Call it before anything in the directory is opened. */
   static void free(Path dataDirectory) throws IOException {
     Files.deleteIfExists(dataDirectory.resolve(FILE));
   }
 
   /**
-   * Reserves the space, unless less than the whole reserve is free: the store then needs what is left. Does nothing on systems without {@code posix_fallocate}, such as macOS.
+   * Reserves the space, unless less than the whole reserve is free: the store then needs what is
+   * left. Does nothing on systems without {@code posix_fallocate}, such as macOS.
+   *
    * @param reservedBytes {@code storage.reserve-space}; 0 reserves nothing
    */
   static void hold(Path dataDirectory, long reservedBytes) throws IOException {
@@ -53,9 +55,7 @@ final class SpaceReserve {
     }
   }
 
-  /**
-   * Allocates a new file's blocks without writing them. Returns false if that fails.
-   */
+  /** Allocates a new file's blocks without writing them. Returns false if that fails. */
   @SuppressWarnings("restricted") // Java can only set a file's length, not allocate its blocks.
   private static boolean allocate(Path file, long bytes) {
     Linker linker = Linker.nativeLinker();

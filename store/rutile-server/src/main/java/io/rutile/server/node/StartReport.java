@@ -9,9 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 import org.slf4j.spi.LoggingEventBuilder;
 
-/**
- * Logs the version, the machine resources and the non-default settings at startup.
- */
+/** Logs the version, the machine resources and the non-default settings at startup. */
 final class StartReport {
   private static final Logger LOG = LoggerFactory.getLogger(StartReport.class);
 

@@ -7,7 +7,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * A cache of other stores' addresses from PD. An entry is dropped when a call to it fails. Thread-safe.
+ * A cache of other stores' addresses from PD. An entry is dropped when a call to it fails.
+ * Thread-safe.
  */
 final class StoreAddresses {
   private final PdGateway pd;

@@ -29,6 +29,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A store's on-disk state.
+ *
  * @param filter the engine's GC compaction filter
  * @param imports SST files that await ingestion
  */
@@ -43,6 +44,7 @@ record StoreData(
 
   /**
    * Opens the engine and the Raft log, which recover in parallel.
+   *
    * @param owner receives each as soon as it is open, and closes it, even if a later step fails
    */
   static StoreData open(
@@ -94,7 +96,7 @@ record StoreData(
             });
     ThreadTimers timers = new ThreadTimers("disk-space");
     owner.accept(timers);
-    space.keepFresh(timers);
+    space.refreshPeriodically(timers);
     return new StoreData(engine, filter, log, space, new StoredFiles(config.importDir()));
   }
 

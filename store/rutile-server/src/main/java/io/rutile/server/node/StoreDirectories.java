@@ -18,7 +18,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks that all of a store's directories are present before anything is written to them. They may be on different disks, and one that was moved or is not mounted looks empty. Initializing it would make a replica lose its data or its votes.
+ * Checks that all of a store's directories are present before anything is written to them. They may
+ * be on different disks, and one that was moved or is not mounted looks empty. Initializing it
+ * would make a replica lose its data or its votes.
  */
 final class StoreDirectories {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDirectories.class);
@@ -65,6 +67,7 @@ final class StoreDirectories {
 
   /**
    * A Raft log is created only for a store that has not joined a cluster yet.
+   *
    * @throws StoreRefusedException if this store has joined one
    */
   static void requireNewStore(TikvConfig config, KvEngine engine) {

@@ -119,7 +119,7 @@ record StoreLayers(
       var watch =
           new ResourceGroupWatch(
               pd::resourceGroups, storage.resourceGroups(), context.clock(), wire.timers());
-      context.opened(watch).look();
+      context.opened(watch).poll();
     }
     return storage;
   }

@@ -24,7 +24,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A running store, from the disk to the ports.
- * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores, refuses new calls, answers the calls in flight, and then closes the layers. So nothing is acknowledged that is not durable, and no thread is left.
+ *
+ * <p>Startup opens the {@linkplain StorePorts ports}, connects to PD while the engine and the Raft
+ * log recover, {@linkplain ClusterMembership joins the cluster}, builds the {@linkplain StoreLayers
+ * layers}, and starts serving. Shutdown is the reverse: it transfers leaders to other stores,
+ * refuses new calls, answers the calls in flight, and then closes the layers. So nothing is
+ * acknowledged that is not durable, and no thread is left.
+ *
  * <p>{@link #start} and {@link #close} are called by one thread.
  */
 public final class StoreNode implements AutoCloseable {
@@ -33,10 +39,8 @@ public final class StoreNode implements AutoCloseable {
   /** The TiKV release whose protocol and behaviour this store follows. */
   public static final String TIKV_VERSION = ReleaseVersion.CURRENT.toString();
 
-  /**
-   * How long each attempt to reach PD lasts before a warning is logged.
-   */
-  private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
+  /** How long each attempt to reach PD lasts before a warning is logged. */
+  private static final Duration PD_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   private final NodeContext context;
   private final StorePorts ports;
@@ -51,22 +55,22 @@ public final class StoreNode implements AutoCloseable {
     StartReport.log(live);
     Path directory = StoreDirectories.prepare(config);
     Wire wire = Wire.open(context);
-    PdMemory pdMemory = new PdMemory(directory, clock);
-    StorePorts opened = new StorePorts(context, wire, pdMemory);
+    PdMetadataWiring pdMetadata = new PdMetadataWiring(directory, clock);
+    StorePorts opened = new StorePorts(context, wire, pdMetadata);
     this.ports = opened;
 
     Opening.Step<StoreData> recover =
         owner ->
             opened.reportJoined(
-                StoreData.open(directory, live, metrics, clock, pdMemory.time(), owner));
+                StoreData.open(directory, live, metrics, clock, pdMetadata.time(), owner));
     Opening<StoreData> recovery = context.opened(new Opening<>("open-data", recover));
     List<String> endpoints = config.pd().endpoints();
     PdClient pd =
         context.opened(
-            PdSearch.untilFound(wire.channels(), endpoints, clock, PD_PATIENCE, LOG::warn));
+            PdConnector.connect(wire.channels(), endpoints, clock, PD_ATTEMPT_TIMEOUT, LOG::warn));
     StoreData data = recovery.await();
     StoreDirectories.linkEngineLog(config);
-    var member = new ClusterMembership(context, wire, ports, pd, pdMemory, data);
+    var member = new ClusterMembership(context, wire, ports, pd, pdMetadata, data);
     StoreReadings.register(
         metrics, live, new DiskMetrics(data.engine(), data.log(), data.space()), context.memory());
 
@@ -88,9 +92,11 @@ public final class StoreNode implements AutoCloseable {
 
   /**
    * Starts a store and waits until it serves.
+   *
    * @param live the configuration, whose online changes the store applies
    * @param fatal ends the process when an owner thread of the store dies
-   * @throws RutileException if a port is taken, PD refuses this store, or the data is unusable; nothing is left running then
+   * @throws RutileException if a port is taken, PD refuses this store, or the data is unusable;
+   *     nothing is left running then
    */
   public static StoreNode start(LiveConfig live, Fatal fatal) {
     NodeContext context = NodeContext.of(live, fatal);
@@ -101,7 +107,7 @@ public final class StoreNode implements AutoCloseable {
       throw StoreStartException.unusable(context.config().storage().dataDir(), e);
     } catch (CorruptionException e) {
       context.close();
-      throw StoreStartException.damaged(context.config().storage().dataDir(), e);
+      throw StoreStartException.corrupt(context.config().storage().dataDir(), e);
     } catch (RuntimeException e) {
       context.close();
       throw e;
@@ -109,9 +115,9 @@ public final class StoreNode implements AutoCloseable {
   }
 
   private void leaveLeadership() throws Exception {
-    long patienceMillis = config().current().server().gracefulShutdownTimeout().toMillis();
+    long timeoutMillis = config().current().server().gracefulShutdownTimeout().toMillis();
     try {
-      store.leaveLeadership().toCompletableFuture().get(patienceMillis, TimeUnit.MILLISECONDS);
+      store.leaveLeadership().toCompletableFuture().get(timeoutMillis, TimeUnit.MILLISECONDS);
     } catch (TimeoutException e) {
       LOG.atWarn()
           .addKeyValue("store_id", storeId())
@@ -121,16 +127,12 @@ public final class StoreNode implements AutoCloseable {
     }
   }
 
-  /**
-   * The advertised {@code host:port}.
-   */
+  /** The advertised {@code host:port}. */
   public String address() {
     return ports.address();
   }
 
-  /**
-   * The advertised {@code host:port} of the status port; empty if there is none.
-   */
+  /** The advertised {@code host:port} of the status port; empty if there is none. */
   public String statusAddress() {
     return ports.statusAddress();
   }
@@ -153,9 +155,7 @@ public final class StoreNode implements AutoCloseable {
     return store.storeId();
   }
 
-  /**
-   * Stops all components in reverse order, even if some of them fail.
-   */
+  /** Stops all components in reverse order, even if some of them fail. */
   @Override
   public void close() {
     if (context.started().isEmpty()) {

@@ -50,10 +50,8 @@ import org.jspecify.annotations.Nullable;
 final class StorePorts {
   private static final int FORWARD_CONNECTIONS = 4;
 
-  /**
-   * How long shutdown waits for requests in flight.
-   */
-  private static final Duration LAST_ANSWERS = Duration.ofSeconds(2);
+  /** How long shutdown waits for requests in flight. */
+  private static final Duration DRAIN_TIMEOUT = Duration.ofSeconds(2);
 
   private record Serving(
       StoreLayers layers,
@@ -69,7 +67,7 @@ final class StorePorts {
   private final String statusAddress;
   private volatile @Nullable Serving serving;
 
-  StorePorts(NodeContext context, Wire wire, PdMemory pdMemory) {
+  StorePorts(NodeContext context, Wire wire, PdMetadataWiring pdMetadata) {
     this.context = context;
     this.wire = wire;
     Clock clock = context.clock();
@@ -96,7 +94,7 @@ final class StorePorts {
             () -> Logging.file(),
             () -> ifServing(Serving::activity));
     this.statusAddress =
-        config.statusAddr().isEmpty() ? "" : openStatusPort(config, dashboard, pdMemory);
+        config.statusAddr().isEmpty() ? "" : openStatusPort(config, dashboard, pdMetadata);
   }
 
   private OnePortServer listen(Endpoint endpoint, KnownStores knownStores) {
@@ -134,7 +132,7 @@ final class StorePorts {
 
   /** Returns its advertised address. */
   private String openStatusPort(
-      ServerSection config, DashboardRoutes dashboard, PdMemory pdMemory) {
+      ServerSection config, DashboardRoutes dashboard, PdMetadataWiring pdMetadata) {
     StatusRoutes routes =
         new StatusRoutes(
             context.metrics(),
@@ -145,7 +143,7 @@ final class StorePorts {
     Router router = routes.router();
     dashboard.addTo(router);
     new ScrubRoutes(this::store).addTo(router);
-    pdMemory.addTo(router);
+    pdMetadata.addTo(router);
     Endpoint endpoint = Endpoint.of(config.statusAddr(), config.advertiseStatusAddr());
     HttpServer http =
         context.opened(
@@ -194,7 +192,7 @@ final class StorePorts {
     // rest.
     context.onStop(() -> {
       services.endStreams();
-      server.shutdown(LAST_ANSWERS.toMillis());
+      server.shutdown(DRAIN_TIMEOUT.toMillis());
     });
     var catchUp = context.opened(new CatchUpPolling(store, member, wire, clock));
     readiness.require("raft_peers_caught_up", catchUp::isCaughtUp);

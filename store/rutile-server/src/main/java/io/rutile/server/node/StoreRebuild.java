@@ -41,7 +41,7 @@ import org.slf4j.LoggerFactory;
  */
 public final class StoreRebuild {
   private static final Logger LOG = LoggerFactory.getLogger(StoreRebuild.class);
-  private static final Duration PD_PATIENCE = Duration.ofSeconds(10);
+  private static final Duration PD_ATTEMPT_TIMEOUT = Duration.ofSeconds(10);
 
   private final TikvConfig config;
   private final RutileException corruption;
@@ -54,7 +54,8 @@ public final class StoreRebuild {
   }
 
   /**
-   * Like {@link StoreNode#start}, but may wait for as long as a region of a corrupt store has no quorum.
+   * Like {@link StoreNode#start}, but may wait for as long as a region of a corrupt store has no
+   * quorum.
    */
   public static StoreNode startOrRebuild(LiveConfig live, Fatal fatal) {
     try {
@@ -73,7 +74,8 @@ public final class StoreRebuild {
   }
 
   /**
-   * Restarts a store that was closed because it {@linkplain StoreNode#restartNeeded needed a restart}.
+   * Restarts a store that was closed because it {@linkplain StoreNode#restartNeeded needed a
+   * restart}.
    */
   public static StoreNode restart(StoreNode closed, Fatal fatal) {
     LiveConfig live = closed.config().withoutListeners();
@@ -104,7 +106,8 @@ public final class StoreRebuild {
         DirectoryLock _ = DirectoryLock.take(config.raftLogDir());
         HttpServer _ = answerProbes(loops, tls);
         PdClient pd =
-            PdSearch.untilFound(channels, config.pd().endpoints(), clock, PD_PATIENCE, LOG::warn)) {
+            PdConnector.connect(
+                channels, config.pd().endpoints(), clock, PD_ATTEMPT_TIMEOUT, LOG::warn)) {
       Store old = find(pd);
       retire(old, pd, new ReplicaRetirement(pd, tls, clock), fatal);
       CorruptFiles.setAside(config);

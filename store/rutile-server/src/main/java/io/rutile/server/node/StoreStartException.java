@@ -9,7 +9,8 @@ import java.io.IOException;
 import java.nio.file.Path;
 
 /**
- * Thrown when a store cannot start from its data directory. The message is written for the operator.
+ * Thrown when a store cannot start from its data directory. The message is written for the
+ * operator.
  */
 public final class StoreStartException extends RutileException {
   static final String REPLACE =
@@ -44,7 +45,7 @@ public final class StoreStartException extends RutileException {
         corruption);
   }
 
-  static StoreStartException damaged(String directory, CorruptionException cause) {
+  static StoreStartException corrupt(String directory, CorruptionException cause) {
     return new StoreStartException(
         cause.code(),
         ErrorCategory.CORRUPTION,

@@ -17,6 +17,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * A store's networking resources: event loops, timers, TLS identity and connections.
+ *
  * @param tls null without TLS
  * @param directFrames whether small messages bypass gRPC, in both directions
  */

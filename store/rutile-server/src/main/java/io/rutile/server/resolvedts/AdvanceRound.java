@@ -20,7 +20,15 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * One attempt to advance the resolved ts of led regions to a TSO timestamp.
- * <p>First, CheckLeader requests ask the other stores whether their peers still follow this one's leaders. A region that a quorum confirms is resolved: its open locks bound the resolved ts, and its applied index is the one that replicas must reach to use it. Once every region has a quorum, or every store has responded or failed, the results are sent to the followers and the round ends. So a frozen store delays a round only if a region needs its response. TiKV sends the results with the next round's requests instead, which leaves followers one interval behind. A round for watches sends no results.
+ *
+ * <p>First, CheckLeader requests ask the other stores whether their peers still follow this one's
+ * leaders. A region that a quorum confirms is resolved: its open locks bound the resolved ts, and
+ * its applied index is the one that replicas must reach to use it. Once every region has a quorum,
+ * or every store has responded or failed, the results are sent to the followers and the round ends.
+ * So a frozen store delays a round only if a region needs its response. TiKV sends the results with
+ * the next round's requests instead, which leaves followers one interval behind. A round for
+ * watches sends no results.
+ *
  * <p>Thread-safe: responses arrive on any thread.
  */
 final class AdvanceRound {
@@ -40,7 +48,8 @@ final class AdvanceRound {
   private boolean over;
 
   /**
-   * @param timestamp fetched from the TSO before the regions were collected, and lowered to the oldest memory lock
+   * @param timestamp fetched from the TSO before the regions were collected, and lowered to the
+   *     oldest memory lock
    * @param onResolved receives each resolved region and its resolved ts
    * @param done runs once, when the round ends
    */
@@ -67,7 +76,7 @@ final class AdvanceRound {
   }
 
   void start() {
-    Map<Long, CheckLeaderRequest.Builder> questions = new HashMap<>();
+    Map<Long, CheckLeaderRequest.Builder> requests = new HashMap<>();
     List<LedRegion> all = List.copyOf(open.values());
     for (LedRegion region : all) {
       ReadProgress.State state = progress.state(region.id());
@@ -78,7 +87,7 @@ final class AdvanceRound {
       LeaderInfo info = region.info(state.image().self()).build();
       for (Peer peer : region.region().getPeersList()) {
         if (peer.getStoreId() != ownStore) {
-          questions
+          requests
               .computeIfAbsent(peer.getStoreId(), store -> CheckLeaderRequest.newBuilder())
               .addRegions(info);
         }
@@ -86,11 +95,11 @@ final class AdvanceRound {
       onFollowed(region.id(), ownStore);
     }
     synchronized (this) {
-      unanswered = questions.size();
+      unanswered = requests.size();
     }
-    questions.forEach((store, question) -> {
+    requests.forEach((store, request) -> {
       CompletionStage<CheckLeaderResponse> answer =
-          checks.ask(store, question.setTs(timestamp).build());
+          checks.ask(store, request.setTs(timestamp).build());
       Async.whenComplete(answer, (response, failure) -> onAnswer(store, response));
     });
     endIfDecided();
@@ -115,7 +124,7 @@ final class AdvanceRound {
     }
     try {
       if (!forWatches) {
-        tellFollowers();
+        notifyFollowers();
       }
     } finally {
       done.run();
@@ -153,18 +162,18 @@ final class AdvanceRound {
     }
   }
 
-  private void tellFollowers() {
-    Map<Long, List<LeaderInfo>> told = new HashMap<>();
+  private void notifyFollowers() {
+    Map<Long, List<LeaderInfo>> byStore = new HashMap<>();
     synchronized (this) {
       for (Resolved one : resolved) {
         for (Peer peer : one.region().region().getPeersList()) {
           if (peer.getStoreId() != ownStore) {
-            told.computeIfAbsent(peer.getStoreId(), store -> new ArrayList<>()).add(one.info());
+            byStore.computeIfAbsent(peer.getStoreId(), store -> new ArrayList<>()).add(one.info());
           }
         }
       }
     }
-    told.forEach((store, infos) -> {
+    byStore.forEach((store, infos) -> {
       CheckLeaderRequest announcement =
           CheckLeaderRequest.newBuilder().addAllRegions(infos).setTs(timestamp).build();
       // If this is lost, the next round supersedes it.

@@ -5,12 +5,11 @@ import java.time.Duration;
 import java.util.function.LongPredicate;
 
 /**
- * Consumers that need the resolved ts of some regions more often than replicas do. Called by any thread; must not block.
+ * Consumers that need the resolved ts of some regions more often than replicas do. Called by any
+ * thread; must not block.
  */
 public interface Followers {
-  /**
-   * Whether no region is followed.
-   */
+  /** Whether no region is followed. */
   boolean isEmpty();
 
   boolean follows(long regionId);

@@ -26,9 +26,17 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Checks the guarantee that CDC, watches, log backup and stale reads rely on: no commit arrives at or below a published resolved ts.
- * <p>It does not use locks, {@code max_ts} or the commit protocol, so it is independent of {@link ResolvedTs}. Just before a leader writes a version, it compares the version's timestamp with those published for that key: the region's safe ts, and the resolved ts of watches and RawKV subscriptions. Only a version at or below those is decoded and looked up.
- * <p>A late commit is still written, because the other replicas write it too. It ends the subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
+ * Checks the guarantee that CDC, watches, log backup and stale reads rely on: no commit arrives at
+ * or below a published resolved ts.
+ *
+ * <p>It does not use locks, {@code max_ts} or the commit protocol, so it is independent of {@link
+ * ResolvedTs}. Just before a leader writes a version, it compares the version's timestamp with
+ * those published for that key: the region's safe ts, and the resolved ts of watches and RawKV
+ * subscriptions. Only a version at or below those is decoded and looked up.
+ *
+ * <p>A late commit is still written, because the other replicas write it too. It ends the
+ * subscriptions to its keys, becomes a gap for log backup and later watches, and is reported.
+ *
  * <p>Threads: apply workers run the check; any thread may read the results.
  */
 public final class LateCommitCheck implements RegionObserver {
@@ -39,9 +47,7 @@ public final class LateCommitCheck implements RegionObserver {
   /** The txn source of a log restore's records, which are old by design and have their own gap. */
   private static final long WRITTEN_BY_RESTORE = 1L << 16;
 
-  /**
-   * The key prefix of TiDB's databases, tables and auto IDs.
-   */
+  /** The key prefix of TiDB's databases, tables and auto IDs. */
   private static final byte[] SCHEMA_PREFIX = {'m', 'D', 'B'};
 
   /**
@@ -58,9 +64,7 @@ public final class LateCommitCheck implements RegionObserver {
 
   private record Report(String description, long atNanos) {}
 
-  /**
-   * A summary of versions in one entry: their key range, their count and the oldest of them.
-   */
+  /** A summary of versions in one entry: their key range, their count and the oldest of them. */
   private record Versions(KeyRange range, int count, long commitTs, long resolvedTs) {
     Versions plus(@Nullable Versions others) {
       if (others == null) {

@@ -12,13 +12,12 @@ import java.util.Set;
 import java.util.function.ToLongFunction;
 
 /**
- * A region that this store leads, in one term and epoch. A range change creates a new resolver, which rescans the locks, because the old one would never see the locks of departed keys released.
+ * A region that this store leads, in one term and epoch. A range change creates a new resolver,
+ * which rescans the locks, because the old one would never see the locks of departed keys released.
  */
 record LedRegion(Region region, long term, RegionResolver resolver) {
 
-  /**
-   * This region after a change. It keeps its resolver if the range is the same.
-   */
+  /** This region after a change. It keeps its resolver if the range is the same. */
   LedRegion with(Region changed) {
     return sameRange(changed)
         ? new LedRegion(changed, term, resolver)
@@ -41,9 +40,7 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
     return region.getId();
   }
 
-  /**
-   * Whether the region overlaps [start, end), a range of encoded keys.
-   */
+  /** Whether the region overlaps [start, end), a range of encoded keys. */
   boolean overlaps(byte[] start, byte[] end) {
     return Bytes.overlap(
         region.getStartKey().toByteArray(), region.getEndKey().toByteArray(), start, end);
@@ -71,9 +68,7 @@ record LedRegion(Region region, long term, RegionResolver resolver) {
         .setRegionEpoch(region.getRegionEpoch());
   }
 
-  /**
-   * Whether the voters on these stores form a quorum, of both configurations in a joint state.
-   */
+  /** Whether the voters on these stores form a quorum, of both configurations in a joint state. */
   boolean isQuorum(Set<Long> stores) {
     int incoming = 0;
     int incomingYes = 0;

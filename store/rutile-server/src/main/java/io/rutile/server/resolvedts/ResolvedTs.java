@@ -48,17 +48,28 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Advances the resolved ts of the regions that this store leads.
- * <p>It observes every applied change, and so tracks the open locks of each led region. Every interval it fetches a timestamp and runs an {@link AdvanceRound} with it. Correctness depends on this order:
+ *
+ * <p>It observes every applied change, and so tracks the open locks of each led region. Every
+ * interval it fetches a timestamp and runs an {@link AdvanceRound} with it. Correctness depends on
+ * this order:
+ *
  * <ol>
- * <li>Fetch a TSO timestamp: any commit ts fetched later is larger.
- * <li>Raise max_ts to it: any commit ts computed from max_ts from now on is larger.
- * <li>Take the oldest memory lock: it covers a commit ts computed earlier whose lock is not applied yet.
- * <li>Confirm leadership with a quorum: the next leader starts with a newer timestamp.
- * <li>Take the region's open locks: a transaction that fetched its commit ts earlier has its lock applied, since its prewrite was acknowledged before that.
+ *   <li>Fetch a TSO timestamp: any commit ts fetched later is larger.
+ *   <li>Raise max_ts to it: any commit ts computed from max_ts from now on is larger.
+ *   <li>Take the oldest memory lock: it covers a commit ts computed earlier whose lock is not
+ *       applied yet.
+ *   <li>Confirm leadership with a quorum: the next leader starts with a newer timestamp.
+ *   <li>Take the region's open locks: a transaction that fetched its commit ts earlier has its lock
+ *       applied, since its prewrite was acknowledged before that.
  * </ol>
+ *
  * So no commit can arrive at or below the resulting timestamp.
- * <p>A region with a new leader or a new range does not wait for the interval: its locks are scanned at once, and it gets a round of its own.
- * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
+ *
+ * <p>A region with a new leader or a new range does not wait for the interval: its locks are
+ * scanned at once, and it gets a round of its own.
+ *
+ * <p>Threads: {@link RegionObserver} methods run on store loops and apply workers and only change
+ * the map and the resolvers; periodic rounds run on {@code resolved-ts-0}.
  */
 public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ResolvedTs.class);
@@ -68,6 +79,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
 
   /**
    * The dependencies of {@link #start}.
+   *
    * @param oracle fetches one TSO timestamp
    * @param reportMin receives the minimum safe ts of the led regions after each round
    * @param followers get extra rounds for the regions that they follow
@@ -91,7 +103,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   private final MemoryQuota memory;
   private volatile ResolvedTsSettings settings;
   private volatile @Nullable Parts parts;
-  private volatile @Nullable RoundTimes times;
+  private volatile @Nullable RoundScheduler scheduler;
   private volatile boolean closed;
 
   private @Nullable LogThrottle quotaWarnings;
@@ -105,162 +117,147 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     this.memory = new MemoryQuota(settings.memoryQuotaBytes());
   }
 
-  /**
-   * Starts the rounds, including for regions that were already led.
-   */
-  public void start(Parts given) {
+  /** Starts the rounds, including for regions that were already led. */
+  public void start(Parts deps) {
     minTs =
-        given
-            .metrics()
+        deps.metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts",
                 "Minimum resolved ts of the regions that this store leads");
     gapMillis =
-        given
-            .metrics()
+        deps.metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts_gap_millis",
                 "Lag of the minimum resolved ts behind the current time, in milliseconds");
     minRegion =
-        given
-            .metrics()
+        deps.metrics()
             .gauge(
                 "tikv_resolved_ts_min_resolved_ts_region",
                 "ID of the region with the minimum resolved ts");
-    given
-        .metrics()
+    deps.metrics()
         .gauge(
             "tikv_resolved_ts_min_leader_resolved_ts_gap_millis",
             "Lag of the minimum resolved ts of leaders, in milliseconds")
         .share(gapMillis.labels());
-    given
-        .metrics()
+    deps.metrics()
         .gauge(
             "tikv_resolved_ts_min_leader_resolved_ts_region",
             "ID of the leader region with the minimum resolved ts")
         .share(minRegion.labels());
     itemCounts =
-        given
-            .metrics()
+        deps.metrics()
             .histogram(
                 "tikv_check_leader_request_item_count",
                 "Number of regions in a round of CheckLeader requests",
                 Histogram.exponentialBuckets(1.0, 2.0, 20))
             .labels();
-    given
-        .metrics()
+    deps.metrics()
         .gauge("tikv_resolved_ts_lock_heap_bytes", "Memory used to track locks for the resolved ts")
         .labels()
         .callback(memory::usedBytes);
-    RoundTimes rounds =
-        new RoundTimes(
-            given.clock(),
-            given.timers(),
+    RoundScheduler rounds =
+        new RoundScheduler(
+            deps.clock(),
+            deps.timers(),
             () -> settings,
-            given.followers(),
-            () -> drawTimestamp(given));
-    quotaWarnings = new LogThrottle(given.clock(), Duration.ofMinutes(1));
-    parts = given;
-    times = rounds;
-    given.storage().onRangeDestroyed(this::onDestroyed);
+            deps.followers(),
+            () -> fetchTimestamp(deps));
+    quotaWarnings = new LogThrottle(deps.clock(), Duration.ofMinutes(1));
+    parts = deps;
+    scheduler = rounds;
+    deps.storage().onRangeDestroyed(this::onDestroyed);
     rounds.start();
   }
 
-  /**
-   * Applies the online settings, which are all except {@code enable}.
-   */
+  /** Applies the online settings, which are all except {@code enable}. */
   public void setSettings(ResolvedTsSettings changed) {
     settings = changed;
     memory.setLimitBytes(changed.memoryQuotaBytes());
   }
 
-  private void later() {
-    RoundTimes rounds = times;
+  private void endRound() {
+    RoundScheduler rounds = scheduler;
     if (rounds != null) {
       rounds.ended();
     }
   }
 
-  /**
-   * Called when a region gets its first follower.
-   */
+  /** Called when a region gets its first follower. */
   public void onFollowed() {
-    RoundTimes rounds = times;
+    RoundScheduler rounds = scheduler;
     if (rounds != null) {
       rounds.onFollowed();
     }
   }
 
-  /**
-   * Requests an early round, because a read arrived above a safe ts.
-   */
+  /** Requests an early round, because a read arrived above a safe ts. */
   public void hurry() {
-    RoundTimes rounds = times;
+    RoundScheduler rounds = scheduler;
     if (rounds != null) {
       rounds.hurry();
     }
   }
 
-  private void drawTimestamp(Parts with) {
+  private void fetchTimestamp(Parts deps) {
     Async.whenComplete(
-        with.oracle().get(),
+        deps.oracle().get(),
         (timestamp, failure) -> {
           if (timestamp == null) {
             LOG.debug("failed to get a timestamp from PD to advance the resolved ts", failure);
-            later();
-          } else if (!with.worker().offer(Priority.NORMAL, () -> advance(with, timestamp))) {
-            later();
+            endRound();
+          } else if (!deps.worker().offer(Priority.NORMAL, () -> advance(deps, timestamp))) {
+            endRound();
           }
         });
   }
 
-  private void advance(Parts with, long timestamp) {
+  private void advance(Parts deps, long timestamp) {
     try {
-      RoundTimes rounds = times;
-      LongPredicate due = with.followers().beginRound();
+      RoundScheduler rounds = scheduler;
+      LongPredicate due = deps.followers().beginRound();
       boolean all = rounds != null && rounds.beginForAll();
       List<LedRegion> regions =
           led.values().stream().filter(region -> all || due.test(region.id())).toList();
-      runRound(with, timestamp, regions, () -> finish(with));
+      runRound(deps, timestamp, regions, () -> finish(deps));
     } catch (RuntimeException | Error e) {
       LOG.error("failed to advance the resolved ts", e);
-      later();
+      endRound();
     }
   }
 
-  private void runRound(Parts with, long timestamp, List<LedRegion> regions, Runnable done) {
-    long limit = fence(with, timestamp);
+  private void runRound(Parts deps, long timestamp, List<LedRegion> regions, Runnable done) {
+    long limit = fence(deps, timestamp);
     List<LedRegion> ready = new ArrayList<>();
     for (LedRegion region : regions) {
-      if (prepare(with, region)) {
+      if (prepare(deps, region)) {
         ready.add(region);
       }
     }
     observe(ready.size());
     new AdvanceRound(
-            with.store().storeId(),
+            deps.store().storeId(),
             limit,
             ready,
-            with.store().readProgress(),
-            answeringOnWorker(with),
-            with.followers()::onResolved,
+            deps.store().readProgress(),
+            answeringOnWorker(deps),
+            deps.followers()::onResolved,
             done)
         .start();
   }
 
   /** If this round fails for any reason, the periodic ones take over. */
   private void scheduleFirstRound(long regionId) {
-    Parts with = parts;
-    if (with == null || closed || !(settings.enabled() || with.followers().follows(regionId))) {
+    Parts deps = parts;
+    if (deps == null || closed || !(settings.enabled() || deps.followers().follows(regionId))) {
       return;
     }
     awaitingFirstRound.add(regionId);
     if (firstRoundScheduled.compareAndSet(false, true)) {
-      with.timers().after(FIRST_ROUND_DELAY_NANOS, () -> beginFirstRound(with));
+      deps.timers().after(FIRST_ROUND_DELAY_NANOS, () -> beginFirstRound(deps));
     }
   }
 
-  private void beginFirstRound(Parts with) {
+  private void beginFirstRound(Parts deps) {
     firstRoundScheduled.set(false);
     List<Long> regionIds = List.copyOf(awaitingFirstRound);
     regionIds.forEach(awaitingFirstRound::remove);
@@ -268,11 +265,11 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
       return;
     }
     Async.whenComplete(
-        with.oracle().get(),
+        deps.oracle().get(),
         (timestamp, _) -> {
           if (timestamp != null) {
-            with.worker()
-                .resume(Priority.LOW, () -> runRound(with, timestamp, led(regionIds), () -> {}));
+            deps.worker()
+                .resume(Priority.LOW, () -> runRound(deps, timestamp, led(regionIds), () -> {}));
           }
         });
   }
@@ -281,21 +278,19 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     return regionIds.stream().map(led::get).filter(Objects::nonNull).toList();
   }
 
-  /**
-   * A response can list all regions of the store, which is too much work for an event loop.
-   */
-  private static LeaderChecks answeringOnWorker(Parts with) {
+  /** A response can list all regions of the store, which is too much work for an event loop. */
+  private static LeaderChecks answeringOnWorker(Parts deps) {
     return (store, request) ->
-        with.checks()
+        deps.checks()
             .ask(store, request)
-            .whenCompleteAsync((_, _) -> {}, task -> with.worker().resume(Priority.NORMAL, task));
+            .whenCompleteAsync((_, _) -> {}, task -> deps.worker().resume(Priority.NORMAL, task));
   }
 
   /**
    * Steps 2 and 3. Every commit whose lock is not applied yet will be above the returned timestamp.
    */
-  private static long fence(Parts with, long timestamp) {
-    ConcurrencyManager concurrency = with.storage().concurrency();
+  private static long fence(Parts deps, long timestamp) {
+    ConcurrencyManager concurrency = deps.storage().concurrency();
     concurrency.raiseMaxTs(timestamp);
     OptionalLong inMemory = concurrency.globalMinLock();
     return inMemory.isPresent() && Long.compareUnsigned(inMemory.getAsLong(), timestamp) < 0
@@ -306,7 +301,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /**
    * Returns whether the region's locks are known. Starts a scan for a later round if one is needed.
    */
-  private boolean prepare(Parts with, LedRegion region) {
+  private boolean prepare(Parts deps, LedRegion region) {
     boolean ready = region.resolver().isReady();
     if (region.resolver().isOverQuota() && Objects.requireNonNull(quotaWarnings).record() > 0) {
       LOG.atWarn()
@@ -315,7 +310,7 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
           .log("resolved ts is paused: the open transactions exceed resolved-ts.memory-quota");
     }
     if (region.resolver().needsScan()) {
-      read(with, region);
+      read(deps, region);
     }
     return ready;
   }
@@ -323,35 +318,35 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   /** Runs a round for watches, beside the periodic ones; see {@link OnDemandResolver}. */
   public CompletionStage<Void> resolveNow(
       Set<Long> regionIds, BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
-    Parts with = Objects.requireNonNull(parts);
-    return with.oracle()
+    Parts deps = Objects.requireNonNull(parts);
+    return deps.oracle()
         .get()
         .thenComposeAsync(
-            timestamp -> advanceForWatches(with, timestamp, regionIds, onResolved),
-            task -> with.worker().resume(Priority.HIGH, task));
+            timestamp -> advanceForWatches(deps, timestamp, regionIds, onResolved),
+            task -> deps.worker().resume(Priority.HIGH, task));
   }
 
   private CompletionStage<Void> advanceForWatches(
-      Parts with,
+      Parts deps,
       long timestamp,
       Set<Long> regionIds,
       BiConsumer<Region, ToLongFunction<KeyRange>> onResolved) {
-    long limit = fence(with, timestamp);
+    long limit = fence(deps, timestamp);
     Map<Long, LedRegion> ready = new HashMap<>();
     for (long regionId : regionIds) {
       LedRegion region = led.get(regionId);
-      if (region != null && prepare(with, region)) {
+      if (region != null && prepare(deps, region)) {
         ready.put(regionId, region);
       }
     }
-    ReadProgress progress = with.store().readProgress();
+    ReadProgress progress = deps.store().readProgress();
     CompletableFuture<Void> done = new CompletableFuture<>();
     new AdvanceRound(
-            with.store().storeId(),
+            deps.store().storeId(),
             limit,
             List.copyOf(ready.values()),
             progress,
-            with.checks(),
+            deps.checks(),
             (region, _) -> {
               LedRegion resolved = Objects.requireNonNull(ready.get(region.getId()));
               ToLongFunction<KeyRange> ranges = resolved.resolveRanges(limit);
@@ -371,19 +366,19 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void read(Parts with, LedRegion region) {
-    ReadProgress.State state = with.store().readProgress().state(region.id());
+  private void read(Parts deps, LedRegion region) {
+    ReadProgress.State state = deps.store().readProgress().state(region.id());
     long number = state == null ? 0 : region.resolver().begin();
     if (state == null || number == 0) {
       return;
     }
     Async.whenComplete(
-        with.store().snapshot(region.context(state.image().self()), ReadGuard.LEADER),
+        deps.store().snapshot(region.context(state.image().self()), ReadGuard.LEADER),
         (taken, failure) -> {
           if (taken == null) {
             region.resolver().reset();
           } else {
-            with.worker().resume(Priority.LOW, () -> read(region, number, taken));
+            deps.worker().resume(Priority.LOW, () -> read(region, number, taken));
           }
         });
   }
@@ -406,10 +401,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     }
   }
 
-  private void finish(Parts with) {
+  private void finish(Parts deps) {
     long least = 0;
     long leastRegion = 0;
-    ReadProgress progress = with.store().readProgress();
+    ReadProgress progress = deps.store().readProgress();
     for (Long regionId : led.keySet()) {
       ReadProgress.State state = progress.state(regionId);
       if (state != null
@@ -425,10 +420,10 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
     if (least != 0 && min != null && gap != null && region != null) {
       region.set(leastRegion);
       min.set(least);
-      gap.set(with.clock().wallMillis() - TimeStamp.physicalMillis(least));
-      with.reportMin().accept(least);
+      gap.set(deps.clock().wallMillis() - TimeStamp.physicalMillis(least));
+      deps.reportMin().accept(least);
     }
-    later();
+    endRound();
   }
 
   @Override
@@ -449,12 +444,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   }
 
   private long pipelinedFloor(long startTs) {
-    Parts with = parts;
-    return with == null ? startTs : with.storage().pipelined().floor(startTs);
+    Parts deps = parts;
+    return deps == null ? startTs : deps.storage().pipelined().floor(startTs);
   }
 
   /**
-   * Keys were deleted without a Raft entry, along with their locks, so the overlapping regions must be rescanned.
+   * Keys were deleted without a Raft entry, along with their locks, so the overlapping regions must
+   * be rescanned.
    */
   private void onDestroyed(byte[] start, byte[] end) {
     for (LedRegion region : led.values()) {
@@ -490,13 +486,13 @@ public final class ResolvedTs implements RegionObserver, AutoCloseable {
   @Override
   public void close() {
     closed = true;
-    RoundTimes rounds = times;
+    RoundScheduler rounds = scheduler;
     if (rounds != null) {
       rounds.close();
     }
-    Parts given = parts;
-    if (given != null) {
-      given.worker().close();
+    Parts deps = parts;
+    if (deps != null) {
+      deps.worker().close();
     }
   }
 }

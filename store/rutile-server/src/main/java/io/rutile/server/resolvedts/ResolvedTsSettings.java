@@ -4,9 +4,7 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
 
-/**
- * The {@code [resolved-ts]} section.
- */
+/** The {@code [resolved-ts]} section. */
 @Section("resolved-ts")
 public record ResolvedTsSettings(
     @Setting(

@@ -10,13 +10,13 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * A BatchCommandsResponse, ready to be encoded. Responses are written directly, without allocating the {@link Response} wrapper of each item. Immutable.
+ * A BatchCommandsResponse, ready to be encoded. Responses are written directly, without allocating
+ * the {@link Response} wrapper of each item. Immutable.
+ *
  * @param size of the encoded message
  */
 record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
-  /**
-   * The field number for responses that are already wrapped as items.
-   */
+  /** The field number for responses that are already wrapped as items. */
   static final int ITEMS = 0;
 
   byte[] toByteArray() {
@@ -27,9 +27,7 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     }
   }
 
-  /**
-   * Responses of one type, each of which becomes an item.
-   */
+  /** Responses of one type, each of which becomes an item. */
   private record Part(int field, List<? extends MessageLite> answers) {
     int itemSize(MessageLite answer) {
       int size = answer.getSerializedSize();
@@ -41,9 +39,7 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     }
   }
 
-  /**
-   * Owned by one thread.
-   */
+  /** Owned by one thread. */
   static final class Builder {
     private static final int ITEM_FIELD = BatchCommandsResponse.RESPONSES_FIELD_NUMBER;
 
@@ -51,9 +47,7 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
     private final List<Part> parts = new ArrayList<>(1);
     private int itemBytes;
 
-    /**
-     * The message's other fields, besides its items and their IDs.
-     */
+    /** The message's other fields, besides its items and their IDs. */
     BatchCommandsResponse.Builder rest() {
       return rest;
     }
@@ -65,6 +59,7 @@ record BatchAnswer(int size, OutgoingMessage.Encoder encoder) {
 
     /**
      * Adds one response for each ID.
+     *
      * @param field their field number in {@link Response}, or {@link #ITEMS}
      */
     void add(long[] ids, int field, List<? extends MessageLite> answers) {

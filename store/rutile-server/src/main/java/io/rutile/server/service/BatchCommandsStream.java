@@ -42,27 +42,38 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The read side of one BatchCommands stream, which multiplexes independent requests. Each is answered under its ID, in any order.
- * <p>A frame's point gets are submitted together, so that those of one region share a snapshot and a task. So are its raw puts, which share a write. Other requests are served individually. A stream with {@value #IN_FLIGHT_MAX} requests in flight is not read until half of them are answered. Nor is it read while its connection has too many bytes of unsent responses.
- * <p>A frame counts against the {@link MemoryQuota} until all its items are answered. If it does not fit, its items are rejected as busy, but the stream stays open for the unrelated requests that share it.
+ * The read side of one BatchCommands stream, which multiplexes independent requests. Each is
+ * answered under its ID, in any order.
+ *
+ * <p>A frame's point gets are submitted together, so that those of one region share a snapshot and
+ * a task. So are its raw puts, which share a write. Other requests are served individually. A
+ * stream with {@value #IN_FLIGHT_MAX} requests in flight is not read until half of them are
+ * answered. Nor is it read while its connection has too many bytes of unsent responses.
+ *
+ * <p>A frame counts against the {@link MemoryQuota} until all its items are answered. If it does
+ * not fit, its items are rejected as busy, but the stream stays open for the unrelated requests
+ * that share it.
+ *
  * <p>A tenant's items pass the same filter as the corresponding RPCs, and are denied individually.
- * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked; responses come from any thread and leave through the {@link BatchWriter}.
- * <p>Loops over a frame's items are in small methods of their own. The JIT then compiles the path from the frame to the socket once, instead of once for each loop in it, and a new server warms up sooner.
+ *
+ * <p>Threads: the transport calls {@link #onNext} from one thread at a time and is never blocked;
+ * responses come from any thread and leave through the {@link BatchWriter}.
+ *
+ * <p>Loops over a frame's items are in small methods of their own. The JIT then compiles the path
+ * from the frame to the socket once, instead of once for each loop in it, and a new server warms up
+ * sooner.
+ *
  * <p>Invariant: each request ID of a frame is answered exactly once, unless the stream ends.
  */
 final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private static final Logger LOG = LoggerFactory.getLogger(BatchCommandsStream.class);
 
-  /**
-   * The number of requests in flight at which reading pauses.
-   */
+  /** The number of requests in flight at which reading pauses. */
   static final int IN_FLIGHT_MAX = 1 << 15;
 
   private static final long DELAY_MILLIS_MAX = 60_000;
 
-  /**
-   * The memory charged for a queued refusal.
-   */
+  /** The memory charged for a queued refusal. */
   private static final long REFUSAL_BYTES = 512;
 
   private final ServerCallStreamObserver<BatchAnswer> call;
@@ -72,7 +83,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   private final BatchWriter writer;
   private final AtomicInteger inFlight = new AtomicInteger();
   private final AtomicBoolean paused = new AtomicBoolean();
-  private final Runnable gone;
+  private final Runnable unregister;
   private final @Nullable Caller caller = Caller.ofStream();
 
   private final @Nullable DirectStream direct = DirectStream.ofCurrentCall();
@@ -93,15 +104,13 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     this.writer = new BatchWriter(call, direct, context, this::onWritten);
     call.disableAutoRequest();
     call.request(1);
-    this.gone = context.streams().add(this::end);
+    this.unregister = context.streams().add(this::end);
     if (direct != null) {
       direct.receiveWith(this::receive);
     }
   }
 
-  /**
-   * Stops reading, and ends the stream once all requests in flight are answered.
-   */
+  /** Stops reading, and ends the stream once all requests in flight are answered. */
   private void end() {
     halfClosed = true;
     completeWhenAnswered();
@@ -112,9 +121,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     if (refused) {
       return;
     }
-    take(frame);
+    dispatch(frame);
     if (!refused) {
-      readOn();
+      requestNext();
     }
     if (direct != null) {
       direct.onDelivered();
@@ -122,14 +131,15 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   /**
-   * Receives a frame directly, bypassing gRPC, which still handles backpressure and malformed frames.
+   * Receives a frame directly, bypassing gRPC, which still handles backpressure and malformed
+   * frames.
    */
   private boolean receive(byte[] message) {
     if (refused || halfClosed || paused.get() || !hasRoom(IN_FLIGHT_MAX / 2)) {
       return false;
     }
     try {
-      take(BatchFrame.decode(message, context.memory().messageLimitBytes()));
+      dispatch(BatchFrame.decode(message, context.memory().messageLimitBytes()));
     } catch (IOException e) {
       return false;
     } catch (RuntimeException e) {
@@ -140,7 +150,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     return true;
   }
 
-  private void take(BatchFrame frame) {
+  private void dispatch(BatchFrame frame) {
     int count = frame.count();
     inFlight.addAndGet(count);
     Frame work = new Frame(frame, context.clock().monotonicNanos());
@@ -167,7 +177,8 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   /**
-   * Beyond 1.5 times the quota, only a normal-sized batch from a client that keeps reading is answered.
+   * Beyond 1.5 times the quota, only a normal-sized batch from a client that keeps reading is
+   * answered.
    */
   private boolean mayQueue(int refusals) {
     return context.memory().usedBytes() / 3 <= context.memory().limitBytes() / 2
@@ -190,9 +201,9 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   }
 
   private void serve(Frame work, int count) {
-    work.takeAll(count);
+    work.dispatchAll(count);
     if (!refused) {
-      work.handOverPoints();
+      work.submitPoints();
     }
     work.answered(1);
   }
@@ -200,16 +211,16 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
   @Override
   public void onError(Throwable failure) {
     // The call is cancelled: the writer's cancel handler drops what is left.
-    gone.run();
+    unregister.run();
   }
 
   @Override
   public void onCompleted() {
-    gone.run();
+    unregister.run();
     end();
   }
 
-  private void readOn() {
+  private void requestNext() {
     if (halfClosed) {
       return;
     }
@@ -243,9 +254,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /**
-   * A frame being served. Used by the thread that read it; its sinks are used by any thread.
-   */
+  /** A frame being served. Used by the thread that read it; its sinks are used by any thread. */
   private final class Frame {
     private final BatchFrame frame;
     private final Thread eventLoop = Thread.currentThread();
@@ -257,9 +266,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     /** Null unless the caller is limited to some keys. */
     private final @Nullable Caller tenant;
 
-    /**
-     * The number of unanswered requests, plus one while they are being dispatched.
-     */
+    /** The number of unanswered requests, plus one while they are being dispatched. */
     private final AtomicInteger open = new AtomicInteger(1);
 
     private @Nullable Points<GetRequest, GetResponse> gets;
@@ -275,20 +282,16 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       this.tenant = caller == null || caller.privileges().has(Right.ADMIN) ? null : caller;
     }
 
-    /**
-     * Dispatches the items in order, up to the first one that ends the stream.
-     */
-    void takeAll(int count) {
+    /** Dispatches the items in order, up to the first one that ends the stream. */
+    void dispatchAll(int count) {
       for (int i = 0; i < count && !refused; i++) {
         if (!refuseIfSkipped(i)) {
-          take(i);
+          dispatch(i);
         }
       }
     }
 
-    /**
-     * A skipped item that would fit on its own gets ServerIsBusy; any other is too large.
-     */
+    /** A skipped item that would fit on its own gets ServerIsBusy; any other is too large. */
     private boolean refuseIfSkipped(int index) {
       BatchFrame.Skipped skipped = frame.skipped(index);
       if (skipped == null) {
@@ -322,19 +325,19 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           command.metrics().served(beginNanos, Context.getDefaultInstance(), busy);
           writer.add(frame.id(i), command.failedItem(busy));
         } else {
-          take(frame.id(i), item);
+          dispatch(frame.id(i), item);
         }
       }
     }
 
-    private void take(int index) {
+    private void dispatch(int index) {
       RawPoint point = frame.point(index);
       Request item = point == null ? others.next() : Request.getDefaultInstance();
       try {
         switch (point) {
-          case null -> take(frame.id(index), item);
-          case RawGet get -> take(frame.id(index), get);
-          case RawPut put -> take(frame.id(index), put);
+          case null -> dispatch(frame.id(index), item);
+          case RawGet get -> dispatch(frame.id(index), get);
+          case RawPut put -> dispatch(frame.id(index), put);
         }
       } catch (AccessDeniedException denial) {
         Command<?, ?> command = Objects.requireNonNull(commandOf(point, item));
@@ -355,7 +358,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return tenant == null ? request : tenant.confine(request);
     }
 
-    private void take(long id, RawGet get) {
+    private void dispatch(long id, RawGet get) {
       if (tenant != null) {
         TenantKeys.readable(tenant).inColumnFamily(get.family()).require(get.key());
       }
@@ -365,7 +368,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    private void take(long id, RawPut put) {
+    private void dispatch(long id, RawPut put) {
       if (tenant != null) {
         TenantKeys.writable(tenant).inColumnFamily(put.family()).require(put.key());
       }
@@ -375,7 +378,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       }
     }
 
-    private void take(long id, Request item) {
+    private void dispatch(long id, Request item) {
       switch (item.getCmdCase()) {
         case GET -> {
           GetRequest get = confine(item.getGet());
@@ -385,7 +388,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
           }
         }
         // The item had several commands, of which the last one wins.
-        case RAWGET -> take(id, RawGet.of(item.getRawGet()));
+        case RAWGET -> dispatch(id, RawGet.of(item.getRawGet()));
         case CMD_NOT_SET -> writer.add(id, Response.getDefaultInstance());
         case EMPTY -> answerEmpty(id, item.getEmpty(), this);
         case GETHEALTHFEEDBACK -> {
@@ -408,9 +411,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
       return new Points<>(command, field, this);
     }
 
-    /**
-     * Releases the frame's memory with the last response.
-     */
+    /** Releases the frame's memory with the last response. */
     void answered(int count) {
       if (open.addAndGet(-count) == 0) {
         context.memory().release(memoryBytes);
@@ -418,19 +419,19 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
 
     /** Puts go first, so that their log sync overlaps the gets that run inline. */
-    void handOverPoints() {
+    void submitPoints() {
       if (rawPuts != null) {
         open.addAndGet(rawPuts.requests.size());
         storage.raw().putAll(rawPuts.requests, rawPuts);
       }
       if (gets != null) {
         open.addAndGet(gets.requests.size());
-        context.metrics().getsTogether(gets.requests.size());
+        context.metrics().recordGetBatch(gets.requests.size());
         storage.txn().getAll(gets.requests, gets);
       }
       if (rawGets != null) {
         open.addAndGet(rawGets.requests.size());
-        context.metrics().rawGetsTogether(rawGets.requests.size());
+        context.metrics().recordRawGetBatch(rawGets.requests.size());
         storage.raw().getAll(rawGets.requests, rawGets);
       }
     }
@@ -464,9 +465,7 @@ final class BatchCommandsStream implements StreamObserver<BatchFrame> {
     }
   }
 
-  /**
-   * A frame's point requests of one type, and the sink that answers each under its ID.
-   */
+  /** A frame's point requests of one type, and the sink that answers each under its ID. */
   private final class Points<Q, R extends Message> implements BatchSink<R> {
     private final Command<?, R> command;
     private final int field;

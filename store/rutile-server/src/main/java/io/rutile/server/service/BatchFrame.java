@@ -24,8 +24,13 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * A BatchCommandsRequest, decoded for serving.
- * <p>Serving a raw get or put costs less than allocating its protobuf objects: request, context, epoch and peer. So these are decoded straight from the wire. A client's requests to one region have identical context bytes, which are parsed once for each run.
- * <p>Decoding follows protobuf's rules: unknown fields are skipped, repeated contexts are merged, and the last key wins. Immutable once decoded.
+ *
+ * <p>Serving a raw get or put costs less than allocating its protobuf objects: request, context,
+ * epoch and peer. So these are decoded straight from the wire. A client's requests to one region
+ * have identical context bytes, which are parsed once for each run.
+ *
+ * <p>Decoding follows protobuf's rules: unknown fields are skipped, repeated contexts are merged,
+ * and the last key wins. Immutable once decoded.
  */
 final class BatchFrame {
   private static final int REQUESTS_TAG =
@@ -56,7 +61,8 @@ final class BatchFrame {
   private static final int ITEMS_MAX = 1 << 17;
 
   /**
-   * From this frame size on, items are sized exactly, since rough estimates would add up to needless refusals.
+   * From this frame size on, items are sized exactly, since rough estimates would add up to
+   * needless refusals.
    */
   private static final int SCANNED_FROM_BYTES = 256 << 10;
 
@@ -76,9 +82,7 @@ final class BatchFrame {
   private final long limitBytes;
   private long decodedBytes;
 
-  /**
-   * The position in {@link #encoded} of the last context read, and its parsed value.
-   */
+  /** The position in {@link #encoded} of the last context read, and its parsed value. */
   private int contextFrom;
 
   private int contextTo;
@@ -91,6 +95,7 @@ final class BatchFrame {
 
   /**
    * Decodes a message, taking ownership of the array.
+   *
    * @param limitBytes the memory that the items may take; those that do not fit are skipped
    * @throws InvalidProtocolBufferException if it is not a BatchCommandsRequest
    */
@@ -118,9 +123,7 @@ final class BatchFrame {
     return skipped.size();
   }
 
-  /**
-   * The number of items that have an ID, and so can be answered.
-   */
+  /** The number of items that have an ID, and so can be answered. */
   int count() {
     return Math.min(points.size(), idCount);
   }
@@ -157,7 +160,7 @@ final class BatchFrame {
       } else if (tag == SEND_TIME_TAG) {
         in.readUInt64();
       } else {
-        passOver(in, tag);
+        skipUnknown(in, tag);
       }
     }
   }
@@ -207,9 +210,7 @@ final class BatchFrame {
     in.popLimit(outer);
   }
 
-  /**
-   * Charges the next item against the limit, or records it as skipped.
-   */
+  /** Charges the next item against the limit, or records it as skipped. */
   private boolean reserve(int tag, int from, int length) {
     long bytes =
         encoded.length < SCANNED_FROM_BYTES
@@ -243,15 +244,13 @@ final class BatchFrame {
       } else if (tag == FAMILY_TAG) {
         family = in.readStringRequireUtf8();
       } else {
-        passOver(in, tag);
+        skipUnknown(in, tag);
       }
     }
     return new RawGet(of == null ? Context.getDefaultInstance() : of, key, family);
   }
 
-  /**
-   * Reads a RawPutRequest that ends at the limit; null if it has {@code for_cas}.
-   */
+  /** Reads a RawPutRequest that ends at the limit; null if it has {@code for_cas}. */
   private @Nullable RawPut readRawPut(CodedInputStream in) throws IOException {
     Context of = null;
     byte[] key = NO_BYTES;
@@ -273,7 +272,7 @@ final class BatchFrame {
       } else if (tag == PUT_FOR_CAS_TAG) {
         forCas = in.readBool();
       } else {
-        passOver(in, tag);
+        skipUnknown(in, tag);
       }
     }
     return forCas
@@ -301,7 +300,7 @@ final class BatchFrame {
    * Skips an unknown field. A varint is read as messages do, since {@link
    * CodedInputStream#skipField} rejects some overlong ones that they accept.
    */
-  private static void passOver(CodedInputStream in, int tag) throws IOException {
+  private static void skipUnknown(CodedInputStream in, int tag) throws IOException {
     if (WireFormat.getTagWireType(tag) == WireFormat.WIRETYPE_VARINT) {
       in.readUInt64();
     } else if (!in.skipField(tag)) {

@@ -19,11 +19,23 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The write side of one BatchCommands stream. It collects responses from any thread and writes them in frames of up to {@value #FRAME_ITEMS_MAX}.
- * <p>Responses are sent in order of completion, so a slow item delays no others. Batching needs no timer: adding the first response schedules a flush, which also takes all that complete before it runs. Nothing is written while the transport is not ready; its ready callback schedules the next flush.
- * <p>A flush encodes the responses. Pool threads that have served gets do that themselves ({@link #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up for the socket anyway.
- * <p>Responses count as {@link UnsentResponses} from when they are added until the transport has sent them, so that clients that do not read them cannot fill the heap.
- * <p>Threads: any thread adds responses. A flush runs on one thread at a time, and owns {@code feedbackDueNanos} and {@code unsentBytes}.
+ * The write side of one BatchCommands stream. It collects responses from any thread and writes them
+ * in frames of up to {@value #FRAME_ITEMS_MAX}.
+ *
+ * <p>Responses are sent in order of completion, so a slow item delays no others. Batching needs no
+ * timer: adding the first response schedules a flush, which also takes all that complete before it
+ * runs. Nothing is written while the transport is not ready; its ready callback schedules the next
+ * flush.
+ *
+ * <p>A flush encodes the responses. Pool threads that have served gets do that themselves ({@link
+ * #addAll}). Others leave it to the connection's event loop ({@link #add}), which has to wake up
+ * for the socket anyway.
+ *
+ * <p>Responses count as {@link UnsentResponses} from when they are added until the transport has
+ * sent them, so that clients that do not read them cannot fill the heap.
+ *
+ * <p>Threads: any thread adds responses. A flush runs on one thread at a time, and owns {@code
+ * feedbackDueNanos} and {@code unsentBytes}.
  */
 final class BatchWriter {
   static final int FRAME_ITEMS_MAX = 128;
@@ -36,6 +48,7 @@ final class BatchWriter {
 
   /**
    * Responses that completed together, at most {@link #FRAME_ITEMS_MAX}.
+   *
    * @param field their field number in an item, or {@link BatchAnswer#ITEMS}
    * @param health whether their frame must carry health feedback
    * @param bytes their memory size
@@ -46,9 +59,7 @@ final class BatchWriter {
       this(ids, field, responses, health, sizeOf(responses));
     }
 
-    /**
-     * Messages cache their size, so encoding does not compute it again.
-     */
+    /** Messages cache their size, so encoding does not compute it again. */
     private static long sizeOf(List<? extends MessageLite> responses) {
       long bytes = 0;
       for (MessageLite response : responses) {
@@ -70,16 +81,14 @@ final class BatchWriter {
   private final IntConsumer written;
 
   private final Queue<Answers> answers = new ConcurrentLinkedQueue<>();
-  private final AtomicInteger turns = new AtomicInteger();
+  private final AtomicInteger flushRequests = new AtomicInteger();
   private volatile @Nullable Status failure;
   private volatile boolean cancelled;
   private volatile boolean completeWhenDrained;
   private boolean ended;
   private long feedbackDueNanos;
 
-  /**
-   * Bytes of the responses handed to the transport since it was last ready.
-   */
+  /** Bytes of the responses handed to the transport since it was last ready. */
   private long unsentBytes;
 
   /**
@@ -101,7 +110,7 @@ final class BatchWriter {
     this.memory = UnsentResponses.ofCurrentCall(context.memory());
     this.written = written;
     this.feedbackDueNanos = clock.monotonicNanos();
-    call.setOnReadyHandler(this::startTurn);
+    call.setOnReadyHandler(this::scheduleFlush);
     call.setOnCancelHandler(this::cancel);
   }
 
@@ -116,21 +125,21 @@ final class BatchWriter {
 
   void add(long id, BatchCommandsResponse.Response response) {
     queue(new Answers(new long[] {id}, BatchAnswer.ITEMS, List.of(response), false));
-    startTurn();
+    scheduleFlush();
   }
 
-  /**
-   * Like {@link #add}, and adds health feedback to the response's frame.
-   */
+  /** Like {@link #add}, and adds health feedback to the response's frame. */
   void addWithHealth(long id, BatchCommandsResponse.Response response) {
     queue(new Answers(new long[] {id}, BatchAnswer.ITEMS, List.of(response), true));
-    startTurn();
+    scheduleFlush();
   }
 
   /**
    * Adds one response for each ID, taking ownership of both collections.
+   *
    * @param field the responses' field number in an item
-   * @param here whether to flush on the calling thread, unless a flush is already pending and will include them
+   * @param here whether to flush on the calling thread, unless a flush is already pending and will
+   *     include them
    */
   void addAll(long[] ids, int field, List<? extends MessageLite> responses, boolean here) {
     for (int from = 0; from < ids.length; from += FRAME_ITEMS_MAX) {
@@ -142,9 +151,9 @@ final class BatchWriter {
                   Arrays.copyOfRange(ids, from, to), field, responses.subList(from, to), false));
     }
     if (!here) {
-      startTurn();
-    } else if (turns.getAndIncrement() == 0) {
-      turn();
+      scheduleFlush();
+    } else if (flushRequests.getAndIncrement() == 0) {
+      flush();
     }
   }
 
@@ -156,35 +165,35 @@ final class BatchWriter {
   /** Ends the stream with {@code status}; answers that were not written are dropped. */
   void fail(Status status) {
     failure = status;
-    startTurn();
+    scheduleFlush();
   }
 
   /** Ends the stream once every answer added so far is written. */
   void complete() {
     completeWhenDrained = true;
-    startTurn();
+    scheduleFlush();
   }
 
   private void cancel() {
     cancelled = true;
-    startTurn();
+    scheduleFlush();
   }
 
-  private void startTurn() {
-    if (turns.getAndIncrement() == 0) {
-      eventLoop.execute(this::turn);
+  private void scheduleFlush() {
+    if (flushRequests.getAndIncrement() == 0) {
+      eventLoop.execute(this::flush);
     }
   }
 
-  private void turn() {
+  private void flush() {
     int seen;
     do {
-      seen = turns.get();
+      seen = flushRequests.get();
       int count = writeReady();
       if (count > 0) {
         written.accept(count);
       }
-    } while (turns.addAndGet(-seen) != 0);
+    } while (flushRequests.addAndGet(-seen) != 0);
   }
 
   /** Returns how many answers left the queue. */

@@ -4,9 +4,7 @@ import io.grpc.Status;
 import io.rutile.proto.kvrpcpb.Context;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Rejects requests that are meant for another cluster. Immutable.
- */
+/** Rejects requests that are meant for another cluster. Immutable. */
 record ClusterGuard(long clusterId) {
   /** The status to end the call with, or null when the request may be served. */
   @Nullable Status refusal(Context context) {

@@ -23,8 +23,14 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One type of data request, served in the same way as a unary RPC and, where it has a field there, as a BatchCommands item. Immutable.
- * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Other clients treat it as a definite failure, so they would report a committed transaction as failed. They consider a write undetermined only after a transport error, which for a unary call is a status. A batch item has no status, but client-go turns an item without a response into a transport error of that request alone, so the rest of the stream is unaffected.
+ * One type of data request, served in the same way as a unary RPC and, where it has a field there,
+ * as a BatchCommands item. Immutable.
+ *
+ * <p>The region error {@code undetermined_result} is sent only to {@link JavaClients}. Other
+ * clients treat it as a definite failure, so they would report a committed transaction as failed.
+ * They consider a write undetermined only after a transport error, which for a unary call is a
+ * status. A batch item has no status, but client-go turns an item without a response into a
+ * transport error of that request alone, so the rest of the stream is unaffected.
  */
 final class Command<Q extends Message, R> {
 
@@ -43,7 +49,8 @@ final class Command<Q extends Message, R> {
   private final @Nullable FieldDescriptor responseItem;
 
   /**
-   * @param writes whether it may change data. An unexpected failure then leaves the result undetermined, and the response is not written by the apply thread that completes it.
+   * @param writes whether it may change data. An unexpected failure then leaves the result
+   *     undetermined, and the response is not written by the apply thread that completes it.
    * @param serve serves a request without blocking
    */
   Command(
@@ -63,7 +70,7 @@ final class Command<Q extends Message, R> {
     Descriptor response = noResponse.getDescriptorForType();
     this.context = new Getter<>(noRequest.getClass(), "Context", Context.class);
     this.regionError = response.findFieldByName("region_error");
-    this.requestItem = place(Request.getDescriptor(), noRequest.getDescriptorForType());
+    this.requestItem = fieldOfType(Request.getDescriptor(), noRequest.getDescriptorForType());
     this.request =
         requestItem == null
             ? null
@@ -72,17 +79,15 @@ final class Command<Q extends Message, R> {
         writes && regionError != null
             ? new Getter<>(noResponse.getClass(), "RegionError", Error.class)
             : null;
-    this.responseItem = place(Response.getDescriptor(), response);
+    this.responseItem = fieldOfType(Response.getDescriptor(), response);
   }
 
   static <M extends Message> M prototype(MethodDescriptor.Marshaller<M> marshaller) {
     return Objects.requireNonNull(((PrototypeMarshaller<M>) marshaller).getMessagePrototype());
   }
 
-  /**
-   * The field of a batch item that has this message type, or null.
-   */
-  private static @Nullable FieldDescriptor place(Descriptor item, Descriptor type) {
+  /** The field of a batch item that has this message type, or null. */
+  private static @Nullable FieldDescriptor fieldOfType(Descriptor item, Descriptor type) {
     for (FieldDescriptor field : item.getFields()) {
       if (field.getMessageType().equals(type)) {
         return field;
@@ -111,9 +116,7 @@ final class Command<Q extends Message, R> {
     return context.of(request);
   }
 
-  /**
-   * The command's field number in a batch item; 0 if it cannot be batched.
-   */
+  /** The command's field number in a batch item; 0 if it cannot be batched. */
   int itemNumber() {
     return requestItem == null ? 0 : requestItem.getNumber();
   }
@@ -163,9 +166,7 @@ final class Command<Q extends Message, R> {
     return false;
   }
 
-  /**
-   * Serves {@code request}. Never throws: any failure completes the stage.
-   */
+  /** Serves {@code request}. Never throws: any failure completes the stage. */
   CompletionStage<R> start(Q request) {
     try {
       return serve.apply(request);
@@ -174,9 +175,7 @@ final class Command<Q extends Message, R> {
     }
   }
 
-  /**
-   * The response for a failure, so that the client never waits for its deadline.
-   */
+  /** The response for a failure, so that the client never waits for its deadline. */
   R failed(Throwable failure) {
     return form.of()
         .apply(
@@ -190,9 +189,7 @@ final class Command<Q extends Message, R> {
     return item(failed(failure), false);
   }
 
-  /**
-   * The item for a request that access control denied.
-   */
+  /** The item for a request that access control denied. */
   Response deniedItem(AccessDeniedException denial) {
     return item(
         form.of().apply(DeniedItems.response(noResponse, String.valueOf(denial.getMessage()))),

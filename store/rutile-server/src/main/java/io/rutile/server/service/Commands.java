@@ -25,7 +25,9 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The table of all data requests that a store serves: the method, whether it may change data, and its handler. The unary RPC, the BatchCommands item and the metrics derive from each entry. Immutable.
+ * The table of all data requests that a store serves: the method, whether it may change data, and
+ * its handler. The unary RPC, the BatchCommands item and the metrics derive from each entry.
+ * Immutable.
  */
 final class Commands {
   final Command<GetRequest, GetResponse> get;

@@ -15,7 +15,8 @@ import io.rutile.txn.deadlock.DeadlockDetector;
 import io.rutile.txn.lockwait.LockManager;
 
 /**
- * The deadlock detector's gRPC service. Other stores report lock waits to the leader of the first region. On any other store the stream is ended, so that the sender looks up the leader again.
+ * The deadlock detector's gRPC service. Other stores report lock waits to the leader of the first
+ * region. On any other store the stream is ended, so that the sender looks up the leader again.
  */
 final class DeadlockService extends DeadlockGrpc.DeadlockImplBase {
   private final DeadlockDetector detector;

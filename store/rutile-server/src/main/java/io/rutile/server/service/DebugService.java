@@ -68,8 +68,12 @@ import java.util.concurrent.Executor;
 import java.util.function.Supplier;
 
 /**
- * The debug service that {@code tikv-ctl} calls. Keys are in their on-disk form, as {@code tikv-ctl} sends them.
- * <p>Any call may read the disk or run long, so all of them move from the event loop to the given executor. Keys can be looked up only in the KV engine: the Raft log is not a key-value store, and its entries are read by region and index.
+ * The debug service that {@code tikv-ctl} calls. Keys are in their on-disk form, as {@code
+ * tikv-ctl} sends them.
+ *
+ * <p>Any call may read the disk or run long, so all of them move from the event loop to the given
+ * executor. Keys can be looked up only in the KV engine: the Raft log is not a key-value store, and
+ * its entries are read by region and index.
  */
 final class DebugService extends DebugGrpc.DebugImplBase {
   private final Store store;
@@ -81,9 +85,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
   private final APIVersion apiVersion;
   private final Executor executor;
 
-  /**
-   * The store's data, and the memory quota for reading it.
-   */
+  /** The store's data, and the memory quota for reading it. */
   record Data(KvEngine engine, RaftLog log, MemoryQuota quota) {}
 
   /**
@@ -111,7 +113,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
     answer(
         call,
         () -> {
-          Cf cf = family(request.getDb(), request.getCf());
+          Cf cf = columnFamily(request.getDb(), request.getCf());
           byte[] value = engine.get(cf, request.getKey().toByteArray());
           if (value == null) {
             throw Status.NOT_FOUND.withDescription("get_none").asRuntimeException();
@@ -187,9 +189,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
         engine, DataKeys.of(start.toByteArray()), DataKeys.endOf(end.toByteArray()));
   }
 
-  /**
-   * Omits the fields that are specific to TiKV's implementation.
-   */
+  /** Omits the fields that are specific to TiKV's implementation. */
   @Override
   public void getRegionReadProgress(
       GetRegionReadProgressRequest request, StreamObserver<GetRegionReadProgressResponse> call) {
@@ -232,7 +232,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
             response
                 .addEntriesBuilder()
                 .setCf(name)
-                .setSize(engine.approximateSize(family(DB.KV, name), start, end));
+                .setSize(engine.approximateSize(columnFamily(DB.KV, name), start, end));
           }
           return response.build();
         });
@@ -244,7 +244,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
         call,
         () -> {
           engine.compactRange(
-              family(request.getDb(), request.getCf()),
+              columnFamily(request.getDb(), request.getCf()),
               request.getFromKey().toByteArray(),
               request.getToKey().toByteArray(),
               request.getBottommostLevelCompaction() == BottommostLevelCompaction.Force);
@@ -334,7 +334,7 @@ final class DebugService extends DebugGrpc.DebugImplBase {
     return Status.NOT_FOUND.withDescription("region " + id + " not found").asRuntimeException();
   }
 
-  private static Cf family(DB db, String name) {
+  private static Cf columnFamily(DB db, String name) {
     if (db != DB.KV) {
       throw Status.INVALID_ARGUMENT
           .withDescription("only the kv engine can be inspected, not " + db)
@@ -368,9 +368,9 @@ final class DebugService extends DebugGrpc.DebugImplBase {
     if (failure instanceof StatusRuntimeException refusal) {
       return refusal;
     }
-    boolean callers =
+    boolean callerError =
         failure instanceof RutileException expected && expected.category() == ErrorCategory.CALLER;
-    return (callers ? Status.INVALID_ARGUMENT : Status.UNKNOWN)
+    return (callerError ? Status.INVALID_ARGUMENT : Status.UNKNOWN)
         .withDescription(failure.getMessage())
         .withCause(failure)
         .asRuntimeException();

@@ -10,7 +10,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Logs requests that failed through corrupt data or a broken invariant. It logs at most one per second, since thousands of requests may hit the same corruption. Thread-safe.
+ * Logs requests that failed through corrupt data or a broken invariant. It logs at most one per
+ * second, since thousands of requests may hit the same corruption. Thread-safe.
  */
 final class FailureReport {
   private static final Logger LOG = LoggerFactory.getLogger(FailureReport.class);
@@ -34,10 +35,10 @@ final class FailureReport {
     }
     ErrorCategory category =
         cause instanceof RutileException known ? known.category() : ErrorCategory.BUG;
-    boolean worthALine = category == ErrorCategory.CORRUPTION || category == ErrorCategory.BUG;
+    boolean shouldLog = category == ErrorCategory.CORRUPTION || category == ErrorCategory.BUG;
     long now = clock.monotonicNanos();
     long last = lastLogged.get();
-    if (worthALine && now - last >= LOG_NANOS && lastLogged.compareAndSet(last, now)) {
+    if (shouldLog && now - last >= LOG_NANOS && lastLogged.compareAndSet(last, now)) {
       LOG.atError()
           .addKeyValue("type", type)
           .setCause(cause)

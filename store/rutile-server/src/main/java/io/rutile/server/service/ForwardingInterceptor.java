@@ -36,7 +36,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
   private final KnownStores stores;
   private final ChannelPool channels;
   private final int connectionsPerAddress;
-  private final AtomicInteger turns = new AtomicInteger();
+  private final AtomicInteger nextConnection = new AtomicInteger();
 
   /**
    * @param ownAddress where clients reach this store; calls forwarded to it are served here
@@ -86,7 +86,7 @@ final class ForwardingInterceptor implements ServerInterceptor {
 
   private <Q, R> ServerCall.Listener<Q> forward(
       ServerCall<Q, R> call, Metadata headers, ServerTarget target) {
-    int connection = Math.floorMod(turns.getAndIncrement(), connectionsPerAddress);
+    int connection = Math.floorMod(nextConnection.getAndIncrement(), connectionsPerAddress);
     return CallProxy.start(
         call, headers, channels.channel(target, "forward-" + connection), CallProxy.WINDOW_BYTES);
   }

@@ -5,8 +5,11 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.function.IntSupplier;
 
 /**
- * Produces health feedback, which lets clients switch to other replicas before their requests time out. Thread-safe.
- * <p>Invariant: sequence numbers strictly increase, since a client ignores feedback that is not newer than its last.
+ * Produces health feedback, which lets clients switch to other replicas before their requests time
+ * out. Thread-safe.
+ *
+ * <p>Invariant: sequence numbers strictly increase, since a client ignores feedback that is not
+ * newer than its last.
  */
 final class HealthReporter {
   private final long storeId;

@@ -13,7 +13,8 @@ import io.rutile.txn.mvcc.MvccInfos;
 import io.rutile.txn.request.RequestMemory;
 
 /**
- * Streams the MVCC records of a key range, no faster than the client reads. Created on the transport's thread; {@link #send} blocks.
+ * Streams the MVCC records of a key range, no faster than the client reads. Created on the
+ * transport's thread; {@link #send} blocks.
  */
 final class MvccStream {
   private final ReadyStream<ScanMvccResponse> call;
@@ -25,7 +26,7 @@ final class MvccStream {
   void send(EngineReader engine, ScanMvccRequest request, RequestMemory memory) {
     byte[] from = request.getFromKey().toByteArray();
     byte[] to = request.getToKey().toByteArray();
-    if (!ofData(from) || (to.length > 0 && !ofData(to))) {
+    if (!isDataKey(from) || (to.length > 0 && !isDataKey(to))) {
       throw refusal("from_key and to_key must begin with \"z\", the data key prefix");
     }
     if (to.length == 0 && request.getLimit() == 0) {
@@ -50,7 +51,7 @@ final class MvccStream {
     call.complete();
   }
 
-  private static boolean ofData(byte[] key) {
+  private static boolean isDataKey(byte[] key) {
     return key.length > 0 && key[0] == 'z';
   }
 

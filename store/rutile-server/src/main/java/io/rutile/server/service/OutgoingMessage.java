@@ -11,7 +11,8 @@ import java.io.OutputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An outgoing message in the form that gRPC consumes. A large one is encoded straight into the transport's buffers, so that the heap never holds it twice. Owned by the sending thread.
+ * An outgoing message in the form that gRPC consumes. A large one is encoded straight into the
+ * transport's buffers, so that the heap never holds it twice. Owned by the sending thread.
  */
 final class OutgoingMessage extends InputStream implements KnownLength, Drainable {
   /** Up to this size, encoding into one array is faster. */
@@ -28,9 +29,7 @@ final class OutgoingMessage extends InputStream implements KnownLength, Drainabl
   private final int size;
   private final Encoder encoder;
 
-  /**
-   * The remaining bytes, once the stream has been read or drained.
-   */
+  /** The remaining bytes, once the stream has been read or drained. */
   private @Nullable ByteArrayInputStream rest;
 
   OutgoingMessage(int size, Encoder encoder) {

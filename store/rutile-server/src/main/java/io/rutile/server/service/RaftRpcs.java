@@ -30,7 +30,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * The RPCs between stores: Raft messages, snapshots and CheckLeader.
- * <p>Messages go straight from the event loop to the store's mailboxes. Writing a snapshot chunk may block, so {@code files} does it, and the next chunk is requested only afterwards.
+ *
+ * <p>Messages go straight from the event loop to the store's mailboxes. Writing a snapshot chunk
+ * may block, so {@code files} does it, and the next chunk is requested only afterwards.
  */
 final class RaftRpcs {
   private static final Logger LOG = LoggerFactory.getLogger(RaftRpcs.class);
@@ -68,9 +70,7 @@ final class RaftRpcs {
     });
   }
 
-  /**
-   * Returns the regions whose local peers follow the given leaders.
-   */
+  /** Returns the regions whose local peers follow the given leaders. */
   CheckLeaderResponse checkLeader(CheckLeaderRequest request) {
     CheckLeaderResponse.Builder response = CheckLeaderResponse.newBuilder().setTs(request.getTs());
     for (LeaderInfo leader : request.getRegionsList()) {
@@ -123,7 +123,8 @@ final class RaftRpcs {
   }
 
   /**
-   * A stream of Raft messages. One for another store ends it, so that the sender looks up the address again.
+   * A stream of Raft messages. One for another store ends it, so that the sender looks up the
+   * address again.
    */
   private abstract class Messages<M> extends StoreMessages<M, Done> {
     Messages(StreamObserver<Done> call) {
@@ -153,7 +154,9 @@ final class RaftRpcs {
   }
 
   /**
-   * One incoming snapshot. The transport delivers one event at a time, but does not wait for the work that an event starts: the end of the stream directly follows the last chunk. So each event becomes a task that is chained to the previous one.
+   * One incoming snapshot. The transport delivers one event at a time, but does not wait for the
+   * work that an event starts: the end of the stream directly follows the last chunk. So each event
+   * becomes a task that is chained to the previous one.
    */
   private final class Snapshot implements StreamObserver<SnapshotChunk> {
     private final ServerCallStreamObserver<Done> call;

@@ -14,6 +14,7 @@ import java.util.function.Function;
 
 /**
  * The representation of a command's responses, and how to serialize it.
+ *
  * @param marshaller writes the response of a unary RPC
  * @param of converts a protobuf message to this representation
  * @param item wraps a response in a BatchCommands item, in the given field
@@ -39,9 +40,7 @@ record ResponseForm<R>(
         (field, response) -> itemOf(field, response.bytes()));
   }
 
-  /**
-   * Protobuf writes an unknown field verbatim, and the client parses it as the known field.
-   */
+  /** Protobuf writes an unknown field verbatim, and the client parses it as the known field. */
   private static Response itemOf(FieldDescriptor field, ByteString response) {
     return Response.newBuilder()
         .setUnknownFields(

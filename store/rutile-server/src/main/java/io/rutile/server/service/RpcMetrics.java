@@ -93,9 +93,7 @@ final class RpcMetrics {
     return durations;
   }
 
-  /**
-   * Counts a request by its source and resource group.
-   */
+  /** Counts a request by its source and resource group. */
   void from(Context context) {
     String source = context.getRequestSource();
     if (!source.isEmpty()) {
@@ -118,14 +116,12 @@ final class RpcMetrics {
             known.size() < NAMES_MAX && name.length() <= NAME_CHARS_MAX ? name : OTHERS, made);
   }
 
-  /**
-   * Records the size of a batch of gets.
-   */
-  void getsTogether(int count) {
+  /** Records the size of a batch of gets. */
+  void recordGetBatch(int count) {
     gets.observe(count);
   }
 
-  void rawGetsTogether(int count) {
+  void recordRawGetBatch(int count) {
     rawGets.observe(count);
   }
 
@@ -155,6 +151,7 @@ final class RpcMetrics {
 
     /**
      * Records requests that arrived and were answered together.
+     *
      * @param beginNanos monotonic time at which they arrived
      * @param context the first request's context
      */

@@ -13,8 +13,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The context shared by a store's services. Immutable.
+ *
  * @param cluster rejects requests for other clusters
- * @param eventLoop supplies the loop of the connection being read, which also encodes the responses that other threads complete
+ * @param eventLoop supplies the loop of the connection being read, which also encodes the responses
+ *     that other threads complete
  * @param transportLoad CPU use of the transport's threads, in percent of one core
  * @param healthFeedbackInterval how often a stream carries health feedback
  * @param delays schedules the responses that a client asked to be delayed

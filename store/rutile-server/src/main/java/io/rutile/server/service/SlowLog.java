@@ -18,9 +18,7 @@ import org.slf4j.LoggerFactory;
  * for use by any thread.
  */
 public final class SlowLog {
-  /**
-   * A separate logger, so that its lines can go to a separate file.
-   */
+  /** A separate logger, so that its lines can go to a separate file. */
   public static final String LOGGER = "slow";
 
   private static final Logger LOG = LoggerFactory.getLogger(LOGGER);
@@ -58,9 +56,7 @@ public final class SlowLog {
     return List.copyOf(recent);
   }
 
-  /**
-   * Records a completed request if it was slow.
-   */
+  /** Records a completed request if it was slow. */
   void served(String type, long nanos, Context context) {
     long threshold = type.equals(QUERY) ? queryNanos : requestNanos;
     if (threshold > 0 && nanos >= threshold) {

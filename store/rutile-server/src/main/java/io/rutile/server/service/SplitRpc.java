@@ -12,7 +12,8 @@ import java.util.List;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Serves SplitRegion. Clients send user keys, but region boundaries are encoded keys, except for RawKV in API V1, which stores keys unencoded. Immutable.
+ * Serves SplitRegion. Clients send user keys, but region boundaries are encoded keys, except for
+ * RawKV in API V1, which stores keys unencoded. Immutable.
  */
 record SplitRpc(Store store, APIVersion apiVersion) {
   CompletionStage<SplitRegionResponse> split(SplitRegionRequest request) {
@@ -30,10 +31,10 @@ record SplitRpc(Store store, APIVersion apiVersion) {
         request.getSplitKeysCount() > 0
             ? request.getSplitKeysList()
             : List.of(request.getSplitKey());
-    boolean asTheyCome = request.getIsRawKv() && apiVersion != APIVersion.V2;
+    boolean unencoded = request.getIsRawKv() && apiVersion != APIVersion.V2;
     return keys.stream()
         .map(ByteString::toByteArray)
-        .map(key -> asTheyCome ? key : KeyCodec.encode(key))
+        .map(key -> unencoded ? key : KeyCodec.encode(key))
         .sorted(Bytes.ORDER)
         .toList();
   }

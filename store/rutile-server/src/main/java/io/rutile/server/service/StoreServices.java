@@ -44,7 +44,9 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Assembles a store's gRPC services.
- * <p>Owns the virtual threads for debug requests and snapshot files. Close it after the server that hosts the services, which may still be writing responses until then.
+ *
+ * <p>Owns the virtual threads for debug requests and snapshot files. Close it after the server that
+ * hosts the services, which may still be writing responses until then.
  */
 public final class StoreServices implements AutoCloseable {
 
@@ -63,6 +65,7 @@ public final class StoreServices implements AutoCloseable {
 
   /**
    * The services' dependencies, all owned by the caller.
+   *
    * @param transportThreads the name prefix of the transport's threads
    * @param memory limits the memory of requests and responses in flight
    */

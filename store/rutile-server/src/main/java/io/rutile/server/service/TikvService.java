@@ -33,8 +33,13 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The {@code tikvpb.Tikv} service: the data requests in {@link Commands}, and the methods of this class. The generated interface answers all others with UNIMPLEMENTED. {@link BatchFrame} and {@link BatchAnswer} decode and encode BatchCommands.
- * <p>Threads: methods are called on the transport's event loops and never block. A read's response is written by the thread that finished it; a write's by the event loop, so that apply threads only apply.
+ * The {@code tikvpb.Tikv} service: the data requests in {@link Commands}, and the methods of this
+ * class. The generated interface answers all others with UNIMPLEMENTED. {@link BatchFrame} and
+ * {@link BatchAnswer} decode and encode BatchCommands.
+ *
+ * <p>Threads: methods are called on the transport's event loops and never block. A read's response
+ * is written by the thread that finished it; a write's by the event loop, so that apply threads
+ * only apply.
  */
 public final class TikvService implements TikvGrpc.AsyncService, BindableService {
   private final Storage storage;
@@ -92,12 +97,12 @@ public final class TikvService implements TikvGrpc.AsyncService, BindableService
       call.onError(refusal.asRuntimeException());
       return;
     }
-    new PartsCall(
+    new CoprocessorStreamCall(
             commands.coprocessor,
             request,
             (ServerCallStreamObserver<io.rutile.proto.coprocessor.Response>) call,
             UnsentResponses.ofCurrentCall(context.memory()))
-        .goOn();
+        .sendNext();
   }
 
   @Override

@@ -9,8 +9,11 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import java.util.function.LongSupplier;
 
 /**
- * CPU use of the transport's threads, in percent of one core (280 means 2.8 cores). Clients use it to decide how long to batch requests.
- * <p>Measured at most once a second, by the first thread that asks; the others get the last value. Thread-safe.
+ * CPU use of the transport's threads, in percent of one core (280 means 2.8 cores). Clients use it
+ * to decide how long to batch requests.
+ *
+ * <p>Measured at most once a second, by the first thread that asks; the others get the last value.
+ * Thread-safe.
  */
 final class TransportLoad implements LongSupplier {
   private static final long INTERVAL_NANOS = TimeUnit.SECONDS.toNanos(1);

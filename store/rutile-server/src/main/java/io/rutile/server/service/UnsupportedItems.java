@@ -8,7 +8,9 @@ import io.rutile.proto.tikvpb.BatchCommandsRequest.Request.CmdCase;
 import io.rutile.proto.tikvpb.BatchCommandsResponse;
 
 /**
- * Responses to BatchCommands items that this server does not support. The unary call ends with UNIMPLEMENTED, but an item has no status, so the error goes in the response field that clients do not retry.
+ * Responses to BatchCommands items that this server does not support. The unary call ends with
+ * UNIMPLEMENTED, but an item has no status, so the error goes in the response field that clients do
+ * not retry.
  */
 final class UnsupportedItems {
   private UnsupportedItems() {}

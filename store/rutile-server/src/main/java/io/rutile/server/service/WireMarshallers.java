@@ -12,14 +12,10 @@ import io.rutile.txn.read.Encoded;
 import java.io.IOException;
 import java.io.InputStream;
 
-/**
- * gRPC marshallers for the messages that the store encodes itself. Stateless.
- */
+/** gRPC marshallers for the messages that the store encodes itself. Stateless. */
 final class WireMarshallers {
 
-  /**
-   * Parsing keeps the bytes opaque, since they are only forwarded to the caller.
-   */
+  /** Parsing keeps the bytes opaque, since they are only forwarded to the caller. */
   static final Marshaller<BatchAnswer> ANSWERS =
       new Marshaller<>() {
         @Override
@@ -29,7 +25,7 @@ final class WireMarshallers {
 
         @Override
         public BatchAnswer parse(InputStream stream) {
-          byte[] encoded = passedOn(stream);
+          byte[] encoded = readOpaque(stream);
           return new BatchAnswer(encoded.length, out -> out.writeRawBytes(encoded));
         }
       };
@@ -59,9 +55,7 @@ final class WireMarshallers {
     };
   }
 
-  /**
-   * A marshaller for encoded responses. Parsing keeps the bytes opaque.
-   */
+  /** A marshaller for encoded responses. Parsing keeps the bytes opaque. */
   static <M extends MessageLite> Marshaller<Encoded<M>> encoded(Parser<M> parser) {
     return new Marshaller<>() {
       @Override
@@ -71,12 +65,12 @@ final class WireMarshallers {
 
       @Override
       public Encoded<M> parse(InputStream stream) {
-        return new Encoded<>(UnsafeByteOperations.unsafeWrap(passedOn(stream)), parser);
+        return new Encoded<>(UnsafeByteOperations.unsafeWrap(readOpaque(stream)), parser);
       }
     };
   }
 
-  private static byte[] passedOn(InputStream stream) {
+  private static byte[] readOpaque(InputStream stream) {
     try {
       return DecodeLimit.SHARED.read(stream, encoded -> encoded);
     } catch (IOException e) {

@@ -1,6 +1,9 @@
 /**
  * A store's gRPC services, in front of the storage facade.
- * <p>They run on the transport's event loops, so nothing here blocks: a request is handed to the storage pools, and its response is written once it completes.
+ *
+ * <p>They run on the transport's event loops, so nothing here blocks: a request is handed to the
+ * storage pools, and its response is written once it completes.
+ *
  * <p>Invariant: every request gets exactly one response, even after an unexpected failure.
  */
 @NullMarked

@@ -6,9 +6,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.rpc.http.HttpHandler;
 import io.rutile.rpc.http.Router;
 
-/**
- * Times requests to the status port, under TiKV's metric name.
- */
+/** Times requests to the status port, under TiKV's metric name. */
 final class HttpMetrics implements Router.Around {
   private final Clock clock;
   private final Histogram seconds;

@@ -5,14 +5,13 @@ import java.util.TreeMap;
 import java.util.function.BooleanSupplier;
 
 /**
- * The conditions that must all hold for the store to be ready. They are added during startup, and checked by any thread.
+ * The conditions that must all hold for the store to be ready. They are added during startup, and
+ * checked by any thread.
  */
 public final class Readiness {
   private final Map<String, BooleanSupplier> conditions = new TreeMap<>();
 
-  /**
-   * Adds or replaces a condition, under the name that {@code /ready?verbose} shows.
-   */
+  /** Adds or replaces a condition, under the name that {@code /ready?verbose} shows. */
   public synchronized void require(String name, BooleanSupplier holds) {
     conditions.put(name, holds);
   }

@@ -25,6 +25,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /**
  * The routes of the status port, with TiKV's paths and formats. Anything else is 404.
+ *
  * <p>Thread-safe. Call {@link #stop} before closing the server that uses the routes.
  */
 public final class StatusRoutes {
@@ -75,9 +76,7 @@ public final class StatusRoutes {
         .allow(Right.CLIENT, "/metrics");
   }
 
-  /**
-   * Ends long-running requests.
-   */
+  /** Ends long-running requests. */
   public void stop() {
     profiles.close();
   }
@@ -87,9 +86,7 @@ public final class StatusRoutes {
     return profiles.answer(request, event, PROFILE_SECONDS, ProfilePages.Format.HTML);
   }
 
-  /**
-   * Live objects by class, or an allocation profile for {@code go tool pprof}.
-   */
+  /** Live objects by class, or an allocation profile for {@code go tool pprof}. */
   private HttpResponse heap(HttpRequest request) throws InterruptedException {
     return ProfilePages.isGoTool(request)
         ? profile(request, ProfileEvent.ALLOCATION)

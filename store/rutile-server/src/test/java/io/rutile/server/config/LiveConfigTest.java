@@ -24,12 +24,12 @@ class LiveConfigTest {
   @TempDir Path dir;
 
   @AfterEach
-  void openAgain() {
+  void resetRedaction() {
     Redaction.set(Redaction.Mode.OFF);
   }
 
   @Test
-  void itemsOfTransactionsAndGarbageCollectionChangeWhileRunning() {
+  void transactionAndGcSettingsChangeOnline() {
     LiveConfig live =
         new LiveConfig(TikvConfig.load(null, Map.of(), Machine.here()), null, l -> {});
     List<TikvConfig> seen = new ArrayList<>();
@@ -61,10 +61,11 @@ class LiveConfigTest {
   }
 
   /**
-   * Each setting that TiKV 8.5's manual lists as online either changes here too, in memory and in the file, or is rejected with a reason. {@code docs/compatibility.md} has the counts.
+   * Each setting that TiKV 8.5's manual lists as online either changes here too, in memory and in
+   * the file, or is rejected with a reason. {@code docs/compatibility.md} has the counts.
    */
   @Test
-  void itemsThatTikvChangesWhileRunningChangeHere() throws Exception {
+  void tikvOnlineSettingsChangeOrAreRejectedWithAReason() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
     LiveConfig live = started(file);
     int changed = 0;
@@ -96,7 +97,7 @@ class LiveConfigTest {
   }
 
   @Test
-  void whatOneListenerRefusesChangesNothing() throws Exception {
+  void aChangeThatAListenerRejectsIsRolledBack() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
     LiveConfig live = started(file);
     List<String> followed = new ArrayList<>();
@@ -132,7 +133,7 @@ class LiveConfigTest {
   }
 
   @Test
-  void changesTheLogLevelAndWritesItDown() throws Exception {
+  void changesAndPersistsTheLogLevel() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "# mine\n[log]\nlevel = \"info\"\n");
     LiveConfig live = started(file);
     List<String> levels = new ArrayList<>();
@@ -154,7 +155,7 @@ class LiveConfigTest {
   }
 
   @Test
-  void refusesAllWhenOneCannotChange() throws Exception {
+  void rejectsAllChangesIfOneIsInvalid() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
     LiveConfig live = started(file);
     assertThatThrownBy(
@@ -168,7 +169,7 @@ class LiveConfigTest {
   }
 
   @Test
-  void aFixedItemThatTheFileChangedStaysAsItWas() throws Exception {
+  void reloadIgnoresSettingsThatAreNotOnline() throws Exception {
     Path file = Files.writeString(dir.resolve("tikv.toml"), "");
     LiveConfig live = started(file);
     Files.writeString(file, "log.level = \"error\"\nstorage.data-dir = \"/elsewhere\"\n");

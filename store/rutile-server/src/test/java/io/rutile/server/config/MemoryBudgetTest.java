@@ -13,12 +13,10 @@ import org.junit.jupiter.params.provider.ValueSource;
 class MemoryBudgetTest {
   private static final long GIB = 1L << 30;
 
-  /**
-   * The memory may be a machine's or a cgroup's limit.
-   */
+  /** The memory may be a machine's or a cgroup's limit. */
   @ParameterizedTest
   @CsvSource({"1, 21", "2, 31", "4, 35", "8, 38", "16, 39", "64, 44"})
-  void allPartsStayBelowTheMemory(long gib, int cachePercent) {
+  void theBudgetFitsInMemory(long gib, int cachePercent) {
     TikvConfig config = TikvConfig.load(null, Map.of(), machine(gib * GIB));
     MemoryBudget plan = config.memory(machine(gib * GIB));
     assertThat(plan.fits()).as("%s", plan).isTrue();
@@ -72,13 +70,13 @@ class MemoryBudgetTest {
   }
 
   @Test
-  void aLargeMachineNeedsNoCommonLimitOfMemtables() {
+  void aLargeMachineNeedsNoGlobalMemtableLimit() {
     assertThat(writeBufferLimit(64 * GIB)).isZero();
     assertThat(writeBufferLimit(2 * GIB)).isEqualTo(GIB / 4);
   }
 
   @Test
-  void whatIsSetStandsAndTheCacheMakesRoom() {
+  void explicitSettingsWinAndTheBlockCacheAdapts() {
     Machine small = machine(2 * GIB);
     MemoryBudget planned = plan(Map.of(), small);
     MemoryBudget fewerWrites = plan(Map.of("rocksdb.write-buffer-limit", "64MB"), small);
@@ -111,9 +109,7 @@ class MemoryBudgetTest {
     return TikvConfig.load(null, Map.of(), machine(memory)).rocks().dbWriteBufferBytes();
   }
 
-  /**
-   * A machine with the launcher's default heap.
-   */
+  /** A machine with the launcher's default heap. */
   private static Machine machine(long memory) {
     return new Machine(2, memory, memory / 4);
   }

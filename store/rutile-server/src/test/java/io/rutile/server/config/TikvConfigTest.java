@@ -54,11 +54,9 @@ class TikvConfigTest {
     assertThat(config.security().tls()).isEmpty();
   }
 
-  /**
-   * A RocksDB write stall stops the writes of all regions at once, including followers.
-   */
+  /** A RocksDB write stall stops the writes of all regions at once, including followers. */
   @Test
-  void flowControlComesLongBeforeTheEnginesBrake() {
+  void flowControlStartsLongBeforeAWriteStall() {
     TikvConfig config = TikvConfig.load(null, Map.of(), MACHINE);
     for (Cf cf : Cf.values()) {
       assertThat(config.rocks().of(cf).level0SlowdownTrigger())
@@ -76,7 +74,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void whatBrReadsOfAStoresSettingsIsThere() {
+  void hasTheSettingsThatBrReads() {
     TikvConfig config = TikvConfig.load(null, Map.of(), MACHINE);
     assertThat(mapper.values(config))
         .containsKeys(
@@ -95,7 +93,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void theLimitsOfARegionFollowFromTheSizeOfItsParts() {
+  void regionLimitsDeriveFromTheSplitSize() {
     RaftstoreConfig.Split split = load("coprocessor.region-split-size", "1GB").raftstore().split();
 
     assertThat(split.regionMaxBytes()).isEqualTo(1536L << 20);
@@ -106,7 +104,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void aReloadDerivesTheLimitsOfARegionAsAStartDoes() throws IOException {
+  void reloadDerivesRegionLimitsLikeStartup() throws IOException {
     Path file = dir.resolve("tikv.toml");
     Files.writeString(file, "[coprocessor]\nregion-split-size = \"96MB\"\n");
     LiveConfig live = new LiveConfig(TikvConfig.load(file, Map.of(), MACHINE), file, level -> {});
@@ -121,7 +119,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void derivedMaximaFollowPartsThatOutgrowThemInARunningStore() throws IOException {
+  void derivedMaximaGrowWithAnOnlineSplitSizeChange() throws IOException {
     Path file = dir.resolve("tikv.toml");
     Files.writeString(file, "[coprocessor]\nregion-split-size = \"96MB\"\n");
     LiveConfig live = new LiveConfig(TikvConfig.load(file, Map.of(), MACHINE), file, level -> {});
@@ -140,7 +138,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void aMaximumThatAnOperatorChoseDoesNotFollow() {
+  void anExplicitMaximumDoesNotGrow() {
     LiveConfig live =
         new LiveConfig(load("coprocessor.region-max-size", "300MB"), null, level -> {});
 
@@ -158,7 +156,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void aLimitThatIsSetStands() {
+  void otherLimitsDeriveFromAnExplicitOne() {
     assertThat(load("coprocessor.region-split-keys", "5000000").raftstore().split().regionMaxKeys())
         .isEqualTo(7_500_000);
     assertThat(load("coprocessor.region-max-keys", "1000").raftstore().split().regionSplitKeys())
@@ -166,7 +164,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void partsGreaterThanTheirRegionAreRefusedAtTheStartAndLater() {
+  void aSplitLimitAboveTheMaximumIsRejectedAtStartupAndOnline() {
     assertThatThrownBy(() -> load("coprocessor.region-max-size", "100MB"))
         .isInstanceOf(ConfigException.class)
         .hasMessageContaining("must be at least coprocessor.region-split-size");
@@ -180,7 +178,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void nobodyIsToldToConnectToEveryAddress() {
+  void aWildcardAddressCannotBeAdvertised() {
     assertThatThrownBy(() -> load("server.addr", "0.0.0.0:20160"))
         .isInstanceOf(ConfigException.class)
         .hasMessageStartingWith("server.addr = \"0.0.0.0:20160\": ")
@@ -215,7 +213,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void theFileAndThenTheCommandLineDecide() throws Exception {
+  void theCommandLineOverridesTheFile() throws Exception {
     Path file =
         Files.writeString(
             dir.resolve("tikv.toml"),
@@ -324,7 +322,7 @@ class TikvConfigTest {
             + " = \"x\": expected an integer",
         "pd.endpoints = [] | t.toml: [pd]: endpoints is empty: at least one PD address is required"
       })
-  void refusesWhatCannotBe(String toml, String message) {
+  void rejectsInvalidSettings(String toml, String message) {
     assertThatThrownBy(() -> mapper.parse("t.toml", toml))
         .isInstanceOf(ConfigException.class)
         .satisfies(e ->
@@ -333,7 +331,7 @@ class TikvConfigTest {
   }
 
   @Test
-  void acceptsWhatTikvKnowsAndRutileNeedsNot() {
+  void acceptsTikvSettingsThatHaveNoEffect() {
     TikvConfig config =
         mapper.parse(
             "t.toml",

@@ -62,7 +62,7 @@ import org.junit.jupiter.api.Test;
 /** The gateway in front of a fake PD and fake stores, which can hang and die on cue. */
 class GatewayTest {
   private static final long CLUSTER = 7;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   private final Map<Long, FakeStore> listed = new ConcurrentHashMap<>();
   private final FakeStore first = new FakeStore(1);
@@ -106,7 +106,7 @@ class GatewayTest {
       leader = next;
       var stub = PDGrpc.newBlockingStub(channel);
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() ->
               stub.getAllStores(GetAllStoresRequest.getDefaultInstance()).getStoresCount() == 2);
@@ -216,7 +216,7 @@ class GatewayTest {
   }
 
   @Test
-  void anOversizedRequestIsRefusedAndTheStreamGoesOn() {
+  void anOversizedRequestIsRefusedAndTheStreamStaysOpen() {
     Batches batches = new Batches();
     batches.send(
         put(1).toBuilder().setValue(ByteString.copyFrom(new byte[9 << 20])).build(), put(2));
@@ -261,7 +261,7 @@ class GatewayTest {
   }
 
   @Test
-  void whatCannotBeRoutedGetsATypedError() {
+  void unroutableCallsGetATypedError() {
     Map.of(
             TikvGrpc.getRawPutMethod(), Status.Code.INVALID_ARGUMENT,
             ChangeDataGrpc.getEventFeedV2Method(), Status.Code.INVALID_ARGUMENT,
@@ -291,7 +291,7 @@ class GatewayTest {
   }
 
   private static void until(Callable<Boolean> condition) {
-    await().atMost(PATIENCE).pollInterval(Duration.ofMillis(5)).until(condition);
+    await().atMost(TIMEOUT).pollInterval(Duration.ofMillis(5)).until(condition);
   }
 
   private static String address(OnePortServer server) {

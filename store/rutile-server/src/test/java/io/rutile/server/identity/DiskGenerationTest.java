@@ -62,7 +62,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void theOperatorOrTheLackOfOtherStoresLetsAnOldImageStart() throws IOException {
+  void anOldImageStartsAsTheOnlyStoreOrWithoutItsGenerationFile() throws IOException {
     DiskGeneration running = start(original, "a");
     takeImage();
     running.advance(false);
@@ -74,7 +74,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void aFreshCloneIsRefusedWhileTheOriginalCounts() throws IOException {
+  void aFreshCloneIsRefusedWhileTheOriginalRuns() throws IOException {
     DiskGeneration running = start(original, "a");
     takeImage();
     whileWaiting =
@@ -93,7 +93,7 @@ class DiskGenerationTest {
   }
 
   @Test
-  void anOriginalThatWasReplacedWhileItStoodStillStops() throws IOException {
+  void anOriginalThatWasReplacedWhilePausedStops() throws IOException {
     DiskGeneration paused = start(original, "a");
     takeImage();
     DiskGeneration clone = start(copy, "b");

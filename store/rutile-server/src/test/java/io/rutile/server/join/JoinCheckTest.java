@@ -19,9 +19,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/**
- * Compatibility checks of a new store against a fake TiKV status port.
- */
+/** Compatibility checks of a new store against a fake TiKV status port. */
 class JoinCheckTest {
   private static final String PLAIN =
       """
@@ -30,7 +28,7 @@ class JoinCheckTest {
        "security": {"encryption": {"data-encryption-method": "plaintext"}}}
       """;
 
-  private static final SharedSettings PLAIN_ONES = own(APIVersion.V1);
+  private static final SharedSettings V1_SETTINGS = own(APIVersion.V1);
 
   private HttpServer status;
   private volatile String page = PLAIN;
@@ -76,12 +74,12 @@ class JoinCheckTest {
   }
 
   @Test
-  void aStoreOfTikvIsNoObstacleByItself() {
+  void aTikvStoreWithDefaultSettingsIsCompatible() {
     assertThat(obstacles(APIVersion.V1)).isEmpty();
   }
 
   @Test
-  void whatCannotBeSharedIsNamed() {
+  void incompatibleSettingsAreNamed() {
     page = PLAIN.replace("plaintext", "aes128-ctr");
     assertThat(obstacles(APIVersion.V1))
         .containsExactly(
@@ -101,11 +99,9 @@ class JoinCheckTest {
     assertThat(obstacles(APIVersion.V1)).singleElement().asString().contains("method = raw");
   }
 
-  /**
-   * A leader whose lease outlasts its followers' election timeout could serve stale reads.
-   */
+  /** A leader whose lease outlasts its followers' election timeout could serve stale reads. */
   @Test
-  void leasesHaveToBeShorterThanTheOthersElections() {
+  void leasesMustBeShorterThanOtherStoresElectionTimeouts() {
     page = "{\"raftstore\": {\"raft-base-tick-interval\": \"500ms\"}}";
     assertThat(obstacles(APIVersion.V1))
         .singleElement()
@@ -128,9 +124,9 @@ class JoinCheckTest {
   }
 
   @Test
-  void anUnknownReleaseAndOneThatDoesNotSayAreRefused() {
+  void anUnsupportedReleaseOrUnreadableConfigIsRefused() {
     List<Store> old = List.of(tikv("5.4.0").build());
-    assertThat(new JoinCheck(old, null).obstacles(PLAIN_ONES))
+    assertThat(new JoinCheck(old, null).obstacles(V1_SETTINGS))
         .singleElement()
         .asString()
         .startsWith("store 4 at 127.0.0.1:4, which runs TiKV 5.4.0");
@@ -140,14 +136,12 @@ class JoinCheckTest {
         .asString()
         .startsWith("failed to read the configuration of any TiKV store");
     Store gone = tikv("5.4.0").setState(StoreState.Tombstone).build();
-    assertThat(new JoinCheck(List.of(gone), null).obstacles(PLAIN_ONES)).isEmpty();
+    assertThat(new JoinCheck(List.of(gone), null).obstacles(V1_SETTINGS)).isEmpty();
   }
 
-  /**
-   * So that TiKV stores can restart without PD rejecting them.
-   */
+  /** So that TiKV stores can restart without PD rejecting them. */
   @Test
-  void aStoreCallsItselfAsOldAsTheOldestOfTikv() {
+  void aStoreReportsTheOldestTikvVersion() {
     assertThat(new JoinCheck(List.of(), null).versionToReport(null)).isEqualTo("8.5.0");
     assertThat(
             new JoinCheck(List.of(tikv("7.5.2").build(), rutile("7.5.2")), null)
@@ -161,9 +155,7 @@ class JoinCheckTest {
         .isEqualTo("9.0.0");
   }
 
-  /**
-   * PD asks to be upgraded when the cluster version exceeds its own.
-   */
+  /** PD asks to be upgraded when the cluster version exceeds its own. */
   @Test
   void aStoreDoesNotRaiseTheClusterAbovePd() {
     ReleaseVersion pd = ReleaseVersion.parse("v7.5.4");
@@ -178,20 +170,20 @@ class JoinCheckTest {
   }
 
   @Test
-  void thePageOfPdsMembersSaysTheReleaseWhenTheMembersDoNot() {
+  void pdReleaseFallsBackToTheHttpApi() {
     String url = "http://127.0.0.1:" + status.getAddress().getPort();
-    Member silent = Member.newBuilder().addClientUrls(url).build();
+    Member unversioned = Member.newBuilder().addClientUrls(url).build();
     page =
         """
         {"members": [{"name": "a", "binary_version": "v7.5.4"},
                      {"name": "b", "binary_version": "v7.5.3"}, {"name": "c"}]}
         """;
-    assertThat(PdRelease.oldest(List.of(silent), null)).hasToString("7.5.3");
-    Member speaking = silent.toBuilder().setBinaryVersion("v9.0.0-beta.2").build();
-    assertThat(PdRelease.oldest(List.of(speaking), null)).hasToString("9.0.0");
+    assertThat(PdRelease.oldest(List.of(unversioned), null)).hasToString("7.5.3");
+    Member versioned = unversioned.toBuilder().setBinaryVersion("v9.0.0-beta.2").build();
+    assertThat(PdRelease.oldest(List.of(versioned), null)).hasToString("9.0.0");
     page = "{}";
-    assertThat(PdRelease.oldest(List.of(silent), null)).isNull();
+    assertThat(PdRelease.oldest(List.of(unversioned), null)).isNull();
     page = "no members";
-    assertThat(PdRelease.oldest(List.of(silent), null)).isNull();
+    assertThat(PdRelease.oldest(List.of(unversioned), null)).isNull();
   }
 }

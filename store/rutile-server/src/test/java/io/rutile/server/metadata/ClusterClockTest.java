@@ -30,7 +30,7 @@ class ClusterClockTest {
   }
 
   @Test
-  void keysExpireOnTimeAlsoWhilePdIsAway() {
+  void keysExpireOnTimeWhilePdIsDown() {
     clock.onPdTime(NOW + 3_000);
     local.advanceMillis(DAY);
 

@@ -11,7 +11,7 @@ class MemoryMetricsTest {
   private static final int BUFFER_BYTES = 3 << 20;
 
   @Test
-  void everyPartHasItsBytes() {
+  void reportsEveryComponent() {
     ByteBuffer buffer = ByteBuffer.allocateDirect(BUFFER_BYTES);
     Map<String, Double> parts = new TreeMap<>();
     new MemoryMetrics()

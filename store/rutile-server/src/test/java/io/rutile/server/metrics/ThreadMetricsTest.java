@@ -15,8 +15,7 @@ class ThreadMetricsTest {
   private final List<String> shown = new ArrayList<>();
 
   @Test
-  void threadsHaveTheNamesOfTikvAndThoseThatNeverRanSayLittle(@TempDir Path tasks)
-      throws IOException {
+  void threadsUseTikvNamesAndIdleOnesReportOnlyCpu(@TempDir Path tasks) throws IOException {
     thread(tasks, 7, "store-loop-1", 250, 50);
     thread(tasks, 8, "odd (name) #3", 0, 0);
     Files.createDirectory(tasks.resolve("9")); // A thread that has just exited.

@@ -58,7 +58,7 @@ class BackgroundBudgetTest {
   }
 
   @Test
-  void aColdStartIsNotTakenForTheNorm() {
+  void aColdStartDoesNotBecomeTheBaseline() {
     after(5, 1000, 100 * QUIET);
     after(30, 1000, QUIET);
 

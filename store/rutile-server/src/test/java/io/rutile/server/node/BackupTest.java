@@ -55,9 +55,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Backup and restore on three stores, with the requests that BR sends.
- */
+/** Backup and restore on three stores, with the requests that BR sends. */
 class BackupTest {
   private static final String LONG_VALUE = "v".repeat(300);
 
@@ -103,7 +101,7 @@ class BackupTest {
         .setStorageBackend(folder(folder));
   }
 
-  private static List<BackupResponse> ask(long store, BackupRequest request) {
+  private static List<BackupResponse> backUp(long store, BackupRequest request) {
     List<BackupResponse> responses = new ArrayList<>();
     BackupGrpc.newBlockingStub(stores.channel(store))
         .backup(request)
@@ -111,8 +109,10 @@ class BackupTest {
     return responses;
   }
 
-  private static List<BackupResponse> askAll(BackupRequest request) {
-    return stores.nodes().stream().flatMap(node -> ask(node.storeId(), request).stream()).toList();
+  private static List<BackupResponse> backUpAll(BackupRequest request) {
+    return stores.nodes().stream()
+        .flatMap(node -> backUp(node.storeId(), request).stream())
+        .toList();
   }
 
   private static List<File> files(List<BackupResponse> responses) {
@@ -124,9 +124,7 @@ class BackupTest {
     return new Crc64().update(bytes(key)).update(bytes(value)).value();
   }
 
-  /**
-   * Downloads a backup's files to every store with a key rewrite, and ingests them.
-   */
+  /** Downloads a backup's files to every store with a key rewrite, and ingests them. */
   private static void restore(
       List<File> files, StorageBackend storage, CipherInfo cipher, String from, String to) {
     for (File file : files) {
@@ -194,7 +192,7 @@ class BackupTest {
   }
 
   @Test
-  void aBackupIsWhatAReaderSawThen() throws Exception {
+  void aBackupIsASnapshotAtItsTimestamp() throws Exception {
     put("a1", "old");
     put("a1", "1");
     put("a2", LONG_VALUE);
@@ -203,7 +201,7 @@ class BackupTest {
     put("a1", "later");
     BackupRequest request =
         request("a", "b", ts, "full").setCompressionType(CompressionType.LZ4).build();
-    List<BackupResponse> responses = askAll(request);
+    List<BackupResponse> responses = backUpAll(request);
     assertThat(responses).hasSize(1); // from the leader's store
     assertThat(responses.getFirst().getStartKey().toStringUtf8()).isEqualTo("a");
     assertThat(responses.getFirst().getEndKey().toStringUtf8()).isEqualTo("b");
@@ -225,7 +223,7 @@ class BackupTest {
   }
 
   @Test
-  void anEncryptedBackupComesBackWithItsKey() throws Exception {
+  void anEncryptedBackupRestoresOnlyWithItsKey() throws Exception {
     put("e1", LONG_VALUE);
     CipherInfo cipher =
         CipherInfo.newBuilder()
@@ -234,7 +232,7 @@ class BackupTest {
             .build();
     BackupRequest request =
         request("e", "f", stores.pd.timestamp(), "secret").setCipherInfo(cipher).build();
-    List<File> files = files(askAll(request));
+    List<File> files = files(backUpAll(request));
     assertThat(files).extracting(File::getTotalKvs).as("counted once").containsExactly(1L, 0L);
     restore(files, request.getStorageBackend(), cipher, "e", "E");
     assertThat(get("E1")).isEqualTo(LONG_VALUE);
@@ -267,18 +265,18 @@ class BackupTest {
     stores.delete(bytes("i2"));
     long second = stores.pd.timestamp();
     List<File> files =
-        files(askAll(request("i", "j", second, "more").setStartVersion(first).build()));
+        files(backUpAll(request("i", "j", second, "more").setStartVersion(first).build()));
     assertThat(files).hasSize(1);
     assertThat(files.getFirst().getTotalKvs()).isEqualTo(2);
     assertThat(files.getFirst().getCrc64Xor()).isEqualTo(crc("i1", "newest") ^ crc("i2", ""));
-    assertThat(files(askAll(request("i", "j", second, "all").build())).getFirst().getTotalKvs())
+    assertThat(files(backUpAll(request("i", "j", second, "all").build())).getFirst().getTotalKvs())
         .isEqualTo(2); // without the deleted one
   }
 
   @Test
   void anEmptyRangeIsAnsweredToo() throws Exception {
     List<BackupResponse> responses =
-        askAll(
+        backUpAll(
             request("", "", stores.pd.timestamp(), "empty")
                 .addSubRanges(
                     KeyRange.newBuilder().setStartKey(string("x1")).setEndKey(string("x2")))
@@ -292,16 +290,16 @@ class BackupTest {
   }
 
   @Test
-  void aLockEndsTheRegionsPart() throws Exception {
+  void aLockFailsTheRegionsBackup() throws Exception {
     long start = stores.prewrite(bytes("l1"), "1");
     BackupRequest request = request("l", "m", stores.pd.timestamp(), "locked").build();
-    List<BackupResponse> responses = askAll(request);
+    List<BackupResponse> responses = backUpAll(request);
     assertThat(responses).hasSize(1);
     BackupResponse locked = responses.getFirst();
     assertThat(locked.getError().getKvError().getLocked().getLockVersion()).isEqualTo(start);
     assertThat(locked.getStartKey()).isEmpty();
     stores.commit(bytes("l1"), start);
-    assertThat(files(askAll(request))).isEmpty(); // committed after the backup ts
+    assertThat(files(backUpAll(request))).isEmpty(); // committed after the backup ts
   }
 
   @Test
@@ -310,7 +308,7 @@ class BackupTest {
       put("p" + i, "v".repeat(150_000));
     }
     List<BackupResponse> responses =
-        askAll(request("p", "q", stores.pd.timestamp(), "parts").build());
+        backUpAll(request("p", "q", stores.pd.timestamp(), "parts").build());
     assertThat(files(responses)).hasSize(8);
     assertThat(responses).extracting(BackupResponse::getStartKey).startsWith(string("p"));
     for (int i = 1; i < 4; i++) {
@@ -321,7 +319,7 @@ class BackupTest {
   }
 
   @Test
-  void everyStoreAnswersForWhatItLeads() throws Exception {
+  void eachStoreBacksUpTheRegionsThatItLeads() throws Exception {
     byte[] border = bytes("s5");
     Context before = stores.leader(KeyCodec.encode(border)).build();
     SplitRegionResponse split =
@@ -343,18 +341,16 @@ class BackupTest {
     byte[] left = KeyCodec.encode(bytes("s1"));
     byte[] right = KeyCodec.encode(bytes("s6"));
     stores.transferLeader(right, stores.followerStore(left));
-    List<BackupResponse> all = askAll(request("s", "t", stores.pd.timestamp(), "split").build());
+    List<BackupResponse> all = backUpAll(request("s", "t", stores.pd.timestamp(), "split").build());
     assertThat(all)
         .extracting(response -> response.getStartKey().toStringUtf8())
         .containsExactlyInAnyOrder("s", "s5");
-    assertThat(ask(stores.leaderStore(left), request("s5", "t", 1, "split").build())).isEmpty();
+    assertThat(backUp(stores.leaderStore(left), request("s5", "t", 1, "split").build())).isEmpty();
   }
 
-  /**
-   * An operator can create such boundaries, as can earlier RawKV data.
-   */
+  /** An operator can create such boundaries, as can earlier RawKV data. */
   @Test
-  void regionsMayBeCutAtKeysThatAreNotEncoded() throws Exception {
+  void regionBoundariesMayBeUnencodedKeys() throws Exception {
     put("w1", "1");
     put("w2", "2");
     put("w3", "3");
@@ -375,7 +371,7 @@ class BackupTest {
     List<BackupResponse> all =
         await()
             .atMost(Duration.ofSeconds(40))
-            .until(() -> askAll(request), answers -> answers.size() == 3); // each has a leader
+            .until(() -> backUpAll(request), answers -> answers.size() == 3); // each has a leader
     assertThat(files(all)).extracting(File::getTotalKvs).containsExactlyInAnyOrder(1L, 1L, 1L);
     assertThat(all)
         .extracting(answer -> answer.getStartKey().toStringUtf8())
@@ -387,7 +383,7 @@ class BackupTest {
   }
 
   @Test
-  void rawPairsAreBackedUpAsTheyAre() throws Exception {
+  void rawKvDataIsBackedUpUnchanged() throws Exception {
     byte[] key = bytes("\1raw");
     stores
         .tikv(stores.leaderStore(key))
@@ -398,10 +394,10 @@ class BackupTest {
                 .setValue(string("1"))
                 .build());
     BackupRequest request = request("\1", "\2", 0, "raw").setIsRawKv(true).setCf("default").build();
-    List<File> files = files(askAll(request));
+    List<File> files = files(backUpAll(request));
     assertThat(files).hasSize(1);
     assertThat(files.getFirst().getCrc64Xor()).isEqualTo(crc("\1raw", "1"));
-    assertThatThrownBy(() -> askAll(request.toBuilder().setCf("no").build()))
+    assertThatThrownBy(() -> backUpAll(request.toBuilder().setCf("no").build()))
         .isInstanceOf(StatusRuntimeException.class)
         .hasMessageContaining("UNKNOWN");
   }
@@ -458,7 +454,7 @@ class BackupTest {
       expected ^= crc(key, value);
     }
     List<File> files =
-        files(askAll(request("\3", "\4", 0, "raws").setIsRawKv(true).setCf("default").build()));
+        files(backUpAll(request("\3", "\4", 0, "raws").setIsRawKv(true).setCf("default").build()));
     assertThat(files).hasSizeGreaterThan(2);
     assertThat(files.stream().mapToLong(File::getCrc64Xor).reduce(0, (a, b) -> a ^ b))
         .isEqualTo(expected);
@@ -494,7 +490,7 @@ class BackupTest {
           .setForcePathStyle(true)
           .setAccessKey("test")
           .setSecretAccessKey("test");
-      assertThat(files(askAll(request.build()))).hasSize(6);
+      assertThat(files(backUpAll(request.build()))).hasSize(6);
       assertThat(drafts).isCompletedWithValue(6L);
     } finally {
       bucket.stop(0);
@@ -502,17 +498,17 @@ class BackupTest {
   }
 
   @Test
-  void aStorageThatIsNotThereIsSaidAsBrExpects() throws Exception {
+  void aMissingStorageGivesTheErrorThatBrExpects() throws Exception {
     StorageBackend none =
         StorageBackend.newBuilder()
             .setLocal(Local.newBuilder().setPath(directory + "/none"))
             .build();
     BackupRequest request = request("a", "b", 1, "full").setStorageBackend(none).build();
     long store = stores.leaderStore(bytes("a"));
-    assertThat(ask(store, request).getFirst().getError().getMsg()).contains("Io", "NotFound");
+    assertThat(backUp(store, request).getFirst().getError().getMsg()).contains("Io", "NotFound");
     StorageBackend other = StorageBackend.newBuilder().setHdfs(HDFS.getDefaultInstance()).build();
     assertThat(
-            ask(store, request.toBuilder().setStorageBackend(other).build())
+            backUp(store, request.toBuilder().setStorageBackend(other).build())
                 .getFirst()
                 .getError()
                 .getMsg())

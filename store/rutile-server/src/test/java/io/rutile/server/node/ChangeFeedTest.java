@@ -49,11 +49,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * CDC on three stores, read as TiCDC reads it.
- */
+/** CDC on three stores, read as TiCDC reads it. */
 class ChangeFeedTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
 
@@ -90,7 +88,7 @@ class ChangeFeedTest {
   }
 
   @Test
-  void whatWasBeforeAndWhatComes() {
+  void deliversTheIncrementalScanAndThenLiveChanges() {
     long old = stores.commit(bytes("a1"), stores.prewrite(bytes("a1"), "old"));
     long since = stores.pd.timestamp();
     long recent = stores.commit(bytes("a1"), stores.prewrite(bytes("a1"), "v".repeat(300)));
@@ -100,18 +98,14 @@ class ChangeFeedTest {
       reader.follow(1, region("a"), since);
       reader.follow(2, region("a"), since);
       reader.follow(2, region("a"), since);
-      await()
-          .atMost(PATIENCE)
-          .until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) > since);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) > since);
       assertThat(reader.resolvedTs(new FeedReader.Key(1, region))).isLessThanOrEqualTo(open);
       assertThat(reader.duplicates()).isEqualTo(1);
-      await()
-          .atMost(PATIENCE)
-          .until(() -> reader.resolvedTs(new FeedReader.Key(2, region)) > since);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(new FeedReader.Key(2, region)) > since);
       long committed = stores.commit(bytes("a2"), open);
       stores.delete(bytes("a1"));
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) > committed);
       List<Row> first = of(reader.rows(1, region), "a1");
       assertThat(first).extracting(Row::getCommitTs).doesNotContain(old).contains(recent);
@@ -128,7 +122,7 @@ class ChangeFeedTest {
   }
 
   @Test
-  void whatCannotBeFollowedIsSaid() {
+  void invalidSubscriptionsGetErrors() {
     Region region = region("a");
     RegionEpoch epoch = region.getRegionEpoch();
     long leader = leader("a");
@@ -148,23 +142,23 @@ class ChangeFeedTest {
               .setRegionId(region.getId())
               .setKvApi(ChangeDataRequest.KvAPI.RawKV)
               .build());
-      await().atMost(PATIENCE).until(() -> reader.error(4, region.getId()) != null);
+      await().atMost(TIMEOUT).until(() -> reader.error(4, region.getId()) != null);
       assertThat(reader.error(1, region.getId()).getEpochNotMatch().getCurrentRegionsList())
           .containsExactly(region);
       assertThat(reader.error(3, 999).hasRegionNotFound()).isTrue();
       assertThat(reader.error(4, region.getId()).hasCompatibility()).isTrue();
-      await().atMost(PATIENCE).until(() -> !reader.rows(2, region.getId()).isEmpty());
+      await().atMost(TIMEOUT).until(() -> !reader.rows(2, region.getId()).isEmpty());
       reader.request(
           ChangeDataRequest.newBuilder()
               .setRequestId(2)
               .setDeregister(ChangeDataRequest.Deregister.getDefaultInstance())
               .build());
-      await().atMost(PATIENCE).until(() -> reader.error(2, region.getId()) != null);
+      await().atMost(TIMEOUT).until(() -> reader.error(2, region.getId()) != null);
     }
     long follower = stores.followerStore(KeyCodec.encode(bytes("a")));
     try (FeedReader reader = new FeedReader(stores.channel(follower))) {
       reader.follow(1, region, 1);
-      await().atMost(PATIENCE).until(() -> reader.error(1, region.getId()) != null);
+      await().atMost(TIMEOUT).until(() -> reader.error(1, region.getId()) != null);
       assertThat(reader.error(1, region.getId()).hasNotLeader()).isTrue();
     }
   }
@@ -222,11 +216,9 @@ class ChangeFeedTest {
     }
   }
 
-  /**
-   * Replaying the feed gives the same data as a snapshot read, at every resolved ts.
-   */
+  /** Replaying the feed gives the same data as a snapshot read, at every resolved ts. */
   @Test
-  void aFollowerIsEqualAtEveryResolvedTimestamp() throws Exception {
+  void replayMatchesASnapshotAtEveryResolvedTs() throws Exception {
     AtomicBoolean on = new AtomicBoolean(true);
     List<Future<?>> writers = new ArrayList<>();
     try (Rutile db = Rutile.connect(stores.pd.endpoint());
@@ -247,7 +239,7 @@ class ChangeFeedTest {
         long last = 0;
         for (int i = 0; i < 10; i++) {
           long before = last;
-          await().atMost(PATIENCE).until(() -> reader.resolvedTs(key) > before);
+          await().atMost(TIMEOUT).until(() -> reader.resolvedTs(key) > before);
           last = reader.resolvedTs(key);
           Map<ByteString, ByteString> seen = new HashMap<>();
           for (KeyValue pair : db.snapshot(last).scan(Range.prefix(Bytes.of("c")))) {
@@ -282,9 +274,9 @@ class ChangeFeedTest {
     FeedReader.Key feed = new FeedReader.Key(1, region("f").getId());
     try (FeedReader reader = new FeedReader(stores.channel(leader("f")))) {
       reader.follow(1, region("f"), stores.pd.timestamp());
-      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) > 0);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) > 0);
       long commitTs = flashBack("f", "g", version);
-      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) >= commitTs);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) >= commitTs);
 
       List<Row> rows = reader.rows(1, feed.regionId());
       assertThat(of(rows, "f1"))
@@ -341,9 +333,9 @@ class ChangeFeedTest {
     Region region = region("a");
     try (FeedReader reader = new FeedReader(stores.channel(leader("a")))) {
       reader.follow(1, region, stores.pd.timestamp());
-      await().atMost(PATIENCE).until(() -> !reader.rows(1, region.getId()).isEmpty());
+      await().atMost(TIMEOUT).until(() -> !reader.rows(1, region.getId()).isEmpty());
 
-      assertThat(reader.halfClose()).succeedsWithin(PATIENCE);
+      assertThat(reader.halfClose()).succeedsWithin(TIMEOUT);
     }
   }
 
@@ -369,16 +361,16 @@ class ChangeFeedTest {
               .setKey(ByteString.copyFrom(key))
               .build();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> single.tikv(store).mvccGetByKey(versions).getInfo().getWritesCount() < 3);
 
       Region region = single.regionOf(key).getRegion();
       try (FeedReader reader = new FeedReader(single.channel(store))) {
         reader.follow(1, region, safePoint - 1);
         reader.follow(2, region, safePoint - 2);
-        await().atMost(PATIENCE).until(() -> reader.error(2, region.getId()) != null);
+        await().atMost(TIMEOUT).until(() -> reader.error(2, region.getId()) != null);
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() ->
                 reader.error(1, region.getId()) != null
                     || reader.resolvedTs(new FeedReader.Key(1, region.getId())) > 0);
@@ -397,7 +389,7 @@ class ChangeFeedTest {
     Region region = region("x");
     try (FeedReader reader = new FeedReader(stores.channel(leader("x")))) {
       reader.follow(1, region, 1);
-      await().atMost(PATIENCE).until(() -> !reader.rows(1, region.getId()).isEmpty());
+      await().atMost(TIMEOUT).until(() -> !reader.rows(1, region.getId()).isEmpty());
       stores
           .tikv(leader("x"))
           .splitRegion(
@@ -405,7 +397,7 @@ class ChangeFeedTest {
                   .setContext(stores.leader(KeyCodec.encode(bytes("x"))))
                   .addSplitKeys(ByteString.copyFromUtf8("x5"))
                   .build());
-      await().atMost(PATIENCE).until(() -> reader.error(1, region.getId()) != null);
+      await().atMost(TIMEOUT).until(() -> reader.error(1, region.getId()) != null);
       assertThat(reader.error(1, region.getId()).getEpochNotMatch().getCurrentRegionsList())
           .hasSize(2);
     }

@@ -49,7 +49,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @SuppressWarnings("deprecation") // The forwarders are under test too.
 class ClientTransactionTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   /** The clock of this PD advances a millisecond per timestamp, so these locks expire at once. */
   private static final TxnOptions EXPIRING = new TxnOptions(false, false, 1);
@@ -76,7 +76,7 @@ class ClientTransactionTest {
     long storeId = stores.nodes().getFirst().storeId();
     byte[] middle = KeyCodec.encode(bytes("m"));
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             !stores
                 .tikv(storeId)
@@ -86,10 +86,10 @@ class ClientTransactionTest {
                         .addSplitKeys(ByteString.copyFromUtf8("m"))
                         .build())
                 .hasRegionError());
-    await().atMost(PATIENCE).until(() -> stores.pd.regions.size() == 2);
+    await().atMost(TIMEOUT).until(() -> stores.pd.regions.size() == 2);
     proxy = new FaultyProxy(stores.channel(storeId));
     channels = new ChannelPool(ChannelOptions.DEFAULT);
-    pd = GrpcPdClient.connect(channels, List.of(stores.pd.endpoint()), Clock.system(), PATIENCE);
+    pd = GrpcPdClient.connect(channels, List.of(stores.pd.endpoint()), Clock.system(), TIMEOUT);
     client = new TxnClient(channels, pointingToProxy(), KeyMode.TXN_V1, Clock.system());
     // Lets the client learn both regions, and the store sync max_ts, before any fault is counted.
     commit(TxnOptions.ASYNC_COMMIT, txn -> writeBoth(txn, bytes("b"), bytes("y")));

@@ -33,11 +33,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Deadlocks between transactions that wait in regions on different stores.
- */
+/** Deadlocks between transactions that wait in regions on different stores. */
 class DeadlockAcrossStoresTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final byte[] LOW = "a".getBytes();
   private static final byte[] HIGH = "z".getBytes();
 
@@ -57,7 +55,7 @@ class DeadlockAcrossStoresTest {
                     .addSplitKeys(ByteString.copyFromUtf8("m"))
                     .build());
     assertThat(response.hasRegionError()).isFalse();
-    await().atMost(PATIENCE).until(() -> stores.pd.regions.size() == 2);
+    await().atMost(TIMEOUT).until(() -> stores.pd.regions.size() == 2);
   }
 
   @AfterAll
@@ -77,7 +75,7 @@ class DeadlockAcrossStoresTest {
   }
 
   @Test
-  void aStoreThatDoesNotLeadTheFirstRegionTurnsReportersAway() throws Exception {
+  void aStoreThatDoesNotLeadTheFirstRegionRejectsDetectRequests() throws Exception {
     long other = stores.followerStore(new byte[0]);
     CompletableFuture<Throwable> refusal = new CompletableFuture<>();
     StreamObserver<DeadlockRequest> stream =
@@ -116,13 +114,13 @@ class DeadlockAcrossStoresTest {
     DeadlockGrpc.DeadlockBlockingStub waiting =
         DeadlockGrpc.newBlockingStub(stores.channel(leader(HIGH)));
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() ->
             waiting.getWaitForEntries(WaitForEntriesRequest.getDefaultInstance()).getEntriesCount()
                 == 1);
     KeyError error =
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(() -> lock(LOW, two, two, 500).get().getErrors(0), KeyError::hasDeadlock);
     assertThat(error.getDeadlock().getLockTs()).isEqualTo(one);
     assertThat(error.getDeadlock().getLockKey()).isEqualTo(ByteString.copyFrom(LOW));
@@ -150,7 +148,7 @@ class DeadlockAcrossStoresTest {
 
   private static PessimisticLockResponse lockEventually(byte[] key, long start, long forUpdate) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> lock(key, start, forUpdate, 1000).get(), response -> !response.hasRegionError());
   }

@@ -6,7 +6,7 @@ import org.junit.jupiter.api.Test;
 
 class EndpointTest {
   @Test
-  void othersAreToldWhatIsConfiguredWithThePortThatWasPicked() {
+  void advertisesTheConfiguredHostWithTheBoundPort() {
     assertThat(Endpoint.of("127.0.0.1:0", "").advertisedAt(7)).isEqualTo("127.0.0.1:7");
     assertThat(Endpoint.of("[::1]:0", "").advertisedAt(7)).isEqualTo("[::1]:7");
     assertThat(Endpoint.of("0.0.0.0:0", "store:0").advertisedAt(7)).isEqualTo("store:7");
@@ -14,7 +14,7 @@ class EndpointTest {
   }
 
   @Test
-  void theStatusPortIsFoundAtTheHostOfTheStore() {
+  void aWildcardStatusAddressUsesTheStoresHost() {
     Endpoint everywhere = Endpoint.of("0.0.0.0:0", "");
     assertThat(everywhere.advertisedBeside("store:20160", 8)).isEqualTo("store:8");
     assertThat(Endpoint.of("[::]:0", "").advertisedBeside("[::1]:1", 8)).isEqualTo("[::1]:8");

@@ -23,12 +23,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Subscribes to regions of one store as TiCDC does, and fails on what would be fatal to TiCDC: a commit without its prewrite, or one at or below the resolved ts. Thread-safe.
+ * Subscribes to regions of one store as TiCDC does, and fails on what would be fatal to TiCDC: a
+ * commit without its prewrite, or one at or below the resolved ts. Thread-safe.
  */
 final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable {
-  /**
-   * Identifies a subscription.
-   */
+  /** Identifies a subscription. */
   record Key(long requestId, long regionId) {}
 
   private final CompletableFuture<Void> completed = new CompletableFuture<>();
@@ -141,9 +140,7 @@ final class FeedReader implements StreamObserver<ChangeDataEvent>, AutoCloseable
     return duplicates;
   }
 
-  /**
-   * The values after replaying all commits up to a timestamp, in commit order.
-   */
+  /** The values after replaying all commits up to a timestamp, in commit order. */
   synchronized Map<ByteString, ByteString> replay(Key key, long timestamp) {
     check();
     Map<String, Row> begun = new HashMap<>();

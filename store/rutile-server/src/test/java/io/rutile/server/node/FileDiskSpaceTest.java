@@ -15,21 +15,21 @@ class FileDiskSpaceTest {
   @TempDir Path directory;
 
   @Test
-  void theCapacityThatIsSetCounts() throws IOException {
+  void usageFollowsTheConfiguredCapacity() throws IOException {
     assertThat(usage(GIB, 8 << 20, 0)).isEqualTo(Usage.NORMAL);
     assertThat(usage(GIB, GIB - (3 << 20), 0)).isEqualTo(Usage.ALMOST_FULL);
     assertThat(usage(GIB, GIB - (2 << 20), 0)).isEqualTo(Usage.ALREADY_FULL);
   }
 
   @Test
-  void spaceForWhatIsInMemoryIsNotFree() throws IOException {
+  void spaceForUnflushedDataIsNotFree() throws IOException {
     long free = Files.getFileStore(directory).getUsableSpace();
     assertThat(usage(0, 0, free + GIB)).isEqualTo(Usage.ALREADY_FULL);
   }
 
-  private Usage usage(long capacity, long used, long promised) throws IOException {
+  private Usage usage(long capacity, long used, long unflushed) throws IOException {
     return new FileDiskSpace(
-            directory, capacity, 4 << 20, () -> new FileDiskSpace.Use(used, promised))
+            directory, capacity, 4 << 20, () -> new FileDiskSpace.Use(used, unflushed))
         .usage();
   }
 }

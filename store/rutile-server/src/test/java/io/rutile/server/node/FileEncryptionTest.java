@@ -138,7 +138,7 @@ class FileEncryptionTest {
   }
 
   @Test
-  void aDirectoryThatWasAwayDuringDecryptionIsDecryptedWhenItIsBack() throws IOException {
+  void aDirectoryMissingDuringDecryptionIsDecryptedLater() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     write(encrypted);
     Path away = Files.move(encrypted.engineDir(), directory.resolve("away"));
@@ -185,7 +185,7 @@ class FileEncryptionTest {
   }
 
   @Test
-  void aConversionThatWasInterruptedGoesEitherWay() throws IOException {
+  void anInterruptedConversionResumesInEitherDirection() throws IOException {
     TikvConfig encrypted = config(encryption("ab"));
     write(encrypted);
     for (TikvConfig next : List.of(encrypted, decrypting())) {

@@ -67,11 +67,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The SST import calls of ADD INDEX and IMPORT INTO, on three stores.
- */
+/** The SST import calls of ADD INDEX and IMPORT INTO, on three stores. */
 class ImportTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
   private static final String LONG_VALUE = "v".repeat(256);
 
   @TempDir static Path directory;
@@ -96,9 +94,7 @@ class ImportTest {
     return ByteString.copyFromUtf8(text);
   }
 
-  /**
-   * The metadata of new SST files for the region of {@code first}.
-   */
+  /** The metadata of new SST files for the region of {@code first}. */
   private static SSTMeta meta(String first, String last) {
     Region region = stores.regionOf(encoded(first)).getRegion();
     UUID uuid = UUID.randomUUID();
@@ -126,9 +122,7 @@ class ImportTest {
     return Pair.newBuilder().setKey(bytes(key)).setValue(bytes(value)).build();
   }
 
-  /**
-   * Sends the chunks as one stream; throws if it ends with an error status.
-   */
+  /** Sends the chunks as one stream; throws if it ends with an error status. */
   private static List<SSTMeta> write(long storeId, WriteRequest... chunks) {
     CompletableFuture<List<SSTMeta>> metas = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =
@@ -197,7 +191,7 @@ class ImportTest {
   }
 
   @Test
-  void everyReplicaHasWhatWasWrittenToAll() throws Exception {
+  void filesWrittenToAllStoresAreIngestedByEveryReplica() throws Exception {
     SSTMeta meta = meta("t_a", "t_c");
     long ts = stores.pd.timestamp();
     List<SSTMeta> files = List.of();
@@ -217,14 +211,14 @@ class ImportTest {
     assertThat(again.hasStaleCommand() || again.equals(Error.getDefaultInstance())).isTrue();
     for (StoreNode node : stores.nodes()) {
       stores.transferLeader(encoded("t_a"), node.storeId());
-      await().atMost(PATIENCE).until(() -> get("t_a", ts).equals("1"));
+      await().atMost(TIMEOUT).until(() -> get("t_a", ts).equals("1"));
       assertThat(get("t_b", ts)).isEqualTo(LONG_VALUE);
       assertThat(get("t_c", ts)).hasSize(255);
       assertThat(get("t_a", ts - 1)).isEmpty();
     }
     for (int i = 0; i < 3; i++) {
       int store = i;
-      await().atMost(PATIENCE).until(() -> !isWaiting(store, meta));
+      await().atMost(TIMEOUT).until(() -> !isWaiting(store, meta));
     }
   }
 
@@ -237,14 +231,15 @@ class ImportTest {
     assertThat(ingest(stores.leader(encoded("u_a")).build(), files))
         .isEqualTo(Error.getDefaultInstance());
     stores.transferLeader(encoded("u_a"), stores.followerStore(encoded("u_a")));
-    await().atMost(PATIENCE).until(() -> get("u_a", ts).equals(LONG_VALUE));
+    await().atMost(TIMEOUT).until(() -> get("u_a", ts).equals(LONG_VALUE));
   }
 
   /**
-   * The stopped store's replica gets a snapshot when it returns. The third store has its own data keys.
+   * The stopped store's replica gets a snapshot when it returns. The third store has its own data
+   * keys.
    */
   @Test
-  void aStoreThatIsGoneKeepsNobodyWaiting() throws Exception {
+  void aStoppedStoreDoesNotBlockIngest() throws Exception {
     StoreGroup whole = stores;
     Path masterKey = Files.writeString(directory.resolve("master.key"), "5a".repeat(32));
     Map<String, String> encrypted =
@@ -273,7 +268,7 @@ class ImportTest {
               .setKey(ByteString.copyFrom(stored))
               .build();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .until(() -> !replica.get(record).getValue().isEmpty());
     } finally {
@@ -282,7 +277,7 @@ class ImportTest {
   }
 
   @Test
-  void whatCannotBeTakenInIsSaidAsTiKvSaysIt() {
+  void ingestErrorsMatchTikv() {
     byte[] key = encoded("w");
     Context leader = stores.leader(key).build();
     SSTMeta unsent = meta("w", "w").toBuilder().setCfName("write").build();
@@ -300,7 +295,7 @@ class ImportTest {
   }
 
   @Test
-  void rawPairsAreReadWithTheirKeys() {
+  void importedRawKvDataIsReadable() {
     byte[] key = "raw".getBytes(StandardCharsets.UTF_8);
     Region region = stores.regionOf(key).getRegion();
     SSTMeta meta =
@@ -342,9 +337,7 @@ class ImportTest {
     assertThat(stores.tikv(leader).rawGet(get).getValue().toStringUtf8()).isEqualTo("1");
   }
 
-  /**
-   * BR's PITR restores the schema in this way, writing MVCC records directly.
-   */
+  /** BR's PITR restores the schema in this way, writing MVCC records directly. */
   @Test
   void versionsCanBeWrittenRaw() {
     long ts = stores.pd.timestamp();
@@ -373,11 +366,9 @@ class ImportTest {
     assertThat(get("m_1", ts)).isEqualTo(LONG_VALUE);
   }
 
-  /**
-   * A staged import file serves as the backup file.
-   */
+  /** A staged import file serves as the backup file. */
   @Test
-  void aBackupComesBackUnderOtherKeys() throws Exception {
+  void downloadRewritesKeyPrefixes() throws Exception {
     long ts = stores.pd.timestamp();
     long leader = stores.leaderStore(encoded("old_1"));
     List<SSTMeta> files =
@@ -497,7 +488,7 @@ class ImportTest {
         .hasMessageContaining("INVALID_ARGUMENT: request is too large");
     // The stores share this JVM, and such a chunk can stall them for an election timeout.
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(
             () -> !stores.get(stores.leader(encoded("x")), new byte[] {'x'}, 1).hasRegionError());
   }
@@ -557,7 +548,7 @@ class ImportTest {
   }
 
   @Test
-  void theModeIsTold() {
+  void getModeReflectsSwitchMode() {
     long store = stores.nodes().getFirst().storeId();
     blocking(store).switchMode(SwitchModeRequest.newBuilder().setMode(SwitchMode.Import).build());
     assertThat(blocking(store).getMode(GetModeRequest.getDefaultInstance()).getMode())

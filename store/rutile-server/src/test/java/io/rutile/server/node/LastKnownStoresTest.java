@@ -15,13 +15,13 @@ class LastKnownStoresTest {
 
   private final List<CompletableFuture<Store>> requests = new ArrayList<>();
 
-  private LastKnownStores stores(Duration patience) {
+  private LastKnownStores stores(Duration timeout) {
     return new LastKnownStores(
         _ -> {
           requests.add(new CompletableFuture<>());
           return requests.getLast();
         },
-        patience);
+        timeout);
   }
 
   private static Store at(String address) {

@@ -19,23 +19,20 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A client that retries sees a leader transfer as a short delay, never as an error.
- */
+/** A client that retries sees a leader transfer as a short delay, never as an error. */
 class LeaderTransferTest {
   private static final byte[] KEY = "k".getBytes(StandardCharsets.UTF_8);
   private static final int TRANSFERS = 7;
 
   /**
-   * Below the election timeout of one to two seconds, which shows that no transfer waited for one. The goal is 200 ms, but busy machines are slow.
+   * Below the election timeout of one to two seconds, which shows that no transfer waited for one.
+   * The goal is 200 ms, but busy machines are slow.
    */
   private static final Duration MEDIAN_MAX = Duration.ofMillis(900);
 
   @TempDir Path directory;
 
-  /**
-   * Puts one key repeatedly, following NotLeader hints.
-   */
+  /** Puts one key repeatedly, following NotLeader hints. */
   private static final class Writer implements Runnable {
     private final StoreGroup stores;
     private final AtomicBoolean stopped = new AtomicBoolean();
@@ -87,7 +84,7 @@ class LeaderTransferTest {
 
   @Test
   @Timeout(120)
-  void writesGoOnAfterAMoment() throws Exception {
+  void writesResumeQuicklyAfterATransfer() throws Exception {
     try (StoreGroup stores = new StoreGroup(directory, 3, Map.of())) {
       Writer writer = new Writer(stores);
       Thread thread = Thread.ofPlatform().start(writer);

@@ -32,12 +32,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Applies log backup files in TiKV's format, with the requests of BR's PITR.
- */
+/** Applies log backup files in TiKV's format, with the requests of BR's PITR. */
 class LogApplyTest {
-  private static final int BEFORE = 7;
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final int PADDING_BYTES = 7;
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
 
@@ -75,20 +73,18 @@ class LogApplyTest {
     return new Write(WriteType.PUT, 1, bytes(value)).encode();
   }
 
-  /**
-   * Stores the file at an offset inside a larger object.
-   */
+  /** Stores the file at an offset inside a larger object. */
   private KVMeta.Builder store(String name) throws Exception {
     byte[] packed = Zstd.compress(log.toByteArray());
     ByteArrayOutputStream object = new ByteArrayOutputStream();
-    object.writeBytes(new byte[BEFORE]);
+    object.writeBytes(new byte[PADDING_BYTES]);
     object.writeBytes(packed);
-    object.writeBytes(new byte[BEFORE]);
+    object.writeBytes(new byte[PADDING_BYTES]);
     Files.write(directory.resolve(name), object.toByteArray());
     return KVMeta.newBuilder()
         .setName(name)
         .setCf("write")
-        .setRangeOffset(BEFORE)
+        .setRangeOffset(PADDING_BYTES)
         .setRangeLength(packed.length)
         .setLength(log.size())
         .setCompressionType(CompressionType.ZSTD)
@@ -122,7 +118,7 @@ class LogApplyTest {
   }
 
   @Test
-  void onlyWhatIsInTheWindow() throws Exception {
+  void appliesOnlyEventsInTheTimeWindow() throws Exception {
     long first = stores.pd.timestamp();
     long second = stores.pd.timestamp();
     long third = stores.pd.timestamp();
@@ -143,9 +139,7 @@ class LogApplyTest {
     assertThat(apply(meta, follower).getStoreError().hasNotLeader()).isTrue();
   }
 
-  /**
-   * Restored writes have old timestamps, so TiCDC must not replicate them.
-   */
+  /** Restored writes have old timestamps, so TiCDC must not replicate them. */
   @Test
   void changeFeedsDoNotSeeWhatIsRestored() throws Exception {
     byte[] key = KeyCodec.encode(bytes("newf"));
@@ -156,10 +150,10 @@ class LogApplyTest {
     FeedReader.Key feed = new FeedReader.Key(1, region.getId());
     try (FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(key)))) {
       reader.follow(1, region, restored - 1);
-      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) > restored);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) > restored);
       assertThat(apply(meta, stores.leader(key).build())).isEqualTo(Error.getDefaultInstance());
       long seen = stores.commit(bytes("newg"), stores.prewrite(bytes("newg"), "2"));
-      await().atMost(PATIENCE).until(() -> reader.resolvedTs(feed) > seen);
+      await().atMost(TIMEOUT).until(() -> reader.resolvedTs(feed) > seen);
       assertThat(reader.rows(1, region.getId()))
           .extracting(row -> row.getKey().toStringUtf8())
           .contains("newg")
@@ -169,7 +163,7 @@ class LogApplyTest {
   }
 
   @Test
-  void aDamagedFileChangesNothing() throws Exception {
+  void aCorruptFileChangesNothing() throws Exception {
     long timestamp = stores.pd.timestamp();
     event("old8", timestamp, put("1"));
     Context leader = stores.leader(KeyCodec.encode(bytes("new8"))).build();

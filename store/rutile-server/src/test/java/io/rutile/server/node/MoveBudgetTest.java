@@ -86,7 +86,7 @@ class MoveBudgetTest {
   }
 
   @Test
-  void aHeavierForegroundLoadBecomesTheNorm() {
+  void aHeavierForegroundLoadBecomesTheBaseline() {
     assertThat(move(50, _ -> 5 * QUIET)).isEqualTo(MIN);
     move(100, _ -> 5 * QUIET);
 

@@ -54,21 +54,15 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.concurrent.atomic.AtomicLong;
 
-/**
- * A fake single-member PD that keeps its state in memory.
- */
+/** A fake single-member PD that keeps its state in memory. */
 final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   final long clusterId;
   final Map<Long, Store> stores = new ConcurrentHashMap<>();
 
-  /**
-   * The latest heartbeat of each region.
-   */
+  /** The latest heartbeat of each region. */
   final Map<Long, RegionHeartbeatRequest> regions = new ConcurrentHashMap<>();
 
-  /**
-   * The last value that each store reported.
-   */
+  /** The last value that each store reported. */
   final Map<Long, Long> minResolvedTs = new ConcurrentHashMap<>();
 
   final List<ResourceGroup> resourceGroups = new CopyOnWriteArrayList<>();
@@ -80,10 +74,8 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
   private final OnePortServer server;
   volatile long safePoint;
 
-  /**
-   * Whether {@code GetMembers} fails with UNAVAILABLE.
-   */
-  volatile boolean away;
+  /** Whether {@code GetMembers} fails with UNAVAILABLE. */
+  volatile boolean unavailable;
 
   private volatile boolean bootstrapped;
 
@@ -101,9 +93,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return "127.0.0.1:" + server.port();
   }
 
-  /**
-   * Marks the cluster as bootstrapped, with this store.
-   */
+  /** Marks the cluster as bootstrapped, with this store. */
   void found(Store store) {
     stores.put(store.getId(), store);
     bootstrapped = true;
@@ -113,9 +103,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return regions.values().iterator().next().getRegion();
   }
 
-  /**
-   * A timestamp above all earlier ones.
-   */
+  /** A timestamp above all earlier ones. */
   long timestamp() {
     return physical.incrementAndGet() << 18;
   }
@@ -136,7 +124,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
 
   @Override
   public void getMembers(GetMembersRequest request, StreamObserver<GetMembersResponse> call) {
-    if (away) {
+    if (unavailable) {
       call.onError(Status.UNAVAILABLE.asRuntimeException());
       return;
     }
@@ -213,9 +201,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
             .build());
   }
 
-  /**
-   * Sends an operator step to the region's last reported leader.
-   */
+  /** Sends an operator step to the region's last reported leader. */
   void order(long regionId, RegionHeartbeatResponse.Builder order) {
     RegionHeartbeatRequest report = regions.get(regionId);
     StreamObserver<RegionHeartbeatResponse> stream = orders.get(report.getLeader().getStoreId());
@@ -234,9 +220,7 @@ final class OneMemberPd extends PDGrpc.PDImplBase implements AutoCloseable {
     return ids.incrementAndGet();
   }
 
-  /**
-   * The latest heartbeat of the region that holds an encoded key.
-   */
+  /** The latest heartbeat of the region that holds an encoded key. */
   RegionHeartbeatRequest regionOf(byte[] key) {
     RegionHeartbeatRequest found = RegionHeartbeatRequest.getDefaultInstance();
     for (RegionHeartbeatRequest report : regions.values()) {

@@ -36,11 +36,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * RawKV CDC in API V2.
- */
+/** RawKV CDC in API V2. */
 class RawFeedTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int KEYSPACE_BYTES = 4;
 
   @TempDir static Path directory;
@@ -63,7 +61,7 @@ class RawFeedTest {
                 "cdc.min-ts-interval",
                 "20ms"));
     channels = new ChannelPool(ChannelOptions.DEFAULT);
-    pd = GrpcPdClient.connect(channels, List.of(stores.pd.endpoint()), Clock.system(), PATIENCE);
+    pd = GrpcPdClient.connect(channels, List.of(stores.pd.endpoint()), Clock.system(), TIMEOUT);
   }
 
   @AfterAll
@@ -83,12 +81,10 @@ class RawFeedTest {
   }
 
   private static RawOps client(int keyspace) {
-    return new RawOps(router(Keyspace.rawV2(keyspace)), PATIENCE, false);
+    return new RawOps(router(Keyspace.rawV2(keyspace)), TIMEOUT, false);
   }
 
-  /**
-   * Subscribes to all keys from the start of a keyspace.
-   */
+  /** Subscribes to all keys from the start of a keyspace. */
   private static FeedReader follow(int keyspace, long since) {
     Region region = stores.regionOf(Bytes.EMPTY).getRegion();
     FeedReader reader = new FeedReader(stores.channel(stores.leaderStore(Bytes.EMPTY)));
@@ -107,7 +103,7 @@ class RawFeedTest {
   private static List<Row> rowsUntilNow(FeedReader reader) {
     long region = stores.regionOf(Bytes.EMPTY).getRegion().getId();
     long now = stores.pd.timestamp();
-    await().atMost(PATIENCE).until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) >= now);
+    await().atMost(TIMEOUT).until(() -> reader.resolvedTs(new FeedReader.Key(1, region)) >= now);
     return reader.rows(1, region).stream()
         .filter(row -> row.getType() != LogType.INITIALIZED)
         .toList();
@@ -118,7 +114,7 @@ class RawFeedTest {
   }
 
   @Test
-  void versionsSinceTheCheckpointAndWhatComes() {
+  void deliversVersionsSinceTheCheckpointAndThenLiveWrites() {
     RawOps raw = client(9);
     raw.put(bytes("a"), bytes("known"), NO_TTL).join();
     long since;
@@ -126,10 +122,10 @@ class RawFeedTest {
       since = rowsUntilNow(reader).getLast().getCommitTs();
     }
     raw.put(bytes("a"), bytes("scanned"), 1000).join();
-    writeBeside();
+    writeUnrelatedKeys();
     try (FeedReader reader = follow(9, since)) {
       assertThat(rowsUntilNow(reader)).hasSize(1);
-      writeBeside();
+      writeUnrelatedKeys();
       raw.compareAndSwap(bytes("b"), Optional.empty(), bytes("swapped"), NO_TTL).join();
       raw.delete(bytes("a")).join();
       assertThat(rowsUntilNow(reader))
@@ -150,17 +146,15 @@ class RawFeedTest {
   /**
    * Writes a key before the range, and a transaction's long value, which is also in the default CF.
    */
-  private static void writeBeside() {
+  private static void writeUnrelatedKeys() {
     client(1).put(bytes("other"), bytes("v"), NO_TTL).join();
-    TxnSettings settings = new TxnSettings(false, false, false, PATIENCE, false, PATIENCE);
+    TxnSettings settings = new TxnSettings(false, false, false, TIMEOUT, false, TIMEOUT);
     Txn transaction = new Txns(router(Keyspace.txnV2(9)), null).begin(settings).join();
     transaction.put(bytes("long"), new byte[1000]);
     transaction.commit().join();
   }
 
-  /**
-   * The reader fails on any row at or below the resolved ts.
-   */
+  /** The reader fails on any row at or below the resolved ts. */
   @Test
   void everyWriteComesOnceAndBeforeItsTimestampIsResolved() {
     RawOps raw = client(5);

@@ -18,7 +18,8 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Moves a region of typical size to an empty store by snapshot. The duration depends on the machine, so it is only printed; the goal is 10 s.
+ * Moves a region of typical size to an empty store by snapshot. The duration depends on the
+ * machine, so it is only printed; the goal is 10 s.
  */
 class RegionMoveTest {
   private static final int MEGABYTES = 96;

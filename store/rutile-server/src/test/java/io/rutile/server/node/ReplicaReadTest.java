@@ -26,11 +26,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Stale reads and follower reads on three stores.
- */
+/** Stale reads and follower reads on three stores. */
 class ReplicaReadTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(30);
+  private static final Duration TIMEOUT = Duration.ofSeconds(30);
 
   @TempDir static Path directory;
 
@@ -77,18 +75,18 @@ class ReplicaReadTest {
           .isEqualTo("two");
     }
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> stores.pd.minResolvedTs.getOrDefault(stores.leaderStore(key), 0L) >= second);
   }
 
   @Test
-  void safeTimestampsGoOnUnderANewLeader() {
+  void safeTsAdvancesUnderANewLeader() {
     byte[] key = "moved".getBytes();
     stores.commit(key, stores.prewrite(key, "one"));
     stores.transferLeader(key, stores.followerStore(key));
     long commit =
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .ignoreExceptionsInstanceOf(AssertionError.class)
             .until(() -> stores.commit(key, stores.prewrite(key, "two")), ts -> ts > 0);
     for (StoreNode node : stores.nodes()) {
@@ -99,7 +97,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void bothPartsOfASplitRegionGoOnAndALockHoldsBackItsOwnPartOnly() {
+  void afterASplitALockHoldsBackOnlyItsOwnRegion() {
     byte[] low = "split-a".getBytes();
     byte[] high = "split-z".getBytes();
     long open = stores.prewrite(low, "open");
@@ -114,19 +112,19 @@ class ReplicaReadTest {
     assertThat(split.hasRegionError()).isFalse();
     long commit =
         await()
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .ignoreExceptions()
             .until(() -> stores.commit(high, stores.prewrite(high, "one")), ts -> ts > 0);
     for (StoreNode node : stores.nodes()) {
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> stores.get(stale(high, node.storeId()), high, commit).getValue().size() > 0);
       GetResponse held = stores.get(stale(low, node.storeId()), low, commit);
       assertThat(held.getRegionError().hasDataIsNotReady() || held.getError().hasLocked()).isTrue();
     }
     // A store that is starved of CPU may lose its leadership meanwhile.
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsInstanceOf(AssertionError.class)
         .until(() -> stores.commit(low, open), ts -> ts > 0);
   }
@@ -158,7 +156,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void asyncCommitsLieAboveWhatFollowersHaveReadAlsoAfterAReadOfTheNewestVersion() {
+  void onePcCommitsAboveFollowerReadsEvenAfterAMaxTsRead() {
     byte[] key = "fence".getBytes();
     stores.commit(key, stores.prewrite(key, "one"));
     Context.Builder follower = stores.context(key, stores.followerStore(key)).setReplicaRead(true);
@@ -183,7 +181,7 @@ class ReplicaReadTest {
   }
 
   @Test
-  void aRunningPipelinedTransactionHoldsSafeTimestampsBackNoMoreThanItsClientTells() {
+  void safeTsAdvancesToAPipelinedTransactionsMinCommitTs() {
     byte[] key = "pipelined".getBytes();
     long start = stores.pd.timestamp();
     FlushRequest flush =
@@ -200,8 +198,8 @@ class ReplicaReadTest {
     TxnStatus status = TxnStatus.newBuilder().setStartTs(start).setMinCommitTs(lowest).build();
     for (StoreNode node : stores.nodes()) {
       assertThat(safeTs(node.storeId())).isLessThan(lowest);
-      var told = BroadcastTxnStatusRequest.newBuilder().addTxnStatus(status).build();
-      stores.tikv(node.storeId()).broadcastTxnStatus(told);
+      var broadcast = BroadcastTxnStatusRequest.newBuilder().addTxnStatus(status).build();
+      stores.tikv(node.storeId()).broadcastTxnStatus(broadcast);
     }
     for (StoreNode node : stores.nodes()) {
       awaitSafe(node.storeId(), lowest - 1);
@@ -236,6 +234,6 @@ class ReplicaReadTest {
   }
 
   private static void awaitSafe(long storeId, long timestamp) {
-    await().atMost(PATIENCE).until(() -> safeTs(storeId) >= timestamp);
+    await().atMost(TIMEOUT).until(() -> safeTs(storeId) >= timestamp);
   }
 }

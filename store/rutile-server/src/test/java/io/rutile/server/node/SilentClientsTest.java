@@ -40,13 +40,11 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * CDC clients that do not read, or that have nothing to read.
- */
+/** CDC clients that do not read, or that have nothing to read. */
 class SilentClientsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final Duration NIGHT = Duration.ofSeconds(Nightly.rounds(45, 600));
-  private static final int TURNS = 500;
+  private static final int POLLS = 500;
   private static final long QUOTA_BYTES = 4 << 20;
   private static final byte[] KEY = "row".getBytes(StandardCharsets.UTF_8);
   private static final String VALUE = "v".repeat(64 << 10);
@@ -79,9 +77,7 @@ class SilentClientsTest {
     return stores.regionOf(KeyCodec.encode(KEY)).getRegion();
   }
 
-  /**
-   * Bytes of events buffered for clients.
-   */
+  /** Bytes of events buffered for clients. */
   private static long waitingBytes() throws Exception {
     try (HttpClient client = HttpClient.newHttpClient()) {
       HttpRequest request =
@@ -94,9 +90,7 @@ class SilentClientsTest {
     }
   }
 
-  /**
-   * A client that reads nothing until {@link #read} is called.
-   */
+  /** A client that reads nothing until {@link #read} is called. */
   private static final class Unread
       implements ClientResponseObserver<ChangeDataRequest, ChangeDataEvent> {
     private final Queue<Event> events = new ConcurrentLinkedQueue<>();
@@ -134,9 +128,7 @@ class SilentClientsTest {
         .build();
   }
 
-  /**
-   * Writes a megabyte, and returns the elapsed nanoseconds.
-   */
+  /** Writes a megabyte, and returns the elapsed nanoseconds. */
   private static long write(StoreGroup to) {
     long began = Clock.system().monotonicNanos();
     for (int i = 0; i < 16; i++) {
@@ -145,9 +137,7 @@ class SilentClientsTest {
     return Clock.system().monotonicNanos() - began;
   }
 
-  /**
-   * Repeats the writes while a subscribed client does not read.
-   */
+  /** Repeats the writes while a subscribed client does not read. */
   private static void writeUnread(Duration time, Runnable writes) {
     Unread client = new Unread();
     ManagedChannel channel =
@@ -157,23 +147,23 @@ class SilentClientsTest {
       requests.onNext(follow());
       AtomicLong mostWaiting = new AtomicLong();
       await()
-          .pollInterval(time.dividedBy(TURNS))
+          .pollInterval(time.dividedBy(POLLS))
           .during(time)
-          .atMost(time.plus(PATIENCE))
+          .atMost(time.plus(TIMEOUT))
           .until(() -> {
             writes.run();
             return mostWaiting.accumulateAndGet(waitingBytes(), Math::max)
                 < QUOTA_BYTES + 2L * VALUE.length();
           });
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> {
             stores.commit(KEY, stores.prewrite(KEY, VALUE)); // until the quota is exhausted
             return waitingBytes() < VALUE.length();
           });
       client.read();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> client.events.stream().anyMatch(event -> event.getError().hasCongested()));
 
     } finally {
@@ -182,17 +172,15 @@ class SilentClientsTest {
   }
 
   @Test
-  void whoDoesNotReadLosesTheRegionAndHoldsNobodyUp() throws Exception {
+  void aClientThatDoesNotReadIsDroppedAndBlocksNoWrites() throws Exception {
     writeUnread(Duration.ofSeconds(1), () -> write(stores));
-    await().atMost(PATIENCE).until(() -> waitingBytes() == 0);
+    await().atMost(TIMEOUT).until(() -> waitingBytes() == 0);
   }
 
-  /**
-   * Interleaved with a store that has no subscriber, so that a busy machine slows both.
-   */
+  /** Interleaved with a store that has no subscriber, so that a busy machine slows both. */
   @Test
   @Tag("night")
-  void writesKeepTheirSpeedWhoeverDoesNotRead(@TempDir Path elsewhere) throws Exception {
+  void aClientThatDoesNotReadDoesNotSlowWrites(@TempDir Path elsewhere) throws Exception {
     AtomicLong aloneNanos = new AtomicLong();
     AtomicLong followedNanos = new AtomicLong();
     try (StoreGroup alone = new StoreGroup(elsewhere, 1, Map.of())) {
@@ -206,14 +194,12 @@ class SilentClientsTest {
     assertThat((double) aloneNanos.get() / followedNanos.get()).isGreaterThan(0.7);
   }
 
-  /**
-   * Opens an idle call with raw HTTP/2 frames, since gRPC clients cannot ping this often.
-   */
+  /** Opens an idle call with raw HTTP/2 frames, since gRPC clients cannot ping this often. */
   @Test
-  void whoPingsOftenIsNotCutOff() throws Exception {
+  void frequentPingsDoNotCloseTheConnection() throws Exception {
     String[] address = store().address().split(":");
     try (Socket socket = new Socket(address[0], Integer.parseInt(address[1]))) {
-      socket.setSoTimeout((int) PATIENCE.toMillis());
+      socket.setSoTimeout((int) TIMEOUT.toMillis());
       DataOutputStream out = new DataOutputStream(socket.getOutputStream());
       out.write("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n".getBytes(StandardCharsets.US_ASCII));
       frame(out, 4, 0, 0, new byte[0]);
@@ -258,9 +244,7 @@ class SilentClientsTest {
     out.flush();
   }
 
-  /**
-   * Reads frames up to a PING ack; fails on one that ends the connection or the call.
-   */
+  /** Reads frames up to a PING ack; fails on one that ends the connection or the call. */
   private static byte pong(DataInputStream in) throws IOException {
     while (true) {
       int length = in.readUnsignedByte() << 16 | in.readUnsignedShort();
@@ -291,7 +275,7 @@ class SilentClientsTest {
       assertThat(reader.failure()).isNull();
       reader.request(follow());
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() -> reader.resolvedTs(new FeedReader.Key(1, region().getId())) > 0);
     } finally {
       channel.shutdownNow();

@@ -39,7 +39,7 @@ import org.junit.jupiter.api.io.TempDir;
 
 /** A client asks for several times the request quota, and then reads late or never. */
 class StalledReadersTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final long QUOTA_BYTES = 16 << 20;
   private static final int GETS = 400;
   private static final ByteString KEY = ByteString.copyFromUtf8("row");
@@ -71,13 +71,13 @@ class StalledReadersTest {
                 "2"));
     store = stores.nodes().getFirst();
     context = stores.context(KEY.toByteArray(), store.storeId()).build();
-    await().atMost(PATIENCE).until(() -> !put(KEY, 200 << 10).hasRegionError());
+    await().atMost(TIMEOUT).until(() -> !put(KEY, 200 << 10).hasRegionError());
   }
 
   @AfterEach
   void allMemoryIsReleased() {
     reader.shutdownNow();
-    await().atMost(PATIENCE).until(() -> usedBytes() == 0);
+    await().atMost(TIMEOUT).until(() -> usedBytes() == 0);
   }
 
   @AfterAll
@@ -116,19 +116,19 @@ class StalledReadersTest {
   @Tag("night")
   void stalledCallsAreCancelledAndTheConnectionStillServes() throws IOException {
     sendUnread(TikvGrpc.getRawGetMethod(), get());
-    await().atMost(PATIENCE).until(() -> usedBytes() > 200 << 10);
+    await().atMost(TIMEOUT).until(() -> usedBytes() > 200 << 10);
     sendUnread(TikvGrpc.getBatchCommandsMethod(), gets(0, GETS));
     othersAreServed();
-    await().atMost(PATIENCE).until(() -> usedBytes() == 0);
+    await().atMost(TIMEOUT).until(() -> usedBytes() == 0);
     unread.forEach(call -> call.request(GETS));
-    await().atMost(PATIENCE).until(() -> ends.size() == 2);
+    await().atMost(TIMEOUT).until(() -> ends.size() == 2);
     assertThat(ends).containsOnly(Status.Code.CANCELLED);
     assertThat(TikvGrpc.newBlockingStub(reader).rawGet(get()).getValue().size())
         .isEqualTo(200 << 10);
   }
 
   private static void othersAreServed() throws IOException {
-    await().atMost(PATIENCE).until(() -> usedBytes() > QUOTA_BYTES * 2 / 5);
+    await().atMost(TIMEOUT).until(() -> usedBytes() > QUOTA_BYTES * 2 / 5);
     for (int i = 0; i < 3; i++) {
       assertThat(put(KEY.concat(KEY), 1 << 20)).isEqualTo(RawPutResponse.getDefaultInstance());
       assertThat(stores.tikv(store.storeId()).rawGet(get()).hasRegionError()).isFalse();

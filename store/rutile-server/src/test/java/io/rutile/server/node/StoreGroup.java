@@ -31,11 +31,9 @@ import java.util.HashMap;
 import java.util.List;
 import java.util.Map;
 
-/**
- * Several stores with real sockets and files, under one fake PD.
- */
+/** Several stores with real sockets and files, under one fake PD. */
 final class StoreGroup implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
 
   final OneMemberPd pd;
   private final List<StoreNode> nodes = new ArrayList<>();
@@ -43,6 +41,7 @@ final class StoreGroup implements AutoCloseable {
 
   /**
    * Replicates the first region to all stores.
+   *
    * @param items overrides of the small-machine settings
    */
   StoreGroup(Path directory, int stores, Map<String, String> items) throws Exception {
@@ -75,7 +74,7 @@ final class StoreGroup implements AutoCloseable {
       channels.put(
           node.storeId(), NettyChannelBuilder.forTarget(node.address()).usePlaintext().build());
     }
-    await().atMost(PATIENCE).until(() -> !pd.regions.isEmpty());
+    await().atMost(TIMEOUT).until(() -> !pd.regions.isEmpty());
   }
 
   /** Only the first store has regions. */
@@ -90,7 +89,7 @@ final class StoreGroup implements AutoCloseable {
     }
     long peerId = pd.allocId();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
         .until(() -> {
           pd.order(
@@ -114,11 +113,12 @@ final class StoreGroup implements AutoCloseable {
   }
 
   /**
-   * The latest heartbeat of the region that holds an encoded key. Waits for the first one, which lags a split.
+   * The latest heartbeat of the region that holds an encoded key. Waits for the first one, which
+   * lags a split.
    */
   RegionHeartbeatRequest regionOf(byte[] key) {
     return await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollDelay(Duration.ZERO)
         .until(() -> pd.regionOf(key), report -> report.getRegion().getPeersCount() > 0);
   }
@@ -138,7 +138,7 @@ final class StoreGroup implements AutoCloseable {
 
   void transferLeader(byte[] key, long storeId) {
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(Duration.ofMillis(300))
         .until(() -> {
           RegionHeartbeatRequest region = regionOf(key);
@@ -182,9 +182,7 @@ final class StoreGroup implements AutoCloseable {
     return context(key, leaderStore(key));
   }
 
-  /**
-   * Prewrites one key and returns the start_ts; the lock remains until {@link #commit}.
-   */
+  /** Prewrites one key and returns the start_ts; the lock remains until {@link #commit}. */
   long prewrite(byte[] key, String value) {
     return prewrite(
         Mutation.newBuilder()

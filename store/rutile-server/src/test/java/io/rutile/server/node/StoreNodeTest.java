@@ -61,9 +61,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A whole store with real sockets and files, under a fake PD.
- */
+/** A whole store with real sockets and files, under a fake PD. */
 class StoreNodeTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
@@ -114,7 +112,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void workThatItsResourceGroupPutsInTheBackgroundIsAccountedFor() throws Exception {
+  void backgroundTasksOfAResourceGroupAreAccounted() throws Exception {
     pd.resourceGroups.add(
         ResourceGroup.newBuilder()
             .setName("default")
@@ -134,7 +132,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void aStoreStaysOutOfAClusterOfUnknownTikv() {
+  void aStoreDoesNotJoinAnUnsupportedTikvRelease() {
     Store tikv =
         Store.newBuilder()
             .setId(4)
@@ -202,7 +200,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void versionsThatNobodyCanSeeAreCollectedUpToThePlacementDriversSafePoint() throws Exception {
+  void gcCollectsOldVersionsUpToTheSafePoint() throws Exception {
     TikvConfig polling =
         ConfigRecords.with(
             config(pd, APIVersion.V1, 0).current(), Map.of("gc.poll-interval", "200ms"));
@@ -239,7 +237,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void aFlashbackTakesARegionBackAndKeepsOthersOutMeanwhileAlsoOverARestart() throws Exception {
+  void aFlashbackBlocksRequestsAcrossARestartAndRestoresTheRegion() throws Exception {
     long version;
     long start;
     try (StoreNode node = start(APIVersion.V1);
@@ -293,7 +291,7 @@ class StoreNodeTest {
   }
 
   @Test
-  void aStoreThatWasRemovedFromTheClusterIsToldWhatToDo() {
+  void aRemovedStoreFailsToStartWithAdvice() {
     start(APIVersion.V1).close();
     pd.stores.replaceAll((id, store) -> store.toBuilder().setState(StoreState.Tombstone).build());
     assertThatThrownBy(() -> start(APIVersion.V1))

@@ -43,11 +43,9 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Preparing stores for a volume snapshot backup, as a cloud operator does.
- */
+/** Preparing stores for a volume snapshot backup, as a cloud operator does. */
 class VolumeSnapshotTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
   private static final long LEASE_SECONDS = 60;
 
   @TempDir static Path directory;
@@ -64,9 +62,7 @@ class VolumeSnapshotTest {
     stores.close();
   }
 
-  /**
-   * A PrepareSnapshotBackup stream to one store, and its responses.
-   */
+  /** A PrepareSnapshotBackup stream to one store, and its responses. */
   private static final class Preparation implements StreamObserver<PrepareSnapshotBackupResponse> {
     private final BlockingQueue<PrepareSnapshotBackupResponse> answers =
         new LinkedBlockingQueue<>();
@@ -92,19 +88,19 @@ class VolumeSnapshotTest {
       end.complete(Status.Code.OK);
     }
 
-    private void ask(PrepareSnapshotBackupRequest.Builder request) {
+    private void send(PrepareSnapshotBackupRequest.Builder request) {
       requests.onNext(request.build());
     }
 
     private PrepareSnapshotBackupResponse next() throws Exception {
-      PrepareSnapshotBackupResponse answer = answers.poll(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      PrepareSnapshotBackupResponse answer = answers.poll(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
       assertThat(answer).isNotNull();
       return answer;
     }
 
     /** Returns whether there was a lease before. */
     private boolean hold(long seconds) throws Exception {
-      ask(
+      send(
           PrepareSnapshotBackupRequest.newBuilder()
               .setTy(PrepareSnapshotBackupRequestType.UpdateLease)
               .setLeaseInSeconds(seconds));
@@ -112,7 +108,8 @@ class VolumeSnapshotTest {
     }
 
     private boolean finish() throws Exception {
-      ask(PrepareSnapshotBackupRequest.newBuilder().setTy(PrepareSnapshotBackupRequestType.Finish));
+      send(
+          PrepareSnapshotBackupRequest.newBuilder().setTy(PrepareSnapshotBackupRequestType.Finish));
       boolean held = result();
       assertThat(ending()).isEqualTo(Status.Code.OK);
       return held;
@@ -125,14 +122,14 @@ class VolumeSnapshotTest {
     }
 
     private void awaitApplied(Region region) {
-      ask(
+      send(
           PrepareSnapshotBackupRequest.newBuilder()
               .setTy(PrepareSnapshotBackupRequestType.WaitApply)
               .addRegions(region));
     }
 
     private Status.Code ending() throws Exception {
-      return end.get(PATIENCE.toSeconds(), TimeUnit.SECONDS);
+      return end.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS);
     }
   }
 
@@ -194,7 +191,7 @@ class VolumeSnapshotTest {
     stream.onNext(head);
     stream.onNext(rows);
     stream.onCompleted();
-    return answer.get(PATIENCE.toSeconds(), TimeUnit.SECONDS).getMetasList();
+    return answer.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS).getMetasList();
   }
 
   private static Error ingest(String key, List<SSTMeta> files) {
@@ -214,7 +211,7 @@ class VolumeSnapshotTest {
   }
 
   @Test
-  void regionsStayAsTheyAreUntilTheEnd() throws Exception {
+  void aLeaseBlocksAdminCommandsAndIngestUntilFinished() throws Exception {
     long leader = stores.leaderStore(key("a"));
     long follower = stores.followerStore(key("a"));
     List<SSTMeta> files = file("f");
@@ -251,24 +248,24 @@ class VolumeSnapshotTest {
     assertThat(stores.leaderStore(key("a"))).isEqualTo(leader);
     assertThat(preparation.finish()).isTrue();
     assertThat(split("b").getRegionsCount()).isEqualTo(2);
-    await().atMost(PATIENCE).until(() -> !stores.regionOf(key("g")).getRegion().equals(region));
+    await().atMost(TIMEOUT).until(() -> !stores.regionOf(key("g")).getRegion().equals(region));
     List<SSTMeta> again = file("g");
     assertThat(ingest("g", again)).isEqualTo(Error.getDefaultInstance());
   }
 
   @Test
-  void aLeaseEndsByItselfAndOneStreamIsEnough() throws Exception {
+  void aLeaseExpiresAndANewStreamReplacesTheOld() throws Exception {
     long store = stores.nodes().getFirst().storeId();
     Preparation first = new Preparation(store);
     assertThat(first.hold(1)).isFalse();
     Preparation second = new Preparation(store);
     assertThat(first.ending()).isEqualTo(Status.Code.CANCELLED);
-    await().atMost(PATIENCE).until(() -> !split("k").hasRegionError());
+    await().atMost(TIMEOUT).until(() -> !split("k").hasRegionError());
     assertThat(second.hold(0)).isFalse();
     second.awaitApplied(Region.newBuilder().setId(1).build());
     assertThat(second.ending()).isEqualTo(Status.Code.FAILED_PRECONDITION);
     Preparation third = new Preparation(store);
-    third.ask(
+    third.send(
         PrepareSnapshotBackupRequest.newBuilder()
             .setTy(PrepareSnapshotBackupRequestType.UpdateLease)
             .setLeaseInSeconds(-1));

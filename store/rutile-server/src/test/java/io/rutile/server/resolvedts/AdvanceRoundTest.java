@@ -29,53 +29,51 @@ import java.util.concurrent.CompletableFuture;
 import java.util.function.Consumer;
 import org.junit.jupiter.api.Test;
 
-/**
- * The resolved ts advances only with a quorum, of both configurations in a joint state.
- */
+/** The resolved ts advances only with a quorum, of both configurations in a joint state. */
 class AdvanceRoundTest {
   private static final long OWN_STORE = 1;
   private static final long TERM = 7;
   private static final long TIMESTAMP = 1000;
 
-  private record Asked(long store, CheckLeaderRequest request) {}
+  private record Sent(long store, CheckLeaderRequest request) {}
 
   private final RegionDirectory directory = new RegionDirectory();
   private final ReadProgress progress = new ReadProgress(directory);
-  private final List<Asked> asked = new ArrayList<>();
+  private final List<Sent> sent = new ArrayList<>();
   private final Set<Long> following = new HashSet<>();
   private final Set<Long> frozen = new HashSet<>();
   private boolean rangeChanging;
   private boolean observed = true;
 
   @Test
-  void withoutAMajorityNothingBecomesSafeAndNobodyIsTold() {
+  void withoutAQuorumNothingIsResolvedOrPublished() {
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isZero();
-    assertThat(asked).extracting(Asked::store).containsExactlyInAnyOrder(2L, 3L);
+    assertThat(sent).extracting(Sent::store).containsExactlyInAnyOrder(2L, 3L);
   }
 
   @Test
-  void withAMajorityItBecomesSafeAndEveryFollowerIsToldTheAppliedIndex() {
+  void withAQuorumFollowersGetTheSafeTsAndAppliedIndex() {
     following.add(3L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);
-    assertThat(asked)
-        .filteredOn(question -> question.request().getRegions(0).hasReadState())
-        .extracting(Asked::store)
+    assertThat(sent)
+        .filteredOn(call -> call.request().getRegions(0).hasReadState())
+        .extracting(Sent::store)
         .containsExactlyInAnyOrder(2L, 3L);
-    assertThat(asked.getLast().request().getRegions(0).getReadState().getSafeTs())
+    assertThat(sent.getLast().request().getRegions(0).getReadState().getSafeTs())
         .isEqualTo(TIMESTAMP);
-    assertThat(asked.getLast().request().getRegions(0).getReadState().getAppliedIndex())
+    assertThat(sent.getLast().request().getRegions(0).getReadState().getAppliedIndex())
         .isEqualTo(42);
   }
 
   @Test
-  void learnersHaveNoSayAndALoneVoterNeedsNone() {
+  void learnersDoNotCountAndASingleVoterIsAQuorum() {
     following.add(2L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Learner, PeerRole.Voter))).isZero();
     assertThat(run(region(PeerRole.Voter, PeerRole.Learner))).isEqualTo(TIMESTAMP);
   }
 
   @Test
-  void whilePeersChangeBothMajoritiesAreNeeded() {
+  void aJointStateNeedsBothMajorities() {
     Region joint =
         region(
             PeerRole.Voter,
@@ -92,18 +90,16 @@ class AdvanceRoundTest {
     assertThat(run(joint)).isEqualTo(TIMESTAMP);
   }
 
-  /**
-   * Another leader, which has applied more than this one, may already be writing to its keys.
-   */
+  /** Another leader, which has applied more than this one, may already be writing to its keys. */
   @Test
-  void aRegionThatIsBeingSplitOrMergedStaysWhereItIs() {
+  void aSplittingOrMergingRegionDoesNotAdvance() {
     following.addAll(List.of(2L, 3L));
     rangeChanging = true;
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isZero();
   }
 
   @Test
-  void nothingIsResolvedBeforeFeedsHaveHeardOfWhatTheLocksWereReadBehind() {
+  void nothingIsResolvedUntilObserversReachTheLockScansIndex() {
     observed = false;
     assertThat(run(region(PeerRole.Voter))).isZero();
   }
@@ -113,26 +109,24 @@ class AdvanceRoundTest {
     following.add(3L);
     frozen.add(2L);
     assertThat(run(region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter))).isEqualTo(TIMESTAMP);
-    assertThat(asked.getLast().request().getRegions(0).hasReadState()).isTrue();
+    assertThat(sent.getLast().request().getRegions(0).hasReadState()).isTrue();
     assertThat(run(region(PeerRole.Voter, PeerRole.Learner))).isEqualTo(TIMESTAMP);
   }
 
   @Test
-  void aRoundForWatchesNeitherWaitsForAFrozenStoreNorTellsFollowers() {
+  void aRoundForWatchesNeitherWaitsForAFrozenStoreNorNotifiesFollowers() {
     following.add(3L);
     frozen.add(2L);
     Region region = region(PeerRole.Voter, PeerRole.Voter, PeerRole.Voter);
     assertThat(run(region, AdvanceRound::startForWatches)).isEqualTo(TIMESTAMP);
-    assertThat(asked).hasSize(2);
+    assertThat(sent).hasSize(2);
   }
 
   private long run(Region region) {
     return run(region, AdvanceRound::start);
   }
 
-  /**
-   * Runs a round and returns the region's safe ts.
-   */
+  /** Runs a round and returns the region's safe ts. */
   private long run(Region region, Consumer<AdvanceRound> start) {
     RegionHandle handle = new RegionHandle(region.getId(), 1, 0);
     RegionImage image = new RegionImage(region, region.getPeers(0));
@@ -168,7 +162,7 @@ class AdvanceRoundTest {
   }
 
   private CompletableFuture<CheckLeaderResponse> answer(long store, CheckLeaderRequest request) {
-    asked.add(new Asked(store, request));
+    sent.add(new Sent(store, request));
     if (frozen.contains(store)) {
       return new CompletableFuture<>();
     }
@@ -180,9 +174,7 @@ class AdvanceRoundTest {
     return CompletableFuture.completedFuture(response.build());
   }
 
-  /**
-   * A region led by its first peer, which is local; peer and store IDs start at 1.
-   */
+  /** A region led by its first peer, which is local; peer and store IDs start at 1. */
   private static Region region(PeerRole... roles) {
     Region.Builder region =
         Region.newBuilder()

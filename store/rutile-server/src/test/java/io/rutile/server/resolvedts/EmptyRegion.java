@@ -8,9 +8,7 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;
 
-/**
- * A snapshot of an empty region.
- */
+/** A snapshot of an empty region. */
 record EmptyRegion(EngineSnapshot engine) implements RegionSnapshot {
   @Override
   public byte @Nullable [] get(Cf cf, byte[] key) {

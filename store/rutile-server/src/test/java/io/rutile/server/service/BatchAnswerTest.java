@@ -25,7 +25,7 @@ class BatchAnswerTest {
       Response.newBuilder().setRawPut(RawPutResponse.newBuilder().setError("no")).build();
 
   @Test
-  void isReadAsTheMessageThatItStandsFor() throws IOException {
+  void encodesLikeTheProtobufMessage() throws IOException {
     BatchAnswer.Builder builder = new BatchAnswer.Builder();
     builder.add(
         new long[] {1, 1 << 20},

@@ -131,7 +131,7 @@ class BatchCommandsTest {
 
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
-  void anOversizedRequestIsRefusedAndTheStreamGoesOn(boolean forwarded) {
+  void anOversizedRequestIsRefusedAndTheStreamStaysOpen(boolean forwarded) {
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
     Store far = Store.newBuilder().setAddress("127.0.0.1:" + server.getPort()).build();
     KnownStores stores =
@@ -168,7 +168,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void aSlowItemDelaysNobody() {
+  void aSlowItemDoesNotDelayOthers() {
     CompletableFuture<RawPutResponse> slow = new CompletableFuture<>();
     fake.methods.put("put", request -> slow);
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
@@ -219,7 +219,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void pointGetsOfAFrameAreHandedOverTogetherRawAndTransactionalApart() {
+  void rawAndTransactionalGetsAreBatchedSeparately() {
     fake.methods.put(
         "get",
         request ->
@@ -235,7 +235,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void rawPutsOfAFrameAreHandedOverTogetherButForThoseThatAreAtomic() {
+  void rawPutsAreBatchedExceptAtomicOnes() {
     List<Boolean> atomic = new CopyOnWriteArrayList<>();
     fake.methods.put(
         "put",
@@ -285,7 +285,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void failuresOfSingleItemsAreRegionErrorsAndTheStreamGoesOn() {
+  void itemFailuresAreRegionErrorsAndTheStreamStaysOpen() {
     fake.methods.put(
         "put", request -> CompletableFuture.failedFuture(RegionErrors.regionNotFound(5)));
     fake.methods.put("delete", request -> CompletableFuture.failedFuture(new AssertionError("?")));
@@ -332,13 +332,13 @@ class BatchCommandsTest {
             .userAgent(agent)
             .build();
     stream = new Stream(TikvGrpc.newStub(channel));
-    RegionErrorException doubt = RegionErrors.undeterminedResult("no quorum");
-    fake.methods.put("put", request -> CompletableFuture.failedFuture(doubt));
+    RegionErrorException undetermined = RegionErrors.undeterminedResult("no quorum");
+    fake.methods.put("put", request -> CompletableFuture.failedFuture(undetermined));
     fake.methods.put(
         "commit",
         request ->
             CompletableFuture.completedFuture(
-                CommitResponse.newBuilder().setRegionError(doubt.error()).build()));
+                CommitResponse.newBuilder().setRegionError(undetermined.error()).build()));
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
     Context context = Context.newBuilder().setMaxExecutionDurationMs(limitMillis).build();
     CommitRequest commit = CommitRequest.newBuilder().setContext(context).build();
@@ -352,7 +352,8 @@ class BatchCommandsTest {
     if (javaClient) {
       assertThat(stream.answers.get(1L).getRawPut().getRegionError().hasUndeterminedResult())
           .isTrue();
-      assertThat(stream.answers.get(2L).getCommit().getRegionError()).isEqualTo(doubt.error());
+      assertThat(stream.answers.get(2L).getCommit().getRegionError())
+          .isEqualTo(undetermined.error());
     } else {
       assertThat(stream.answers.values()).allMatch(item -> item.getSerializedSize() == 0);
     }
@@ -364,7 +365,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void aFrameThatDoesNotFitInMemoryIsRefusedAsBusyAndTheStreamGoesOn() {
+  void aFrameOverTheQuotaIsRefusedAsBusyAndTheStreamStaysOpen() {
     CompletableFuture<RawPutResponse> slow = new CompletableFuture<>();
     fake.methods.put("put", request -> slow);
     fake.methods.put("get", BatchCommandsTest::echoRawGet);
@@ -398,7 +399,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void answersThatNobodyReadsAreHeldAgainstTheMemory() {
+  void unreadResponsesCountAgainstTheQuota() {
     CompletableFuture<Void> later = new CompletableFuture<>();
     fake.methods.put(
         "get",
@@ -423,7 +424,7 @@ class BatchCommandsTest {
   }
 
   @Test
-  void healthFeedbackComesAtFirstAndWhenAskedForWithRisingNumbers() {
+  void healthFeedbackIsSentOnRequestWithIncreasingSequenceNumbers() {
     Request ask =
         Request.newBuilder()
             .setGetHealthFeedback(GetHealthFeedbackRequest.getDefaultInstance())

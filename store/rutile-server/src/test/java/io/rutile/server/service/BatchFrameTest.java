@@ -28,10 +28,10 @@ import org.junit.jupiter.api.Test;
 
 class BatchFrameTest {
   private static final int FRAMES = 200;
-  private static final int DAMAGED_FRAMES = 20_000;
+  private static final int CORRUPT_FRAMES = 20_000;
 
   @Test
-  void meansWhatProtobufReads() throws IOException {
+  void decodesLikeProtobuf() throws IOException {
     long seed = 7;
     Random random = new Random(seed);
     for (int i = 0; i < FRAMES; i++) {
@@ -40,11 +40,11 @@ class BatchFrameTest {
   }
 
   @Test
-  void damagedFrameMeansWhatProtobufReadsOrIsRefusedByBoth() {
+  void corruptFramesAreDecodedOrRejectedLikeProtobuf() {
     long seed = 11;
     Random random = new Random(seed);
     int refused = 0;
-    for (int i = 0; i < DAMAGED_FRAMES; i++) {
+    for (int i = 0; i < CORRUPT_FRAMES; i++) {
       byte[] bytes = frame(random, 1 + random.nextInt(4)).toByteArray();
       for (int change = random.nextInt(3); change >= 0; change--) {
         bytes[random.nextInt(bytes.length)] =
@@ -54,27 +54,27 @@ class BatchFrameTest {
         bytes = Arrays.copyOf(bytes, random.nextInt(bytes.length));
       }
       String where = "seed " + seed + ", frame " + i;
-      byte[] damaged = bytes;
+      byte[] corrupt = bytes;
       try {
-        BatchCommandsRequest.parseFrom(damaged);
+        BatchCommandsRequest.parseFrom(corrupt);
       } catch (InvalidProtocolBufferException e) {
         refused++;
-        assertThatThrownBy(() -> decode(damaged))
+        assertThatThrownBy(() -> decode(corrupt))
             .as(where)
             .isInstanceOf(InvalidProtocolBufferException.class);
         continue;
       }
       try {
-        assertSame(damaged, where);
+        assertSame(corrupt, where);
       } catch (IOException e) {
         throw new AssertionError(where, e);
       }
     }
-    assertThat(refused).isBetween(DAMAGED_FRAMES / 100, DAMAGED_FRAMES * 99 / 100);
+    assertThat(refused).isBetween(CORRUPT_FRAMES / 100, CORRUPT_FRAMES * 99 / 100);
   }
 
   @Test
-  void overlongVarintMeansWhatProtobufReads() throws IOException {
+  void overlongVarintsDecodeLikeProtobuf() throws IOException {
     byte[] bytes =
         HexFormat.of()
             .parseHex(
@@ -149,7 +149,7 @@ class BatchFrameTest {
   }
 
   @Test
-  void getsThatAskAlikeShareOneContext() throws IOException {
+  void consecutiveEqualContextsAreShared() throws IOException {
     BatchCommandsRequest.Builder frame = BatchCommandsRequest.newBuilder();
     for (int region : new int[] {1, 1, 2, 1}) {
       frame

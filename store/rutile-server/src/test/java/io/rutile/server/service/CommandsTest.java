@@ -19,9 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 
-/**
- * The behaviour that derives from an entry in the command table.
- */
+/** The behaviour that derives from an entry in the command table. */
 class CommandsTest {
   private final Commands commands = commands();
 
@@ -36,7 +34,7 @@ class CommandsTest {
   }
 
   @Test
-  void metricsHaveTheNamesThatDashboardsAskFor() {
+  void metricNamesMatchTheDashboards() {
     assertThat(commands.all().stream().map(Command::name))
         .contains(
             "kv_get",
@@ -67,7 +65,7 @@ class CommandsTest {
 
   @Test
   @SuppressWarnings("unchecked")
-  void anItemIsReadAndAnsweredInTheSamePlace() {
+  void requestAndResponseUseTheMatchingItemFields() {
     Command<PrewriteRequest, PrewriteResponse> prewrite =
         (Command<PrewriteRequest, PrewriteResponse>) commands.of(CmdCase.PREWRITE);
     Context context = Context.newBuilder().setRegionId(3).build();
@@ -86,17 +84,19 @@ class CommandsTest {
     assertThat(commands.all())
         .filteredOn(Command::writes)
         .isNotEmpty()
-        .allSatisfy(CommandsTest::reportsDoubtAsATransportError);
+        .allSatisfy(CommandsTest::reportsUndeterminedAsATransportError);
   }
 
-  private static <R> void reportsDoubtAsATransportError(Command<?, R> write) {
-    for (Throwable doubt :
+  private static <R> void reportsUndeterminedAsATransportError(Command<?, R> write) {
+    for (Throwable undetermined :
         List.of(RegionErrors.undeterminedResult("no quorum"), new IllegalStateException("bug"))) {
-      assertThat(write.transportError(write.failed(doubt)))
+      assertThat(write.transportError(write.failed(undetermined)))
           .as(write.name())
           .extracting(Status::getCode)
           .isEqualTo(Status.Code.UNAVAILABLE);
-      assertThat(write.failedItem(doubt)).as(write.name()).isEqualTo(Response.getDefaultInstance());
+      assertThat(write.failedItem(undetermined))
+          .as(write.name())
+          .isEqualTo(Response.getDefaultInstance());
     }
     assertThat(write.transportError(write.failed(RegionErrors.staleCommand()))).isNull();
   }

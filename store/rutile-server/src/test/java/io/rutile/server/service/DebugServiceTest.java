@@ -86,7 +86,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void getReadsTheEngineAndSaysWhatIsMissingOrWrong() {
+  void getReadsTheEngineAndReportsErrors() {
     GetRequest present =
         GetRequest.newBuilder().setDb(DB.KV).setCf("write").setKey(utf8("zk")).build();
     assertThat(debug.get(present).getValue().toStringUtf8()).isEqualTo("write:zk");
@@ -100,7 +100,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void regionSizesAreAskedForOverTheRegionsKeysOnDisk() {
+  void regionSizeUsesTheRegionsDataKeys() {
     RegionSizeResponse sizes =
         debug.regionSize(
             RegionSizeRequest.newBuilder().setRegionId(2).addCfs("default").addCfs("lock").build());
@@ -114,7 +114,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void compactionsRunOnTheFamilyAndLevelsAskedFor() {
+  void compactUsesTheRequestedCfAndLevels() {
     CompactRequest request =
         CompactRequest.newBuilder().setDb(DB.KV).setCf("lock").setFromKey(utf8("a")).build();
     debug.compact(request);
@@ -124,7 +124,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void identityRegionsAndMetricsAreTold() {
+  void reportsIdentityRegionsAndMetrics() {
     metrics.counter("tikv_some_count", "Some.").add(4);
     assertThat(debug.getStoreInfo(GetStoreInfoRequest.getDefaultInstance()).getApiVersion())
         .isEqualTo(APIVersion.V2);
@@ -154,7 +154,7 @@ class DebugServiceTest {
   }
 
   @Test
-  void comparesTheReplicasOfARegionThatIsHere() {
+  void checksConsistencyOnlyForLocalRegions() {
     var request = RegionConsistencyCheckRequest.newBuilder();
     assertThat(debug.checkRegionConsistency(request.setRegionId(2).build())).isNotNull();
     assertThatThrownBy(() -> debug.checkRegionConsistency(request.setRegionId(3).build()))

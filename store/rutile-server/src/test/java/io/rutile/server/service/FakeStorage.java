@@ -21,29 +21,21 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 import java.util.function.Function;
 
-/**
- * A storage facade whose methods the test supplies by name.
- */
+/** A storage facade whose methods the test supplies by name. */
 final class FakeStorage {
   final Map<String, Function<Message, CompletionStage<?>>> methods = new ConcurrentHashMap<>();
 
-  /**
-   * The sizes of the point get batches.
-   */
+  /** The sizes of the point get batches. */
   final List<Integer> getBatches = new CopyOnWriteArrayList<>();
 
-  /**
-   * The sizes of the raw put batches.
-   */
+  /** The sizes of the raw put batches. */
   final List<Integer> putBatches = new CopyOnWriteArrayList<>();
 
   Storage storage() {
     return new Storage(proxy(RawKv.class), proxy(TxnKv.class), UnloggedWrites.UNRECORDED);
   }
 
-  /**
-   * A store that throws on every call, for tests that must not reach it.
-   */
+  /** A store that throws on every call, for tests that must not reach it. */
   static Store store() {
     return (Store)
         Proxy.newProxyInstance(

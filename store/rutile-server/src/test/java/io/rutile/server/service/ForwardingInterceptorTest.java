@@ -216,9 +216,7 @@ class ForwardingInterceptorTest {
     return "127.0.0.1:" + server.port();
   }
 
-  /**
-   * Puts its name into each response.
-   */
+  /** Puts its name into each response. */
   private static final class Named extends TikvGrpc.TikvImplBase {
     private final String name;
 

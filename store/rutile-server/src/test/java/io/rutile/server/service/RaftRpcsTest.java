@@ -20,23 +20,22 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 
 /**
- * Incoming snapshots: chunks are written in stream order, and the snapshot completes last, whatever order the executor runs its tasks in.
+ * Incoming snapshots: chunks are written in stream order, and the snapshot completes last, whatever
+ * order the executor runs its tasks in.
  */
 class RaftRpcsTest {
   private final List<String> done = new ArrayList<>();
-  private final List<Runnable> given = new ArrayList<>();
+  private final List<Runnable> tasks = new ArrayList<>();
   private final FakeCall call = new FakeCall();
 
   private StreamObserver<SnapshotChunk> stream() {
-    return new RaftRpcs(store(), given::add, Runnable::run, new OpenStreams()).snapshot(call);
+    return new RaftRpcs(store(), tasks::add, Runnable::run, new OpenStreams()).snapshot(call);
   }
 
-  /**
-   * Runs the queued tasks in random order.
-   */
+  /** Runs the queued tasks in random order. */
   private void runAll(Random random) {
-    while (!given.isEmpty()) {
-      given.remove(random.nextInt(given.size())).run();
+    while (!tasks.isEmpty()) {
+      tasks.remove(random.nextInt(tasks.size())).run();
     }
   }
 
@@ -49,7 +48,7 @@ class RaftRpcsTest {
   }
 
   @Test
-  void anEmptySnapshotIsTakenAlthoughItsEndComesRightBehindItsHead() {
+  void anEmptySnapshotCompletesWhenItEndsRightAfterItsHeader() {
     for (int seed = 0; seed < 10; seed++) {
       done.clear();
       StreamObserver<SnapshotChunk> stream = stream();
@@ -90,7 +89,7 @@ class RaftRpcsTest {
   void aRefusedStreamIsNotClosedAgainByAShutdown() {
     OpenStreams streams = new OpenStreams();
     StreamObserver<RaftMessage> stream =
-        new RaftRpcs(store(), given::add, Runnable::run, streams).raft(call);
+        new RaftRpcs(store(), tasks::add, Runnable::run, streams).raft(call);
 
     stream.onNext(RaftMessage.newBuilder().setToPeer(Peer.newBuilder().setStoreId(2)).build());
     streams.end();

@@ -87,7 +87,7 @@ class StatusRoutesTest {
   }
 
   @Test
-  void configIsShownChangedAndPersistedUnlessToldOtherwise() throws Exception {
+  void configIsShownChangedAndPersistedByDefault() throws Exception {
     assertThat(json(get("/config")).at("/storage/max-key-size").intValue()).isEqualTo(8192);
     String change = "{\"log.level\": \"warn\", \"security.redact-info-log\": false}";
     assertThat(send("POST", "/config", change).statusCode()).isEqualTo(200);
@@ -103,7 +103,7 @@ class StatusRoutesTest {
   }
 
   @Test
-  void aChangeThatCannotBeIsRefusedWithTheItemAndTheReason() throws Exception {
+  void anInvalidChangeIsRejectedWithTheSettingAndTheReason() throws Exception {
     HttpResponse<String> fixed = send("POST", "/config", "{\"storage.api-version\": 2}");
     assertThat(fixed.statusCode()).isEqualTo(500);
     assertThat(fixed.body())
@@ -138,7 +138,7 @@ class StatusRoutesTest {
   }
 
   @Test
-  void profilesComeInTheFormThatIsAskedFor() throws Exception {
+  void profilesUseTheRequestedFormat() throws Exception {
     HttpResponse<String> page = get("/debug/pprof/profile?seconds=1&frequency=100");
     assertThat(page.statusCode()).as(page.body()).isEqualTo(200);
     assertThat(page.headers().firstValue("content-type").orElseThrow()).contains("html");

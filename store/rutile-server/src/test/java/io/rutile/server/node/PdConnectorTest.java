@@ -14,17 +14,17 @@ import java.util.concurrent.LinkedBlockingQueue;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-class PdSearchTest {
+class PdConnectorTest {
   @Test
   @Timeout(60)
-  void aStoreThatFindsNoPdSaysSoAndGoesOnLooking() throws Exception {
+  void logsAndRetriesWhilePdIsUnavailable() throws Exception {
     BlockingQueue<String> log = new LinkedBlockingQueue<>();
     try (OneMemberPd pd = new OneMemberPd(77);
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT)) {
-      pd.away = true;
+      pd.unavailable = true;
       CompletableFuture<PdClient> found =
           CompletableFuture.supplyAsync(() ->
-              PdSearch.untilFound(
+              PdConnector.connect(
                   channels,
                   List.of(pd.endpoint()),
                   Clock.system(),
@@ -35,7 +35,7 @@ class PdSearchTest {
             .startsWith("PD at [" + pd.endpoint() + "] is not reachable yet, retrying: ");
       }
       assertThat(found).isNotDone();
-      pd.away = false;
+      pd.unavailable = false;
       try (PdClient client = found.join()) {
         assertThat(client.clusterId()).isEqualTo(77);
       }

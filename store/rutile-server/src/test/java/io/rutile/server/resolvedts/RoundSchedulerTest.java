@@ -9,10 +9,8 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-/**
- * Rounds complete instantly here, unless a test holds them.
- */
-class RoundTimesTest {
+/** Rounds complete instantly here, unless a test holds them. */
+class RoundSchedulerTest {
   private final ManualTimers clock = new ManualTimers(0);
   private final long from = clock.monotonicNanos();
   private final List<String> began = new ArrayList<>();
@@ -20,8 +18,8 @@ class RoundTimesTest {
   private boolean enabled = true;
   private boolean held;
   private Duration interval = Duration.ofSeconds(20);
-  private final RoundTimes times =
-      new RoundTimes(
+  private final RoundScheduler scheduler =
+      new RoundScheduler(
           clock,
           clock,
           () -> new ResolvedTsSettings(enabled, interval, 1 << 20),
@@ -50,109 +48,105 @@ class RoundTimesTest {
 
   private void round() {
     long second = Duration.ofNanos(clock.monotonicNanos() - from).toSeconds();
-    began.add((times.beginForAll() ? "all " : "followed ") + second);
+    began.add((scheduler.beginForAll() ? "all " : "followed ") + second);
     if (!held) {
-      times.ended();
+      scheduler.ended();
     }
   }
 
-  private void pass(int seconds) {
+  private void advance(int seconds) {
     for (int i = 0; i < seconds; i++) {
       clock.advanceNanos(Duration.ofSeconds(1).toNanos());
     }
   }
 
   @Test
-  void whileNobodyWaitsTheIntervalCounts() {
-    times.start();
-    pass(45);
+  void roundsFollowTheIntervalByDefault() {
+    scheduler.start();
+    advance(45);
     assertThat(began).containsExactly("all 20", "all 40");
   }
 
   @Test
-  void whoWaitsWaitsForFiveSecondsAfterTheLastRoundAtMost() {
-    times.start();
-    pass(2);
-    times.hurry();
-    times.hurry();
-    pass(10);
+  void aWaitingReadGetsARoundFiveSecondsAfterTheLast() {
+    scheduler.start();
+    advance(2);
+    scheduler.hurry();
+    scheduler.hurry();
+    advance(10);
     assertThat(began).containsExactly("all 5");
-    times.hurry();
-    pass(1);
+    scheduler.hurry();
+    advance(1);
     assertThat(began).containsExactly("all 5", "all 12");
   }
 
-  /**
-   * No new round starts right away: a read that is still waiting will request one again.
-   */
+  /** No new round starts right away: a read that is still waiting will request one again. */
   @Test
-  void whoAsksDuringARoundPutsNothingForward() {
+  void aRequestDuringARoundDoesNotHastenTheNext() {
     held = true;
-    times.start();
-    pass(20);
-    times.hurry();
-    times.ended();
-    pass(19);
+    scheduler.start();
+    advance(20);
+    scheduler.hurry();
+    scheduler.ended();
+    advance(19);
     assertThat(began).containsExactly("all 20");
-    pass(1);
+    advance(1);
     assertThat(began).containsExactly("all 20", "all 40");
   }
 
   @Test
   void aShorterIntervalStays() {
     interval = Duration.ofSeconds(2);
-    times.start();
-    times.hurry();
-    pass(3);
+    scheduler.start();
+    scheduler.hurry();
+    advance(3);
     assertThat(began).containsExactly("all 2");
   }
 
-  /**
-   * Waiting reads and followers do not delay each other's rounds.
-   */
+  /** Waiting reads and followers do not delay each other's rounds. */
   @Test
-  void whoFollowsARegionHasRoundsInBetween() {
-    times.start();
-    pass(1);
+  void followedRegionsGetExtraRounds() {
+    scheduler.start();
+    advance(1);
     followed = true;
-    times.onFollowed();
-    pass(3);
-    times.hurry();
-    pass(5);
+    scheduler.onFollowed();
+    advance(3);
+    scheduler.hurry();
+    advance(5);
     assertThat(began).containsExactly("followed 4", "all 5", "followed 8");
   }
 
   @Test
   void newSubscriptionsDoNotPostponeTheNextRound() {
-    times.start();
+    scheduler.start();
     followed = true;
     for (int i = 0; i < 7; i++) {
-      times.onFollowed();
-      pass(1);
+      scheduler.onFollowed();
+      advance(1);
     }
     assertThat(began).containsExactly("followed 3", "followed 6");
   }
 
   @Test
-  void withoutSafeTimestampsOnlyFollowersHaveRounds() {
+  void whenDisabledOnlyFollowedRegionsGetRounds() {
     enabled = false;
-    times.start();
-    pass(60);
+    scheduler.start();
+    advance(60);
     assertThat(began).isEmpty();
     followed = true;
-    times.onFollowed();
-    pass(3);
+    scheduler.onFollowed();
+    advance(3);
     assertThat(began).containsExactly("followed 63");
   }
 
   @Test
   void nothingBeginsOnceItIsClosed() {
-    times.start();
-    times.close();
-    times.hurry();
-    times.onFollowed();
-    times.ended();
-    pass(60);
+    scheduler.start();
+    scheduler.close();
+    scheduler.hurry();
+    scheduler.onFollowed();
+    scheduler.ended();
+    advance(60);
     assertThat(began).isEmpty();
   }
 }

@@ -22,13 +22,11 @@ import org.slf4j.LoggerFactory;
  * Wires {@code io.rutile.server.metadata} into a store. Used by the thread that starts and stops
  * the store.
  */
-final class PdMemory implements AutoCloseable {
-  private static final Logger LOG = LoggerFactory.getLogger(PdMemory.class);
+final class PdMetadataWiring implements AutoCloseable {
+  private static final Logger LOG = LoggerFactory.getLogger(PdMetadataWiring.class);
 
-  /**
-   * How long startup waits for PD to merge this store's copy.
-   */
-  private static final Duration MERGE_PATIENCE = Duration.ofSeconds(10);
+  /** How long startup waits for PD to merge this store's copy. */
+  private static final Duration MERGE_TIMEOUT = Duration.ofSeconds(10);
 
   private static final Duration MERGE_POLL = Duration.ofMillis(200);
 
@@ -38,7 +36,7 @@ final class PdMemory implements AutoCloseable {
   private @Nullable MetadataSync sync;
   private @Nullable Repeating syncing;
 
-  PdMemory(Path directory, Clock clock) {
+  PdMetadataWiring(Path directory, Clock clock) {
     this.clock = clock;
     this.kept = KeptMetadata.load(directory, clock);
     this.time = new ClusterClock(clock);
@@ -60,7 +58,7 @@ final class PdMemory implements AutoCloseable {
   void start(PdClient pd) {
     kept.join(pd.clusterId());
     MetadataSync started = new MetadataSync(pd, kept, time, clock);
-    long deadline = clock.monotonicNanos() + MERGE_PATIENCE.toNanos();
+    long deadline = clock.monotonicNanos() + MERGE_TIMEOUT.toNanos();
     try {
       while (!started.exchange() && clock.monotonicNanos() - deadline < 0) {
         if (!clock.awaitMonotonic(clock.monotonicNanos() + MERGE_POLL.toNanos())) {

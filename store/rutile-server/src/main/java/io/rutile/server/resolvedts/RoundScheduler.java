@@ -5,13 +5,13 @@ import io.rutile.base.clock.Timers;
 import java.util.function.Supplier;
 
 /**
- * Schedules resolved ts rounds. A round for all regions starts an interval after the previous one ended, or sooner if a read is waiting. In between, followed regions get rounds of their own. Thread-safe; every round that starts must call {@link #ended}.
+ * Schedules resolved ts rounds. A round for all regions starts an interval after the previous one
+ * ended, or sooner if a read is waiting. In between, followed regions get rounds of their own.
+ * Thread-safe; every round that starts must call {@link #ended}.
  */
-final class RoundTimes implements AutoCloseable {
-  /**
-   * The interval between rounds for all regions when a read is waiting.
-   */
-  private static final long HURRIED_NANOS = 5_000_000_000L;
+final class RoundScheduler implements AutoCloseable {
+  /** The interval between rounds for all regions when a read is waiting. */
+  private static final long EARLY_ROUND_NANOS = 5_000_000_000L;
 
   private static final long NEVER = Long.MAX_VALUE;
 
@@ -24,9 +24,7 @@ final class RoundTimes implements AutoCloseable {
   private long nextNanos;
   private boolean closed;
 
-  /**
-   * Whether the current round is for all regions.
-   */
+  /** Whether the current round is for all regions. */
   private boolean isForAll;
 
   /** End of the last round for all regions, and when the next one is due. */
@@ -34,7 +32,7 @@ final class RoundTimes implements AutoCloseable {
 
   private long dueNanos;
 
-  RoundTimes(
+  RoundScheduler(
       Clock clock,
       Timers timers,
       Supplier<ResolvedTsSettings> settings,
@@ -77,28 +75,22 @@ final class RoundTimes implements AutoCloseable {
         : wait;
   }
 
-  /**
-   * Starts a round, and returns whether it is for all regions or only for the followed ones.
-   */
+  /** Starts a round, and returns whether it is for all regions or only for the followed ones. */
   synchronized boolean beginForAll() {
     isForAll = settings.get().enabled() && clock.monotonicNanos() - dueNanos >= 0;
     return isForAll;
   }
 
-  /**
-   * A read arrived above a safe ts: the next round starts at most 5 s after the last one.
-   */
+  /** A read arrived above a safe ts: the next round starts at most 5 s after the last one. */
   synchronized void hurry() {
-    long sooner = endedNanos + HURRIED_NANOS;
+    long sooner = endedNanos + EARLY_ROUND_NANOS;
     if (sooner - dueNanos < 0) {
       dueNanos = sooner;
       reschedule();
     }
   }
 
-  /**
-   * A region got its first follower: the next round starts within the followers' interval.
-   */
+  /** A region got its first follower: the next round starts within the followers' interval. */
   synchronized void onFollowed() {
     reschedule();
   }

@@ -9,27 +9,25 @@ import java.time.Duration;
 import java.util.List;
 import java.util.function.Consumer;
 
-/**
- * Connects to PD, retrying indefinitely, since the machines of a cluster start in any order.
- */
-final class PdSearch {
+/** Connects to PD, retrying indefinitely, since the machines of a cluster start in any order. */
+final class PdConnector {
   private static final Duration DENIED_PAUSE = Duration.ofSeconds(2);
 
-  private PdSearch() {}
+  private PdConnector() {}
 
   /**
    * @param attemptTimeout the length of each attempt; {@code log} gets a line after each failed one
    * @throws PdException if PD rejects the connection
    */
-  static PdClient untilFound(
+  static PdClient connect(
       ChannelPool channels,
       List<String> endpoints,
       Clock clock,
-      Duration patience,
+      Duration attemptTimeout,
       Consumer<String> log) {
     while (true) {
       try {
-        return GrpcPdClient.connect(channels, endpoints, clock, patience);
+        return GrpcPdClient.connect(channels, endpoints, clock, attemptTimeout);
       } catch (PdException e) {
         // An administrator may be about to admit this store's certificate.
         boolean denied = e.kind() == PdException.Kind.PERMISSION_DENIED;

@@ -12,9 +12,10 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.atomic.AtomicBoolean;
 
 /**
- * Streams a coprocessor response in chunks, no faster than the client reads. The next chunk starts once the previous one has finished and the client is ready.
+ * Streams a coprocessor response in chunks, no faster than the client reads. The next chunk starts
+ * once the previous one has finished and the client is ready.
  */
-final class PartsCall {
+final class CoprocessorStreamCall {
   private final Command<Request, Response> query;
   private final StreamedQuery parts;
   private final ServerCallStreamObserver<Response> call;
@@ -22,12 +23,10 @@ final class PartsCall {
   private final RequestReservation reservation = RequestReservation.ofCurrentCall();
   private final AtomicBoolean idle = new AtomicBoolean(true);
 
-  /**
-   * Size of the last chunk. Owned by the thread that has cleared {@link #idle}.
-   */
+  /** Size of the last chunk. Owned by the thread that has cleared {@link #idle}. */
   private long partBytes;
 
-  PartsCall(
+  CoprocessorStreamCall(
       Command<Request, Response> query,
       Request request,
       ServerCallStreamObserver<Response> call,
@@ -37,13 +36,11 @@ final class PartsCall {
     this.parts = new StreamedQuery(request);
     this.call = call;
     call.setOnCancelHandler(() -> {});
-    call.setOnReadyHandler(this::goOn);
+    call.setOnReadyHandler(this::sendNext);
   }
 
-  /**
-   * Starts the next chunk, unless one is in flight or the client is not ready.
-   */
-  void goOn() {
+  /** Starts the next chunk, unless one is in flight or the client is not ready. */
+  void sendNext() {
     if (call.isReady() && idle.compareAndSet(true, false)) {
       unsent.release(partBytes);
       Request next = parts.next();
@@ -67,7 +64,7 @@ final class PartsCall {
           unsent.charge(partBytes);
           call.onNext(part);
           idle.set(true);
-          goOn();
+          sendNext();
         });
   }
 }
