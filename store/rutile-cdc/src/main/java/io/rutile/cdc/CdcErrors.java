@@ -68,7 +68,9 @@ final class CdcErrors {
             + "; changes since the checkpoint may have been garbage collected");
   }
 
-  /** Final, like {@link #checkpointCollected}. The Java client matches on the first two words. */
+  /**
+   * Not retried, like {@link #checkpointCollected}. The Java client matches on the first two words.
+   */
   static Error missedChanges(String cause) {
     return incompatible("missed changes: rows were changed by " + cause);
   }

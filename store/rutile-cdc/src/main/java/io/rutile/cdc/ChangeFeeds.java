@@ -54,7 +54,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private static final String RAW_KV_VERSION = "6.2.0";
 
   /**
-   * Waking a thread costs more than decoding most entries, so entries wait this long for others.
+   * Waking a thread costs more than decoding most entries, so entries are batched for this long.
    */
   private static final long BATCH_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
@@ -66,19 +66,19 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private static final int STALL_TICKS_WHILE_OTHERS_WAIT = 10;
   private static final int STALL_TICKS = 300;
 
-  /** Subscriptions themselves may take a quarter as much as the sink quota, or this much. */
+  /**
+   * Subscription metadata may use a quarter of the sink quota, but at least this much.
+   */
   private static final long REGISTRATIONS_BYTES_MIN = 8 << 20;
 
   private static final long SUBSCRIPTION_BYTES = 640;
 
   /**
-   * What CDC needs from the running store. The pools are closed with this object.
-   *
-   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only
-   *     with API V2
+   * CDC's dependencies on the running store. The pools are closed with this object.
+   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only with API V2
    * @param safePoints reads the GC safe points from PD
    * @param gaps reads from PD the gaps that end after a timestamp
-   * @param collected how far GC has got on this store
+   * @param collected GC's progress on this store
    * @param scans runs incremental scans
    * @param workers decodes applied entries
    */
@@ -125,10 +125,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Starts to accept subscriptions.
-   *
+   * Starts accepting subscriptions.
    * @param onInitialized called when a subscription is ready for its first resolved ts
-   * @param resolver serves watches in between the calls of {@link #onResolved}
+   * @param resolver advances watches between the calls of {@link #onResolved}
    */
   public void start(Parts parts, Runnable onInitialized, OnDemandResolver resolver) {
     running = new Running(parts, onInitialized, resolver);
@@ -328,7 +327,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return region == null ? 0 : region.watchResolvedTs(encodedKey);
   }
 
-  /** The same for the subscriptions to RawKV, whose resolved ts is theirs alone. */
+  /**
+   * Like {@link #watchResolvedTs}, for RawKV subscriptions, which have their own resolved ts.
+   */
   public long rawResolvedTs(long regionId, byte[] encodedKey) {
     RegionSubscriptions region = byRegion.get(regionId);
     return region == null ? 0 : region.rawResolvedTs(encodedKey);
@@ -356,8 +357,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * An old commit of these keys is about to be written again. Clients would take it for a late one,
-   * so they are made to subscribe again from their resolved ts, at or below which they ignore it.
+   * Called before an old commit of these keys is written again. Clients would treat it as a late commit, so they are made to resubscribe from their resolved ts, at or below which they ignore it.
    */
   public void onRepeatedCommit(long regionId, KeyRange range) {
     Error error = CdcErrors.serverIsBusy("a commit was repeated; subscribe again");
@@ -426,7 +426,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     parts.workers().resume(Priority.NORMAL, poll);
   }
 
-  /** Takes memory and snapshots back from clients that have stopped reading. */
+  /**
+   * Reclaims memory and snapshots from clients that have stopped reading.
+   */
   private void tick(Timers timers) {
     if (closed) {
       return;
@@ -504,7 +506,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       highestResolvedTs.accumulateAndGet(timestamp, Math::max);
     }
 
-    /** The connection with the largest backlog pays, not the one whose region was written last. */
+    /**
+     * Sheds the connection with the largest backlog, not the one whose region was written last.
+     */
     @Override
     public void onBacklogFull() {
       connections.stream()
@@ -530,7 +534,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
           });
     }
 
-    /** Subscriptions that get their workers together, after a delay. */
+    /**
+     * Subscriptions whose workers start together, after a delay.
+     */
     private final class Batch {
       private final long delayNanos;
       private final Queue<Subscription> scheduled = new ConcurrentLinkedQueue<>();

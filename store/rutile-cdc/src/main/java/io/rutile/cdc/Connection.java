@@ -18,7 +18,9 @@ import org.slf4j.LoggerFactory;
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /** What kind of client is at the other end. */
+  /**
+   * The type of stream.
+   */
   public enum Kind {
     /** {@code EventFeed}: one subscription for each region. */
     SINGLE,
@@ -158,8 +160,7 @@ public final class Connection {
   }
 
   /**
-   * Frees this connection's memory by ending the subscriptions that hold any. The client is told
-   * that they are congested and subscribes again from its checkpoint.
+   * Frees this connection's memory by ending the subscriptions that hold any. The client gets a Congested error and resubscribes from its checkpoint.
    */
   void shed(String reason) {
     Set<Subscription> withUnreadRows = sink.owners();

@@ -2,8 +2,7 @@ package io.rutile.cdc;
 
 /**
  * The state of one {@code EventFeed} stream, for the dashboard.
- *
- * @param id numbers the streams since the store started
+ * @param id the stream's sequence number since the store started
  * @param regions subscriptions of the stream
  * @param scanning subscriptions whose incremental scan has not finished
  * @param resolvedMillis physical time of the oldest resolved ts; 0 while no region has one

@@ -32,7 +32,9 @@ import org.slf4j.LoggerFactory;
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
 
-  /** What all scans of a store share. */
+  /**
+   * The dependencies shared by all scans of a store.
+   */
   record Environment(
       Store store, TaskPool pool, Timers timers, RateLimiter limiter, HistoryCheck history) {}
 

@@ -46,8 +46,7 @@ final class OldValueReader implements AutoCloseable {
 
   /**
    * The value that is visible at a timestamp; empty if there is none.
-   *
-   * @param hint what the transaction learned about it while writing
+   * @param hint what the transaction read while writing
    */
   LazyValue at(byte[] encodedKey, long timestamp, ValueBefore hint) {
     return switch (hint) {

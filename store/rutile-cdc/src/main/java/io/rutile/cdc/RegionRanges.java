@@ -4,7 +4,9 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** Tells when a split or merge has replaced a region. Stateless. */
+/**
+ * Detects when a split or merge has fully replaced a region. Stateless.
+ */
 final class RegionRanges {
   private RegionRanges() {}
 

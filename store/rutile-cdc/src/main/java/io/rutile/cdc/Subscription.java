@@ -44,7 +44,9 @@ final class Subscription {
     /** The subscription is ready for its first resolved ts. */
     void onInitialized();
 
-    /** Advances the resolved ts while the watch {@link #isWaiting}, at most so many times. */
+    /**
+     * Advances the resolved ts while the watch {@link #isWaiting}, for at most {@code attempts} rounds.
+     */
     void requestRounds(Subscription watch, int attempts);
 
     /** The subscription is about to be given this resolved ts. */
@@ -175,8 +177,7 @@ final class Subscription {
   }
 
   /**
-   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable
-   * before observers hear of it, so some of those may still arrive.
+   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable before observers are notified, so some of those may still arrive.
    */
   synchronized void onSnapshot(long index) {
     snapshotIndex = index;
@@ -255,7 +256,9 @@ final class Subscription {
     awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
   }
 
-  /** If this is a watch, hurries the resolved ts along until it reaches the timestamp. */
+  /**
+   * If this is a watch, requests on-demand rounds until the resolved ts reaches the timestamp.
+   */
   synchronized void awaitResolved(long timestamp, int attempts) {
     if (isWatch()) {
       awaitedTs = Math.max(awaitedTs, timestamp);
@@ -287,7 +290,7 @@ final class Subscription {
       }
       host.onResolved(timestamp);
       resolvedTs = timestamp;
-      // The first item may be in the worker's hands.
+      // The worker may be processing the first item.
       if (backlog.size() > 1 && backlog.peekLast() instanceof Item.Resolved) {
         backlog.removeLast();
       }

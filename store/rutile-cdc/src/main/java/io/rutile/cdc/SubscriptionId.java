@@ -1,4 +1,6 @@
 package io.rutile.cdc;
 
-/** How a client names a subscription. Unique within a connection. */
+/**
+ * The client's identifier for a subscription. Unique within a connection.
+ */
 record SubscriptionId(long requestId, long regionId) {}

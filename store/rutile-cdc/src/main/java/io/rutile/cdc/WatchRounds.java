@@ -18,12 +18,13 @@ import java.util.concurrent.TimeUnit;
  * <p>Safe for use by any thread. The monitor is never held while calling out.
  */
 final class WatchRounds {
-  /** Under load, all commits of this long share a round. */
+  /**
+   * The pause between rounds. Under load, all commits in it share a round.
+   */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * A watch that is still blocked after about a second waits for a lock. It asks again when that
-   * lock is released.
+   * A watch that is still blocked after about a second is waiting for a lock. It requests rounds again when that lock is released.
    */
   static final int ATTEMPTS = 50;
 

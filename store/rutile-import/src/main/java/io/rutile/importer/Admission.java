@@ -15,9 +15,7 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether regions may take in files now. Somebody may have suspended that for a while; in normal
- * mode the engine must not have too many files that wait to be compacted; and one file is taken in
- * by one call at a time. Safe for use by any thread; guarded by its monitor.
+ * Admission control for ingests. An ingest is rejected while a client has suspended imports, while the engine has too many L0 files in normal mode, or while another call is ingesting the same file. Thread-safe; guarded by its monitor.
  */
 public final class Admission {
   private static final Duration SUSPENSION_MAX = Duration.ofHours(6);
@@ -41,7 +39,9 @@ public final class Admission {
     settings = changed;
   }
 
-  /** Import mode lasts until its timeout; who wants it longer switches again. */
+  /**
+   * Import mode expires after a timeout, unless the client renews it.
+   */
   public synchronized void switchMode(SwitchMode mode) {
     importing = mode == SwitchMode.Import;
     importUntilNanos = clock.monotonicNanos() + settings.modeTimeout().toNanos();
@@ -53,10 +53,9 @@ public final class Admission {
   }
 
   /**
-   * Has files refused for a while.
-   *
-   * @param seconds 0 to end it
-   * @return whether they were refused before
+   * Suspends ingests.
+   * @param seconds 0 to resume
+   * @return whether they were already suspended
    */
   public synchronized boolean suspend(long seconds) {
     if (Long.compareUnsigned(seconds, SUSPENSION_MAX.toSeconds()) > 0) {
@@ -72,7 +71,9 @@ public final class Admission {
     return suspended ? Math.max(0, suspendedUntilNanos - clock.monotonicNanos()) : 0;
   }
 
-  /** Takes on the files until {@link #end}, or says why not. */
+  /**
+   * Marks the files as in flight until {@link #end}, and returns null; or returns the reason to reject them.
+   */
   synchronized @Nullable Error begin(List<SSTMeta> files) {
     long pause = suspendedNanos();
     if (pause > 0) {
@@ -97,7 +98,9 @@ public final class Admission {
     files.forEach(file -> underWay.remove(key(file)));
   }
 
-  /** A uuid names a file of each family. */
+  /**
+   * Files of different CFs share a UUID.
+   */
   private static ByteString key(SSTMeta file) {
     return file.getUuid().concat(file.getCfNameBytes());
   }

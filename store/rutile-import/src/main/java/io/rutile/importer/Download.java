@@ -21,8 +21,7 @@ import javax.crypto.CipherInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Fetches one file of a backup and makes it a file of one region. A file whose entries all stay as
- * they are is taken as it is. Used once, by one thread, which it blocks.
+ * Downloads one backup SST and rewrites it for one region. A file that needs no changes is kept as is. Used once, by one thread, which it blocks.
  */
 final class Download {
   private static final int BUFFER_BYTES = 256 * 1024;
@@ -35,7 +34,7 @@ final class Download {
   private final LongConsumer pace;
 
   /**
-   * @param pace told of each piece's bytes; waits as long as the store's limit wants
+   * @param pace receives the size of each chunk, and blocks to enforce the store's rate limit
    */
   Download(
       KvEngine engine,
@@ -51,7 +50,9 @@ final class Download {
     this.pace = pace;
   }
 
-  /** The first and the last key of the file as the store has it; null when nothing is left. */
+  /**
+   * Returns the first and last key of the resulting file, or null if no entry is left.
+   */
   @Nullable Range run() {
     KeyRewrite rewrite = new KeyRewrite(meta, request.getRewriteRule(), request.getRequestType());
     Path fetched = folder.unfinished();
@@ -106,7 +107,9 @@ final class Download {
         .orElse(in);
   }
 
-  /** The range of all entries if they lie in the wanted one, else null. */
+  /**
+   * The range of all entries if they are all inside the requested range, otherwise null.
+   */
   private static @Nullable Range whole(EngineIterator entries, KeyRewrite rewrite) {
     if (!entries.seekToFirst()) {
       return null;

@@ -51,7 +51,9 @@ public final class DuplicateScan implements AutoCloseable {
   /** Duplicates that were found but are in no batch yet; at most two. */
   private final Queue<Version> found = new ArrayDeque<>();
 
-  /** The newest version of the key under the cursor. */
+  /**
+   * The newest version of the current key.
+   */
   private @Nullable Version newest;
 
   private boolean newestReported;
@@ -147,7 +149,9 @@ public final class DuplicateScan implements AutoCloseable {
     found.add(older);
   }
 
-  /** Whether the value was gone at the lower bound, although its record is there. */
+  /**
+   * Whether the GC fence shows that the value was already replaced at the lower bound.
+   */
   private boolean isFenced(Write write) {
     Long fence = write.gcFence();
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;

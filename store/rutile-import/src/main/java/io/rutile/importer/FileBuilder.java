@@ -9,9 +9,7 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file that is being made out of pairs in ascending order. It has its name, and is durable,
- * once {@link #finish} has read it back; without that {@link #close} leaves nothing. Owned by one
- * thread at a time.
+ * Builds one SST file from key-value pairs in ascending order. {@link #finish} verifies it and publishes it durably; otherwise {@link #close} deletes it. Owned by one thread at a time.
  */
 final class FileBuilder implements AutoCloseable {
   private final KvEngine engine;
@@ -23,7 +21,7 @@ final class FileBuilder implements AutoCloseable {
   private long bytes;
 
   /**
-   * @param meta what the file is called by; its family counts
+   * @param meta determines the file's name and CF
    */
   FileBuilder(KvEngine engine, ImportFolder folder, SSTMeta meta) {
     this.engine = engine;
@@ -44,7 +42,9 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length + value.length;
   }
 
-  /** Of deletions alone no file is made. */
+  /**
+   * Deletions alone produce no file.
+   */
   void delete(byte[] dataKey) {
     try {
       writer.delete(dataKey);
@@ -54,14 +54,18 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length;
   }
 
-  /** Clients look for these words. */
+  /**
+   * Clients match on this text.
+   */
   private static RuntimeException translated(EngineException e) {
     return e.kind() == EngineException.Kind.INVALID_ARGUMENT
         ? ImportException.engine("Keys must be added in strict ascending order.")
         : e;
   }
 
-  /** The file's description with its size; null when nothing was put. */
+  /**
+   * Returns the file's metadata with its size, or null if nothing was put.
+   */
   @Nullable SSTMeta finish() {
     if (entries == 0) {
       return null;

@@ -4,8 +4,7 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /**
- * An import could not be done as asked. The message begins with the name that TiKV's error has:
- * clients search the text for it.
+ * A failed import request. The message starts with the name of TiKV's error, which clients match on.
  */
 public final class ImportException extends RutileException {
   private static final long serialVersionUID = 1;
@@ -18,12 +17,16 @@ public final class ImportException extends RutileException {
     super("KV:SstImporter:" + name, ErrorCategory.RETRY_LATER, name + "(\"" + text + "\")", cause);
   }
 
-  /** The request knows a later region than this store: the same again later. */
+  /**
+   * The request's region epoch is newer than this store's; the client retries later.
+   */
   static ImportException tooNew(String text) {
     return new ImportException("RequestTooNew", ErrorCategory.RETRY_LATER, text);
   }
 
-  /** The region has changed, or is not here: look it up again. */
+  /**
+   * The region has changed or is not on this store; the client looks it up again.
+   */
   static ImportException tooOld(String text) {
     return new ImportException("RequestTooOld", ErrorCategory.RETRY_ELSEWHERE, text);
   }
@@ -37,13 +40,17 @@ public final class ImportException extends RutileException {
     return new ImportException("BadFormat", ErrorCategory.CALLER, text);
   }
 
-  /** The chunks of a stream do not come in their order. */
+  /**
+   * A stream's chunks are out of order.
+   */
   public static ImportException invalidChunk() {
     return new ImportException(
         "InvalidChunk", ErrorCategory.CALLER, "the first chunk must contain the SST meta");
   }
 
-  /** Not an error to whoever only wants the file to be there. */
+  /**
+   * A caller that only needs the file to exist treats this as success.
+   */
   static ImportException fileExists(String file) {
     return new ImportException("FileExists", ErrorCategory.CALLER, file);
   }
@@ -69,7 +76,9 @@ public final class ImportException extends RutileException {
     return new ImportException("Engine", ErrorCategory.CALLER, text);
   }
 
-  /** BR looks for these words, and tries without a key then. */
+  /**
+   * BR matches on this text, and then retries without a decryption key.
+   */
   static ImportException damaged(Throwable cause) {
     return new ImportException("Engine", "Engine Engine: Corruption: " + cause.getMessage(), cause);
   }

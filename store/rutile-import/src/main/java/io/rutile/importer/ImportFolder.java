@@ -22,10 +22,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Where the files of imports lie until their region has taken them in. A file's name says which
- * region it is for, and of which epoch: {@code {uuid}_{region}_{conf_ver}_{version}_{cf}_2.sst}.
- * Files that are being written, and links that the engine is given, are in folders of their own,
- * which are emptied at the start. Safe for use by any thread.
+ * The directory in which SST files are staged until their region ingests them. A file's name encodes its region and epoch: {@code {uuid}_{region}_{conf_ver}_{version}_{cf}_2.sst}. Temporary files and the hard links given to the engine are in subdirectories, which are emptied at startup. Thread-safe.
  */
 final class ImportFolder {
   private static final int UUID_BYTES = 16;
@@ -33,10 +30,8 @@ final class ImportFolder {
       Pattern.compile("[0-9a-f-]{36}_(\\d{1,19})_(\\d{1,19})_(\\d{1,19})_[a-z]+_2\\.sst");
 
   /**
-   * A file that waits.
-   *
-   * @param regionId the region that it is for
-   * @param epoch of the region when the file was made
+   * A staged file.
+   * @param epoch the region's epoch when the file was created
    */
   record Waiting(Path file, long regionId, RegionEpoch epoch) {}
 
@@ -45,7 +40,9 @@ final class ImportFolder {
   private final Path links;
   private final AtomicLong next = new AtomicLong();
 
-  /** Opens the folder, which is made if it is not there. */
+  /**
+   * Creates the directory if needed.
+   */
   ImportFolder(Path directory) {
     this.directory = directory;
     this.unfinished = directory.resolve(".temp");
@@ -67,7 +64,9 @@ final class ImportFolder {
     }
   }
 
-  /** Where the file of this description is once it is whole. */
+  /**
+   * The path of the completed file.
+   */
   Path file(SSTMeta meta) {
     if (meta.getUuid().size() != UUID_BYTES) {
       throw ImportException.badFormat("the uuid must have 16 bytes, not " + meta.getUuid().size());
@@ -86,7 +85,9 @@ final class ImportFolder {
             + "_2.sst");
   }
 
-  /** The family that a file is for: default or write. */
+  /**
+   * The file's CF, which must be default or write.
+   */
   static Cf family(SSTMeta meta) {
     return Cf.ofWireName(meta.getCfName())
         .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
@@ -99,7 +100,9 @@ final class ImportFolder {
     return Files.exists(file(meta));
   }
 
-  /** A new name for a file that is being made. */
+  /**
+   * A new path for a temporary file.
+   */
   Path unfinished() {
     return unfinished.resolve(next.getAndIncrement() + ".sst");
   }
@@ -112,7 +115,9 @@ final class ImportFolder {
     }
   }
 
-  /** Gives a whole, synced file its name, durably. It takes the place of one that has the name. */
+  /**
+   * Durably renames a complete, synced file to its final path, replacing any existing file.
+   */
   void publish(Path whole, SSTMeta meta) {
     Path file = file(meta);
     try {
@@ -124,8 +129,7 @@ final class ImportFolder {
   }
 
   /**
-   * A name of its own for the file, which the engine may take away; null where the file system does
-   * not give one.
+   * Creates a hard link that the engine may move; null if the file system cannot create one.
    */
   @Nullable Path link(SSTMeta meta) {
     Path link = links.resolve(next.getAndIncrement() + ".sst");
@@ -144,7 +148,9 @@ final class ImportFolder {
     }
   }
 
-  /** Removes a folder with copies of objects, or the objects whose names begin so. */
+  /**
+   * Deletes the local copies of objects at or below the path {@code prefix}.
+   */
   void clear(String prefix) {
     Path copies = LocalFolder.inside(directory, prefix);
     String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
@@ -164,7 +170,9 @@ final class ImportFolder {
     return NAME.matcher(name).matches();
   }
 
-  /** All whole files. Others in the folder are nobody's business. */
+  /**
+   * All staged files. Files with other names are ignored.
+   */
   List<Waiting> waiting() {
     List<Waiting> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {

@@ -53,16 +53,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Makes files of what clients send, and has regions take them in.
- *
- * <p>An entry that names a file must find it on every replica, since a replica without it can only
- * be repaired by a snapshot. So before the leader proposes one, it makes sure that each other
- * replica's store has the files, and sends those that it lacks. Stores that cannot be reached are
- * not waited for while a majority has the files: snapshots will be what they need anyway. A replica
- * that joins later is kept out by the epoch, which has to be that of the files.
- *
- * <p>Safe for use by any thread; blocks on the disk. Downloads, applies and duplicate scans wait
- * for a slot.
+ * Builds SST files from clients' data, and ingests them into regions.
+ * <p>An ingest entry must find its files on every replica, since a replica without them can only be repaired by a snapshot. So before the leader proposes one, it checks that every other replica's store has the files, and sends any that are missing. It does not wait for unreachable stores if a majority has the files: they will need a snapshot anyway. A replica that joins in the meantime changes the epoch, which must match that of the files.
+ * <p>Thread-safe; blocks on the disk. Downloads, applies and duplicate scans wait for a slot.
  */
 public final class Importer {
   private static final Logger LOG = LoggerFactory.getLogger(Importer.class);
@@ -88,9 +81,8 @@ public final class Importer {
   private volatile ImportSettings settings;
 
   /**
-   * What an importer works with; all of it belongs to the caller.
-   *
-   * @param files the same as the store was opened with
+   * The importer's dependencies, all owned by the caller.
+   * @param files the instance that the store was opened with
    */
   public record Parts(
       Store store,
@@ -143,21 +135,27 @@ public final class Importer {
     return admission;
   }
 
-  /** Begins the files of one region out of committed pairs. */
+  /**
+   * Starts writing one region's SST files from transactional key-value pairs.
+   */
   public PairWriter<WriteBatch> write(SSTMeta meta, Context context) {
     checkWrite(meta);
     return new TxnPairWriter(
         parts.engine(), parts.files().folder(), meta, parts.apiVersion(), context.getTxnSource());
   }
 
-  /** Begins the file of one region out of raw pairs. */
+  /**
+   * Starts writing one region's SST file from RawKV pairs.
+   */
   public PairWriter<RawWriteBatch> rawWrite(SSTMeta meta) {
     checkWrite(meta);
     return new RawPairWriter(
         parts.engine(), parts.files().folder(), meta, parts.apiVersion(), parts.clock());
   }
 
-  /** Begins to receive a file as it is. */
+  /**
+   * Starts receiving a prebuilt SST file.
+   */
   public Upload upload(SSTMeta meta) {
     checkDisk();
     return new Upload(parts.engine().files(), parts.files().folder(), meta);
@@ -168,9 +166,8 @@ public final class Importer {
   }
 
   /**
-   * Fetches a file of a backup for one region, with the keys that it has here.
-   *
-   * @return the first and last key, null when nothing is left of the file
+   * Downloads a backup file for one region, and rewrites its keys.
+   * @return the first and last key, or null if no entry is left
    */
   public @Nullable Range download(DownloadRequest request) {
     checkDisk();
@@ -189,7 +186,9 @@ public final class Importer {
     }
   }
 
-  /** Writes the changes of files of logs into a region that this store leads. */
+  /**
+   * Applies log backup files to a region that this store leads.
+   */
   public void apply(ApplyRequest request) {
     checkDisk();
     applies.acquire();
@@ -219,7 +218,9 @@ public final class Importer {
         .orElseGet(() -> keysOf(region));
   }
 
-  /** Twice the files' plain length, for the events and the Raft entries made of them. */
+  /**
+   * Twice the files' uncompressed length, for the events and the Raft entries built from them.
+   */
   private static long applyBytes(ApplyRequest request) {
     long length =
         filesOf(request).stream()
@@ -229,7 +230,9 @@ public final class Importer {
     return Math.min(2 * length, APPLY_BYTES);
   }
 
-  /** Compacts the data in a range of keys as regions are bounded by. */
+  /**
+   * Compacts a range whose keys are encoded like region boundaries.
+   */
   public void compact(Range range) {
     byte[] start = KeyCodec.dataKey(range.getStart().toByteArray());
     byte[] end = KeyCodec.dataEndKey(range.getEnd().toByteArray());
@@ -238,14 +241,18 @@ public final class Importer {
     }
   }
 
-  /** Fails for a range that is none. */
+  /**
+   * Rejects an empty range.
+   */
   public static void checkPartition(Range range) {
     if (Bytes.compare(range.getStart().toByteArray(), range.getEnd().toByteArray()) >= 0) {
       throw ImportException.badFormat("the partition range is empty");
     }
   }
 
-  /** Removes what was kept of files below a folder. */
+  /**
+   * Deletes the local copies of files under a prefix.
+   */
   public void clear(String prefix) {
     parts.files().folder().clear(prefix);
   }
@@ -283,8 +290,7 @@ public final class Importer {
   }
 
   /**
-   * Has the region take in files; its leader must be here. The stage completes with null when it
-   * has them, else with the reason, which is an ordinary answer.
+   * Ingests files into a region that this store leads. The stage completes with null on success, and otherwise with the error for the response.
    */
   public CompletionStage<@Nullable Error> ingest(Context context, List<SSTMeta> files) {
     KeyRange keys;
@@ -309,9 +315,7 @@ public final class Importer {
   }
 
   /**
-   * A file's description may claim any range. Keys outside the region would reach only some
-   * replicas of their own region. A missing file or a stale epoch is refused later.
-   *
+   * A file's metadata may claim any range, so this checks its actual keys. Keys outside the region would reach only some replicas of their own region. A missing file or a stale epoch is refused later.
    * @return the range of the file's keys, or all keys if that is unknown
    */
   private KeyRange checkKeys(SSTMeta file) {
@@ -355,7 +359,9 @@ public final class Importer {
         .thenApply(applied -> null);
   }
 
-  /** Completes when every replica that can be reached has the files, if those are a majority. */
+  /**
+   * Completes when every reachable replica has the files; fails if those are not a majority.
+   */
   private CompletableFuture<Void> spread(Region region, List<SSTMeta> files) {
     Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {
@@ -403,7 +409,9 @@ public final class Importer {
         });
   }
 
-  /** The words and the variant that TiKV has for it. */
+  /**
+   * The same text and error type as in TiKV.
+   */
   private static RegionErrorException missing() {
     Error error =
         RegionErrors.staleCommand().error().toBuilder()
@@ -441,7 +449,9 @@ public final class Importer {
     return scans.hasWaiters();
   }
 
-  /** Waits for a leader's view of the region in which duplicates are looked for. */
+  /**
+   * Waits for a leader snapshot of the region, for a duplicate scan.
+   */
   public RegionSnapshot snapshot(Context context) {
     return parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
@@ -451,7 +461,9 @@ public final class Importer {
     return new DuplicateScan(snapshot, request, newReservation());
   }
 
-  /** Removes files that no region will take in any more. */
+  /**
+   * Deletes the files that can no longer be ingested.
+   */
   public void tidy() {
     logKeys.clear();
     parts.files().tidy(this::region);

@@ -12,12 +12,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives the entries of a backup's file the keys that they have where they are restored: a new
- * prefix, since tables have new ids there, and perhaps one new timestamp. Entries outside of the
- * wanted range or time are left out. Immutable.
- *
- * <p>Prefixes and range are plain keys in requests of type Keyspace; in older ones they are parts
- * of encoded keys. The range is one of new keys.
+ * Rewrites the keys of a backup file for a restore: a new prefix, since restored tables have new IDs, and optionally a new timestamp. Entries outside the requested key or time range are dropped. Immutable.
+ * <p>The prefixes and the range are user keys in requests of type Keyspace, and prefixes of encoded keys in legacy requests. The range refers to the new keys.
  */
 final class KeyRewrite {
   private final byte[] oldPrefix;
@@ -26,10 +22,14 @@ final class KeyRewrite {
   private final boolean plain;
   private final Cf cf;
 
-  /** Of old keys, encoded as in the file. */
+  /**
+   * The start of the range in old keys, encoded as in the file.
+   */
   private final byte[] start;
 
-  /** The last old key, or the first one behind it; empty for no bound. */
+  /**
+   * The end of the range in old keys; empty for no bound.
+   */
   private final byte[] end;
 
   private final boolean endExclusive;
@@ -76,7 +76,9 @@ final class KeyRewrite {
     return plain && key.length > 0 ? KeyCodec.encode(key) : key;
   }
 
-  /** Whether entries stay as they are. */
+  /**
+   * Whether the rule leaves entries unchanged.
+   */
   boolean isIdentity() {
     return Arrays.equals(oldPrefix, newPrefix)
         && rule.getNewTimestamp() == 0
@@ -84,12 +86,16 @@ final class KeyRewrite {
         && rule.getIgnoreBeforeTimestamp() == 0;
   }
 
-  /** The first key of the file that is wanted; empty for the first of all. */
+  /**
+   * The first requested key in the file; empty for no bound.
+   */
   byte[] start() {
     return start;
   }
 
-  /** Whether this key of the file, and all behind it, lie behind the wanted range. */
+  /**
+   * Whether this key of the file is past the end of the requested range.
+   */
   boolean isBehind(byte[] key) {
     if (end.length == 0) {
       return false;
@@ -98,7 +104,9 @@ final class KeyRewrite {
     return endExclusive ? order >= 0 : order > 0;
   }
 
-  /** The new key of an entry; null when the entry is left out. */
+  /**
+   * The new key of an entry, or null if the entry is dropped.
+   */
   byte @Nullable [] key(byte[] key) {
     if (rule.getIgnoreAfterTimestamp() != 0
         && Long.compareUnsigned(KeyCodec.timestamp(key), rule.getIgnoreAfterTimestamp()) > 0) {
@@ -123,7 +131,9 @@ final class KeyRewrite {
         : KeyCodec.appendTimestamp(KeyCodec.truncateTimestamp(result), rule.getNewTimestamp());
   }
 
-  /** The value that belongs to the new key: a record names its transaction's start. */
+  /**
+   * The value for the new key. A write record contains its start_ts, which is rewritten too.
+   */
   byte[] value(byte[] value) {
     if (rule.getNewTimestamp() == 0 || cf != Cf.WRITE) {
       return value;

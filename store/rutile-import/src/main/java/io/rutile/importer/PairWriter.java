@@ -4,16 +4,18 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.util.List;
 
 /**
- * Takes the batches of one stream and makes files of them. Owned by one thread at a time. Closing
- * it leaves only what {@link #finish} has named.
- *
- * @param <B> the stream's batches
+ * Writes the batches of one stream into SST files. Closing it deletes all but the files that {@link #finish} has returned. Owned by one thread at a time.
+ * @param <B> the type of the stream's batches
  */
 public interface PairWriter<B> extends AutoCloseable {
-  /** Takes pairs that come after all before them, in ascending order. */
+  /**
+   * Adds pairs. Keys must ascend, within and across batches.
+   */
   void write(B batch);
 
-  /** The files that have pairs, which are durable now. */
+  /**
+   * Makes the non-empty files durable and returns them.
+   */
   List<SSTMeta> finish();
 
   @Override

@@ -14,7 +14,9 @@ import io.rutile.txn.raw.RawEntries;
 import io.rutile.txn.raw.TtlClock;
 import java.util.List;
 
-/** Writes raw pairs as the store's API version keeps them. A deletion takes the entry away. */
+/**
+ * Writes RawKV pairs in the format of the store's API version. A delete becomes an engine tombstone.
+ */
 final class RawPairWriter implements PairWriter<RawWriteBatch> {
   private final RawEntries format;
   private final Clock clock;

@@ -4,12 +4,13 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 
-/** Brings files to the other replicas of a region. Safe for use by any thread. */
+/**
+ * Copies SST files to the other replicas of a region. Thread-safe.
+ */
 @FunctionalInterface
 public interface ReplicaFiles {
   /**
-   * Makes sure that a store has a file, sending it if need be. Fails when the store cannot be
-   * asked.
+   * Ensures that a store has a file, sending it if necessary. Fails if the store is unreachable.
    */
   CompletionStage<Void> ensure(long storeId, SSTMeta meta, Path file);
 }

@@ -7,8 +7,7 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * How fast files are fetched. Each task may set a limit, for a time; the smallest one counts for
- * the whole store. Safe for use by any thread.
+ * The download rate limit. Each task may set a limit with a TTL, and the lowest applies to the whole store. Thread-safe.
  */
 public final class SpeedLimits {
   /**
@@ -26,9 +25,9 @@ public final class SpeedLimits {
   }
 
   /**
-   * @param task who wants the limit; empty for one that everybody shares
-   * @param bytesPerSecond 0 to end the task's limit
-   * @param ttlSeconds how long it counts, 0 for always
+   * @param task the limit's owner; empty for the shared limit
+   * @param bytesPerSecond 0 removes the task's limit
+   * @param ttlSeconds 0 for no expiry
    */
   public synchronized void set(String task, long bytesPerSecond, long ttlSeconds) {
     if (bytesPerSecond == 0) {
@@ -43,14 +42,18 @@ public final class SpeedLimits {
     limits.put(task, new Limit(bytesPerSecond, ttlSeconds != 0, end));
   }
 
-  /** Bytes a second that may be fetched now; Long.MAX_VALUE for no limit. */
+  /**
+   * The current limit in bytes per second; {@code Long.MAX_VALUE} for none.
+   */
   public synchronized long current() {
     long now = clock.monotonicNanos();
     limits.values().removeIf(limit -> limit.ends() && now - limit.endNanos() >= 0);
     return limits.values().stream().mapToLong(Limit::bytesPerSecond).min().orElse(Long.MAX_VALUE);
   }
 
-  /** Waits for as long as these bytes may take. */
+  /**
+   * Blocks until the limit allows these bytes.
+   */
   void pace(long bytes) {
     pace.acquire(bytes);
   }

@@ -25,15 +25,16 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The files of imports on this store, as its regions ask for them. Made before the store opens,
- * which may take in files at once. Safe for use by any thread.
+ * The staged SST files of this store, which its regions ingest. Created before the store opens, since it may apply an ingest right away. Thread-safe.
  */
 public final class StoredFiles implements ImportedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(StoredFiles.class);
 
   private final ImportFolder folder;
 
-  /** Opens the folder and removes what was left half done in it. */
+  /**
+   * Opens the directory and deletes its temporary files.
+   */
   public StoredFiles(Path directory) {
     this.folder = new ImportFolder(directory);
   }
@@ -48,9 +49,7 @@ public final class StoredFiles implements ImportedFiles {
   }
 
   /**
-   * Values come before the records that name them, so that nobody meets a record without its value.
-   * The engine gets links, or copies the files where there are none: they stay until {@link
-   * #release}, for the case that a crash makes the region ask once more.
+   * Ingests the default CF before the write CF, so that no reader sees a write record without its value. The engine gets hard links, or copies the files if linking fails. The files stay until {@link #release}, in case the entry is applied again after a crash.
    */
   @Override
   public boolean ingest(KvEngine engine, List<SSTMeta> files) {
@@ -82,13 +81,15 @@ public final class StoredFiles implements ImportedFiles {
       if (!EngineException.isCorruption(e)) {
         throw e;
       }
-      return false; // the engine has reported it, and the replica is replaced
+      return false; // The engine has reported it, and the replica will be replaced.
     } finally {
       links.forEach(StoredFiles::remove);
     }
   }
 
-  /** What cannot be removed now is at the next start, or at the next look for unwanted files. */
+  /**
+   * A file that cannot be deleted now is deleted at the next startup or cleanup.
+   */
   private static void remove(Path file) {
     try {
       ImportFolder.delete(file);
@@ -155,9 +156,8 @@ public final class StoredFiles implements ImportedFiles {
   }
 
   /**
-   * Removes files that no region will take in any more: theirs has changed since, or is not here.
-   *
-   * @param regions finds a region of this store
+   * Deletes the files that can no longer be ingested, because their region has changed or is not on this store.
+   * @param regions looks up a region of this store
    */
   void tidy(LongFunction<Optional<Region>> regions) {
     for (ImportFolder.Waiting waiting : folder.waiting()) {
@@ -176,7 +176,9 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
-  /** Whether a region that was at {@code epoch} has changed before it came to {@code other}. */
+  /**
+   * Whether {@code epoch} is older than {@code other} in either component.
+   */
   static boolean isOlder(RegionEpoch epoch, RegionEpoch other) {
     return epoch.getVersion() < other.getVersion() || epoch.getConfVer() < other.getConfVer();
   }

@@ -15,8 +15,7 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes pairs as if a transaction had committed each at the batch's timestamp, which is its start
- * too: a record in the write family, and in the default family the value if it is long.
+ * Writes pairs as committed versions, with the batch's timestamp as both start_ts and commit_ts. Each gets a record in the write CF, and a long value goes to the default CF.
  */
 final class TxnPairWriter implements PairWriter<WriteBatch> {
   private final APIVersion apiVersion;

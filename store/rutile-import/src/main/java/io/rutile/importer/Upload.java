@@ -10,8 +10,7 @@ import java.nio.file.Path;
 import java.util.zip.CRC32;
 
 /**
- * A file that is being received as it is. It has its name once its checksum is right; without that
- * {@link #close} leaves nothing. Owned by one thread at a time.
+ * Receives a prebuilt SST file. It is published once its checksum is verified; otherwise {@link #close} deletes it. Owned by one thread at a time.
  */
 public final class Upload implements AutoCloseable {
   private final ImportFolder folder;
@@ -21,7 +20,7 @@ public final class Upload implements AutoCloseable {
   private final CRC32 crc = new CRC32();
 
   /**
-   * @param files how the engine wants them written
+   * @param files writes the file in the engine's on-disk form
    */
   Upload(DataFiles files, ImportFolder folder, SSTMeta meta) {
     if (folder.has(meta)) {

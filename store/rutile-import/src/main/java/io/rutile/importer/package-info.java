@@ -1,6 +1,5 @@
 /**
- * Files of sorted pairs that clients send or have fetched, and that a region then takes in as a
- * whole: what {@code ADD INDEX}, {@code IMPORT INTO}, Lightning and BR's restore do.
+ * SST import: files that clients send or have the store download, and that a region then ingests. It serves {@code ADD INDEX}, {@code IMPORT INTO}, Lightning and BR's restore.
  */
 @NullMarked
 package io.rutile.importer;

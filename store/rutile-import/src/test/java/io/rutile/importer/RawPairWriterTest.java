@@ -19,7 +19,9 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Files of raw pairs, as {@code RawKVClient.ingest} has them made. */
+/**
+ * RawKV SST files, as {@code RawKVClient.ingest} requests them.
+ */
 class RawPairWriterTest {
   private static final int TTL_SECONDS = 60;
   private static final SSTMeta META =

@@ -99,7 +99,9 @@ class StoredFilesTest {
     assertThat(files.folder().has(waiting)).isTrue();
   }
 
-  /** An archive has no links. */
+  /**
+   * A ZIP file system has no hard links.
+   */
   @Test
   void filesAreCopiedWhereNoLinkCanBeMade() throws Exception {
     try (FileSystem archive =

@@ -43,7 +43,7 @@ final class GrpcReplicaFiles implements ReplicaFiles {
 
   /**
    * @param files decrypts a file of this store; the receiver encrypts it with its own keys
-   * @param executor runs what blocks
+   * @param executor runs blocking work
    */
   GrpcReplicaFiles(ImportRuntime.Peers peers, DataFiles files, Executor executor) {
     this.peers = peers;

@@ -17,8 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What an {@link Importer} needs in a real store: connections to other stores and to external
- * storage, and a periodic cleanup of stale files. Closing it waits for nothing.
+ * An {@link Importer}'s runtime in a real store: connections to other stores and to external storage, and a periodic cleanup of stale files. Closing it does not block.
  */
 public final class ImportRuntime implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ImportRuntime.class);
@@ -29,9 +28,8 @@ public final class ImportRuntime implements AutoCloseable {
 
   /**
    * How to reach other stores.
-   *
-   * @param resolve gives the address of a store id
-   * @param invalidate is told of a store whose address may have changed
+   * @param resolve looks up a store's address
+   * @param invalidate called for a store whose address may have changed
    */
   public record Peers(
       ChannelPool channels,

@@ -68,11 +68,8 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Imports of whole files, for {@code ADD INDEX}, {@code IMPORT INTO}, Lightning, BR and
- * client-java.
- *
- * <p>Errors travel in two ways, which clients tell apart: those of writing and uploading as gRPC
- * status UNKNOWN with a text that is searched for names, those of ingesting in the response.
+ * The SST import service, for {@code ADD INDEX}, {@code IMPORT INTO}, Lightning, BR and client-java.
+ * <p>Clients expect errors in two forms. Write and upload errors are the gRPC status UNKNOWN, whose text they search for error names. Ingest errors are in the response.
  */
 public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
@@ -84,7 +81,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   private final Executor executor;
 
   /**
-   * @param executor runs what blocks on the disk
+   * @param executor runs work that blocks on the disk
    */
   public ImportSstService(Importer importer, Executor executor) {
     this.importer = importer;
@@ -130,7 +127,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
         });
   }
 
-  /** Makes files of a stream whose first message describes them, and whose others have pairs. */
+  /**
+   * Builds SST files from a stream whose first message has their metadata, and whose others have pairs.
+   */
   private abstract static class Pairs<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
 
@@ -172,7 +171,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
-  /** An SST writer keeps room for its largest block: twice as it grew, and once compressed. */
+  /**
+   * An SST writer holds about three times its largest block: twice in its grown buffer, and once compressed.
+   */
   private static long writerBytes(List<Pair> pairs) {
     long largest = 0;
     for (Pair pair : pairs) {
@@ -316,7 +317,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
         });
   }
 
-  /** The engine cuts its files where it likes: the range is only checked. */
+  /**
+   * Only validates the range: the engine chooses its own file boundaries.
+   */
   @Override
   public void addForcePartitionRange(
       AddPartitionRangeRequest request, StreamObserver<AddPartitionRangeResponse> call) {
@@ -365,7 +368,9 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     ingest(request.getContext(), List.of(request.getSst()), call);
   }
 
-  /** Clients ask with no files at all to learn whether the store knows this call. */
+  /**
+   * Clients send a request without files to check that the store supports this call.
+   */
   @Override
   public void multiIngest(MultiIngestRequest request, StreamObserver<IngestResponse> call) {
     ingest(request.getContext(), request.getSstsList(), call);
