@@ -177,7 +177,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void aCheckpointBelowTheSafePointIsRefusedForGood() {
+  void aCheckpointBelowTheSafePointIsRefusedPermanently() {
     cdc.put("k", 1, 8);
     cdc.safePoint = 10;
 
@@ -238,7 +238,7 @@ class SubscriptionTest {
   }
 
   @Test
-  void theResolvedTsOfRawKvIsAPromiseForRawKeysOnly() {
+  void theRawKvResolvedTsCoversOnlyRawKeys() {
     CdcFixture v2 = new CdcFixture(1 << 20);
     long regionId = CdcFixture.REGION.getId();
     CdcFixture.Client client = v2.connect();

@@ -33,7 +33,7 @@ class WatchGapTest {
   }
 
   @Test
-  void itEndsTheWatchesOnItsKeysAndNothingElse() {
+  void aGapEndsOnlyTheWatchesOnItsKeys() {
     Client covering = watch("a", "bb", 10);
     Client beside = watch("c", "d", 10);
     Client changefeed = cdc.subscribe(10).read();
@@ -44,7 +44,7 @@ class WatchGapTest {
   }
 
   @Test
-  void itRefusesTheWatchesThatResumeFromBeforeItsEndAndNothingElse() {
+  void aGapRefusesOnlyWatchesThatResumeFromBeforeItsEnd() {
     cdc.gaps.add(GAP);
     for (long checkpointTs : new long[] {0, 19}) {
       Client resumed = watch("a", "z", checkpointTs);

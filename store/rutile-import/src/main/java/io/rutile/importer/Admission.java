@@ -22,7 +22,7 @@ public final class Admission {
 
   private final KvEngine engine;
   private final Clock clock;
-  private final Set<ByteString> underWay = new HashSet<>();
+  private final Set<ByteString> inFlight = new HashSet<>();
   private volatile ImportSettings settings;
   private long importUntilNanos;
   private boolean importing;
@@ -80,22 +80,22 @@ public final class Admission {
       return busy("imports are suspended", TimeUnit.NANOSECONDS.toMillis(pause) + 1);
     }
     if (mode() == SwitchMode.Normal
-        && engine.basicStatistics().level0Files() + underWay.size() >= settings.level0Files()) {
+        && engine.basicStatistics().level0Files() + inFlight.size() >= settings.level0Files()) {
       return busy("too many sst files are ingesting", 0);
     }
     Set<ByteString> keys = new HashSet<>();
     for (SSTMeta file : files) {
       keys.add(key(file));
     }
-    if (keys.stream().anyMatch(underWay::contains)) {
+    if (keys.stream().anyMatch(inFlight::contains)) {
       return Error.newBuilder().setMessage("ingest file conflict").build();
     }
-    underWay.addAll(keys);
+    inFlight.addAll(keys);
     return null;
   }
 
   synchronized void end(List<SSTMeta> files) {
-    files.forEach(file -> underWay.remove(key(file)));
+    files.forEach(file -> inFlight.remove(key(file)));
   }
 
   /**

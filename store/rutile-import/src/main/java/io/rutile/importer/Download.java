@@ -72,7 +72,7 @@ final class Download {
       folder.publish(fetched, meta);
       return whole;
     } catch (EngineException e) {
-      throw e.kind() == EngineException.Kind.CORRUPTION ? ImportException.damaged(e) : e;
+      throw e.kind() == EngineException.Kind.CORRUPTION ? ImportException.corrupt(e) : e;
     } finally {
       ImportFolder.delete(fetched);
     }
@@ -117,7 +117,7 @@ final class Download {
     byte[] first = KeyCodec.originKey(entries.key());
     entries.seekToLast();
     byte[] last = KeyCodec.originKey(entries.key());
-    boolean inside = Bytes.compare(first, rewrite.start()) >= 0 && !rewrite.isBehind(last);
+    boolean inside = Bytes.compare(first, rewrite.start()) >= 0 && !rewrite.isPastEnd(last);
     return inside ? range(first, last) : null;
   }
 
@@ -129,7 +129,7 @@ final class Download {
           more;
           more = entries.next()) {
         byte[] key = KeyCodec.originKey(entries.key());
-        if (rewrite.isBehind(key)) {
+        if (rewrite.isPastEnd(key)) {
           break;
         }
         byte[] renamed = rewrite.key(key);

@@ -29,7 +29,7 @@ final class FileBuilder implements AutoCloseable {
     this.meta = meta;
     this.path = folder.unfinished();
     folder.file(meta);
-    this.writer = engine.newSstWriter(ImportFolder.family(meta), path);
+    this.writer = engine.newSstWriter(ImportFolder.columnFamily(meta), path);
   }
 
   void put(byte[] dataKey, byte[] value) {

@@ -79,7 +79,7 @@ public final class ImportException extends RutileException {
   /**
    * BR matches on this text, and then retries without a decryption key.
    */
-  static ImportException damaged(Throwable cause) {
+  static ImportException corrupt(Throwable cause) {
     return new ImportException("Engine", "Engine Engine: Corruption: " + cause.getMessage(), cause);
   }
 

@@ -33,7 +33,7 @@ final class ImportFolder {
    * A staged file.
    * @param epoch the region's epoch when the file was created
    */
-  record Waiting(Path file, long regionId, RegionEpoch epoch) {}
+  record StagedFile(Path file, long regionId, RegionEpoch epoch) {}
 
   private final Path directory;
   private final Path unfinished;
@@ -81,14 +81,14 @@ final class ImportFolder {
             + "_"
             + Long.toUnsignedString(meta.getRegionEpoch().getVersion())
             + "_"
-            + family(meta).wireName()
+            + columnFamily(meta).wireName()
             + "_2.sst");
   }
 
   /**
    * The file's CF, which must be default or write.
    */
-  static Cf family(SSTMeta meta) {
+  static Cf columnFamily(SSTMeta meta) {
     return Cf.ofWireName(meta.getCfName())
         .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
         .orElseThrow(() ->
@@ -173,14 +173,14 @@ final class ImportFolder {
   /**
    * All staged files. Files with other names are ignored.
    */
-  List<Waiting> waiting() {
-    List<Waiting> found = new ArrayList<>();
+  List<StagedFile> staged() {
+    List<StagedFile> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {
       for (Path file : files.toList()) {
         Matcher name = NAME.matcher(file.getFileName().toString());
         if (name.matches()) {
           found.add(
-              new Waiting(
+              new StagedFile(
                   file,
                   Long.parseUnsignedLong(name.group(1)),
                   RegionEpoch.newBuilder()

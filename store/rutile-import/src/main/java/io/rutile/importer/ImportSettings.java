@@ -27,7 +27,7 @@ public record ImportSettings(
             byDefault = "10m",
             min = "1s",
             online = true)
-        Duration tidyInterval,
+        Duration cleanupInterval,
     @Setting(
             about =
                 "Number of L0 files in the write CF at which ingests are rejected outside"

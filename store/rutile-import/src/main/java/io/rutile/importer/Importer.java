@@ -270,12 +270,12 @@ public final class Importer {
             .orElseThrow(
                 () -> ImportException.tooOld("region " + meta.getRegionId() + " is not found"));
     RegionEpoch local = region.getRegionEpoch();
-    RegionEpoch asked = meta.getRegionEpoch();
-    if (StoredFiles.isOlder(local, asked)) {
+    RegionEpoch requested = meta.getRegionEpoch();
+    if (StoredFiles.isOlder(local, requested)) {
       throw ImportException.tooNew(
           "request region " + region.getId() + " is ahead of local region, please retry later");
     }
-    if (StoredFiles.isOlder(asked, local)) {
+    if (StoredFiles.isOlder(requested, local)) {
       throw ImportException.tooOld(
           "request region " + region.getId() + " is staler than local region");
     }
@@ -307,7 +307,7 @@ public final class Importer {
     return parts
         .store()
         .snapshot(region, ReadGuard.LEADER)
-        .thenCompose(snapshot -> takeIn(region, snapshot, files, keys))
+        .thenCompose(snapshot -> replicateAndIngest(region, snapshot, files, keys))
         .handle((done, failure) -> {
           admission.end(files);
           return failure == null ? null : error(failure);
@@ -325,7 +325,7 @@ public final class Importer {
         .orElse(KeyRange.ALL);
   }
 
-  private CompletionStage<Void> takeIn(
+  private CompletionStage<Void> replicateAndIngest(
       RegionContext context, RegionSnapshot snapshot, List<SSTMeta> files, KeyRange keys) {
     long term;
     try (snapshot) {
@@ -348,7 +348,7 @@ public final class Importer {
         return CompletableFuture.failedFuture(missing());
       }
     }
-    return spread(region.region(), files)
+    return replicate(region.region(), files)
         .thenCompose(enough ->
             parts
                 .unlogged()
@@ -362,7 +362,7 @@ public final class Importer {
   /**
    * Completes when every reachable replica has the files; fails if those are not a majority.
    */
-  private CompletableFuture<Void> spread(Region region, List<SSTMeta> files) {
+  private CompletableFuture<Void> replicate(Region region, List<SSTMeta> files) {
     Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {
       if (peer.getStoreId() != parts.store().storeId()) {
@@ -464,8 +464,8 @@ public final class Importer {
   /**
    * Deletes the files that can no longer be ingested.
    */
-  public void tidy() {
+  public void cleanUp() {
     logKeys.clear();
-    parts.files().tidy(this::region);
+    parts.files().cleanUp(this::region);
   }
 }

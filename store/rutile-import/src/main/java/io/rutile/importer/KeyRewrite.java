@@ -39,11 +39,11 @@ final class KeyRewrite {
     this.newPrefix = rule.getNewKeyPrefix().toByteArray();
     this.rule = rule;
     this.plain = type == DownloadRequestType.Keyspace;
-    this.cf = ImportFolder.family(meta);
+    this.cf = ImportFolder.columnFamily(meta);
     byte[] from = meta.getRange().getStart().toByteArray();
     byte[] to = meta.getRange().getEnd().toByteArray();
     this.start = from.length == 0 ? from : inFile(oldKey("SST start range", from));
-    boolean behindPrefix =
+    boolean endsAfterPrefix =
         meta.getEndKeyExclusive()
             && to.length > 0
             && !Bytes.startsWith(to, newPrefix)
@@ -51,7 +51,7 @@ final class KeyRewrite {
     if (to.length == 0) {
       this.end = to;
     } else {
-      this.end = inFile(behindPrefix ? Bytes.prefixEnd(oldPrefix) : oldKey("SST end range", to));
+      this.end = inFile(endsAfterPrefix ? Bytes.prefixEnd(oldPrefix) : oldKey("SST end range", to));
     }
     this.endExclusive = meta.getEndKeyExclusive();
   }
@@ -96,7 +96,7 @@ final class KeyRewrite {
   /**
    * Whether this key of the file is past the end of the requested range.
    */
-  boolean isBehind(byte[] key) {
+  boolean isPastEnd(byte[] key) {
     if (end.length == 0) {
       return false;
     }

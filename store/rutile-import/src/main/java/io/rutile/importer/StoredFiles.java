@@ -53,23 +53,23 @@ public final class StoredFiles implements ImportedFiles {
    */
   @Override
   public boolean ingest(KvEngine engine, List<SSTMeta> files) {
-    Map<Cf, List<Path>> byFamily = new EnumMap<>(Cf.class);
+    Map<Cf, List<Path>> byCf = new EnumMap<>(Cf.class);
     List<Path> links = new ArrayList<>();
     try {
       for (SSTMeta file : files) {
-        if (!isWhole(engine, file)) {
+        if (!isComplete(engine, file)) {
           return false;
         }
         Path link = folder.link(file);
         if (link != null) {
           links.add(link);
         }
-        byFamily
-            .computeIfAbsent(ImportFolder.family(file), cf -> new ArrayList<>())
+        byCf
+            .computeIfAbsent(ImportFolder.columnFamily(file), cf -> new ArrayList<>())
             .add(link == null ? folder.file(file) : link);
       }
       boolean move = links.size() == files.size();
-      byFamily.forEach((cf, ofFamily) -> engine.ingest(cf, KeyRange.ALL, ofFamily, move));
+      byCf.forEach((cf, paths) -> engine.ingest(cf, KeyRange.ALL, paths, move));
       return true;
     } catch (ImportException e) {
       LOG.atError()
@@ -98,7 +98,7 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
-  private boolean isWhole(KvEngine engine, SSTMeta file) {
+  private boolean isComplete(KvEngine engine, SSTMeta file) {
     Path path = folder.file(file);
     if (!Directories.mayExist(path)) {
       return false;
@@ -116,7 +116,7 @@ public final class StoredFiles implements ImportedFiles {
    * whole ingest command has been applied, across restarts too.
    */
   public boolean hasStaged() {
-    return !folder.waiting().isEmpty();
+    return !folder.staged().isEmpty();
   }
 
   /**
@@ -159,19 +159,19 @@ public final class StoredFiles implements ImportedFiles {
    * Deletes the files that can no longer be ingested, because their region has changed or is not on this store.
    * @param regions looks up a region of this store
    */
-  void tidy(LongFunction<Optional<Region>> regions) {
-    for (ImportFolder.Waiting waiting : folder.waiting()) {
+  void cleanUp(LongFunction<Optional<Region>> regions) {
+    for (ImportFolder.StagedFile staged : folder.staged()) {
       boolean wanted =
           regions
-              .apply(waiting.regionId())
-              .filter(region -> !isOlder(waiting.epoch(), region.getRegionEpoch()))
+              .apply(staged.regionId())
+              .filter(region -> !isOlder(staged.epoch(), region.getRegionEpoch()))
               .isPresent();
       if (!wanted) {
         LOG.atInfo()
-            .addKeyValue("region_id", waiting.regionId())
-            .addKeyValue("path", waiting.file())
+            .addKeyValue("region_id", staged.regionId())
+            .addKeyValue("path", staged.file())
             .log("deleting stale import SST file");
-        remove(waiting.file());
+        remove(staged.file());
       }
     }
   }

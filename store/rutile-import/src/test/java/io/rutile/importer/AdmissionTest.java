@@ -25,7 +25,7 @@ class AdmissionTest {
   }
 
   @Test
-  void importModeEndsByItself() {
+  void importModeExpires() {
     admission.switchMode(SwitchMode.Import);
     clock.advanceNanos(Duration.ofMinutes(9).toNanos());
     assertThat(admission.mode()).isEqualTo(SwitchMode.Import);
@@ -34,7 +34,7 @@ class AdmissionTest {
   }
 
   @Test
-  void filesThatTheEngineCannotStomachWait() {
+  void ingestsAboveTheL0LimitAreRejectedOutsideImportMode() {
     assertThat(admission.begin(file("a"))).isNull();
     assertThat(admission.begin(file("a"))).isNotNull();
     assertThat(admission.begin(file("b"))).isNull();
@@ -46,7 +46,7 @@ class AdmissionTest {
   }
 
   @Test
-  void aSuspensionTellsHowLongItLasts() {
+  void aSuspensionReportsItsRemainingTime() {
     assertThat(admission.suspend(10)).isFalse();
     clock.advanceNanos(Duration.ofSeconds(4).toNanos());
     assertThat(admission.begin(file("a")).getServerIsBusy().getBackoffMs()).isEqualTo(6001);

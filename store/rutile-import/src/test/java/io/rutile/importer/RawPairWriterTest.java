@@ -52,7 +52,7 @@ class RawPairWriterTest {
   }
 
   @Test
-  void pairsEndWithTheirTime() {
+  void pairsExpireAfterTheirTtl() {
     StoredFiles files = new StoredFiles(directory);
     assertThat(files.ingest(engine, write(files, APIVersion.V1TTL, "k", TTL_SECONDS))).isTrue();
     byte[] stored = engine.get(Cf.DEFAULT, KeyCodec.dataKey(bytes("k")));
@@ -62,12 +62,12 @@ class RawPairWriterTest {
   }
 
   @Test
-  void whatTheStoreCannotKeepIsRefused() {
+  void unsupportedTtlsAndKeyModesAreRefused() {
     StoredFiles files = new StoredFiles(directory);
     assertThatThrownBy(() -> write(files, APIVersion.V1, "k", TTL_SECONDS))
         .hasMessageContaining("TtlNotEnabled");
     assertThatThrownBy(() -> write(files, APIVersion.V2, "x", 0))
         .hasMessageContaining("InvalidKeyMode");
-    assertThat(files.folder().waiting()).isEmpty();
+    assertThat(files.folder().staged()).isEmpty();
   }
 }

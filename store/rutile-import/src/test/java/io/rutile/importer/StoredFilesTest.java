@@ -91,12 +91,12 @@ class StoredFilesTest {
   @Test
   void clearingAPrefixSparesTheImportDirectoryItself() {
     StoredFiles files = new StoredFiles(directory);
-    SSTMeta waiting = stored(files, meta(1, "write", 3), "za");
+    SSTMeta staged = stored(files, meta(1, "write", 3), "za");
     for (String prefix : List.of(".", "a/..", ".temp")) {
       assertThatThrownBy(() -> files.folder().clear(prefix))
           .hasMessageContaining("in use by imports");
     }
-    assertThat(files.folder().has(waiting)).isTrue();
+    assertThat(files.folder().has(staged)).isTrue();
   }
 
   /**
@@ -120,24 +120,24 @@ class StoredFilesTest {
   }
 
   @Test
-  void filesThatNoRegionWillTakeInGo() throws Exception {
+  void cleanupDeletesStaleFiles() throws Exception {
     StoredFiles files = new StoredFiles(directory);
     SSTMeta old = stored(files, meta(1, "write", 3), "za");
     SSTMeta present = stored(files, meta(2, "write", 4), "za");
     SSTMeta ahead = stored(files, meta(3, "write", 5), "za");
     Files.writeString(directory.resolve("stranger"), "");
     Region region = Region.newBuilder().setId(7).setRegionEpoch(epoch(4)).build();
-    files.tidy(id -> id == 7 ? Optional.of(region) : Optional.empty());
+    files.cleanUp(id -> id == 7 ? Optional.of(region) : Optional.empty());
     assertThat(files.folder().has(old)).isFalse();
     assertThat(files.folder().has(present)).isTrue();
     assertThat(files.folder().has(ahead)).isTrue();
-    files.tidy(id -> Optional.empty());
+    files.cleanUp(id -> Optional.empty());
     assertThat(files.folder().has(present)).isFalse();
     assertThat(directory.resolve("stranger")).exists();
   }
 
   @Test
-  void whatWasHalfDoneGoesAtTheStart() throws Exception {
+  void temporaryFilesAreDeletedAtStartup() throws Exception {
     StoredFiles files = new StoredFiles(directory);
     Files.writeString(files.folder().unfinished(), "half");
     SSTMeta whole = stored(files, meta(1, "write", 3), "za");
@@ -147,7 +147,7 @@ class StoredFilesTest {
   }
 
   @Test
-  void anUploadHasToBeWhole() {
+  void anUploadMustMatchItsChecksum() {
     StoredFiles files = new StoredFiles(directory);
     CRC32 crc = new CRC32();
     crc.update(bytes("data"));

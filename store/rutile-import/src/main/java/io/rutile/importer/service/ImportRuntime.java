@@ -47,7 +47,7 @@ public final class ImportRuntime implements AutoCloseable {
   /** Cleans up at the importer's interval until this is closed. */
   public void scheduleCleanup(Importer importer, Timers timers) {
     timers.after(
-        importer.settings().tidyInterval().toNanos(),
+        importer.settings().cleanupInterval().toNanos(),
         () -> {
           if (!blocking.isShutdown()) {
             blocking.execute(() -> cleanUp(importer));
@@ -59,7 +59,7 @@ public final class ImportRuntime implements AutoCloseable {
   private void cleanUp(Importer importer) {
     try {
       storages.clear();
-      importer.tidy();
+      importer.cleanUp();
     } catch (RuntimeException e) {
       LOG.warn("failed to clean up stale import SST files", e);
     }

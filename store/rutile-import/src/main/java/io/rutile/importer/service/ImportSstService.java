@@ -99,7 +99,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
             ChunkStream.serve(
                 ImportSSTGrpc.getRawWriteMethod(), RawPairs::new, executor, memory, streams),
             ChunkStream.serve(
-                ImportSSTGrpc.getUploadMethod(), Receiving::new, executor, memory, streams));
+                ImportSSTGrpc.getUploadMethod(), UploadSink::new, executor, memory, streams));
     return ServerInterceptors.intercept(service, new ImportMetrics(metrics, clock));
   }
 
@@ -226,7 +226,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     }
   }
 
-  private final class Receiving implements ChunkStream.Sink<UploadRequest, UploadResponse> {
+  private final class UploadSink implements ChunkStream.Sink<UploadRequest, UploadResponse> {
     private @Nullable Upload upload;
 
     /** Before an ingest, a leader probes each replica; see {@link GrpcReplicaFiles}. */
