@@ -66,16 +66,16 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   private static final int STALL_TICKS_WHILE_OTHERS_WAIT = 10;
   private static final int STALL_TICKS = 300;
 
-  /**
-   * Subscription metadata may use a quarter of the sink quota, but at least this much.
-   */
+  /** Subscription metadata may use a quarter of the sink quota, but at least this much. */
   private static final long REGISTRATIONS_BYTES_MIN = 8 << 20;
 
   private static final long SUBSCRIPTION_BYTES = 640;
 
   /**
    * CDC's dependencies on the running store. The pools are closed with this object.
-   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only with API V2
+   *
+   * @param rawResolver lowers a timestamp to one that no raw write can still be assigned; used only
+   *     with API V2
    * @param safePoints reads the GC safe points from PD
    * @param gaps reads from PD the gaps that end after a timestamp
    * @param collected GC's progress on this store
@@ -126,6 +126,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
 
   /**
    * Starts accepting subscriptions.
+   *
    * @param onInitialized called when a subscription is ready for its first resolved ts
    * @param resolver advances watches between the calls of {@link #onResolved}
    */
@@ -327,9 +328,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     return region == null ? 0 : region.watchResolvedTs(encodedKey);
   }
 
-  /**
-   * Like {@link #watchResolvedTs}, for RawKV subscriptions, which have their own resolved ts.
-   */
+  /** Like {@link #watchResolvedTs}, for RawKV subscriptions, which have their own resolved ts. */
   public long rawResolvedTs(long regionId, byte[] encodedKey) {
     RegionSubscriptions region = byRegion.get(regionId);
     return region == null ? 0 : region.rawResolvedTs(encodedKey);
@@ -357,7 +356,9 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
   }
 
   /**
-   * Called before an old commit of these keys is written again. Clients would treat it as a late commit, so they are made to resubscribe from their resolved ts, at or below which they ignore it.
+   * Called before an old commit of these keys is written again. Clients would treat it as a late
+   * commit, so they are made to resubscribe from their resolved ts, at or below which they ignore
+   * it.
    */
   public void onRepeatedCommit(long regionId, KeyRange range) {
     Error error = CdcErrors.serverIsBusy("a commit was repeated; subscribe again");
@@ -426,9 +427,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
     parts.workers().resume(Priority.NORMAL, poll);
   }
 
-  /**
-   * Reclaims memory and snapshots from clients that have stopped reading.
-   */
+  /** Reclaims memory and snapshots from clients that have stopped reading. */
   private void tick(Timers timers) {
     if (closed) {
       return;
@@ -506,9 +505,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
       highestResolvedTs.accumulateAndGet(timestamp, Math::max);
     }
 
-    /**
-     * Sheds the connection with the largest backlog, not the one whose region was written last.
-     */
+    /** Sheds the connection with the largest backlog, not the one whose region was written last. */
     @Override
     public void onBacklogFull() {
       connections.stream()
@@ -534,9 +531,7 @@ public final class ChangeFeeds implements RegionObserver, AutoCloseable {
           });
     }
 
-    /**
-     * Subscriptions whose workers start together, after a delay.
-     */
+    /** Subscriptions whose workers start together, after a delay. */
     private final class Batch {
       private final long delayNanos;
       private final Queue<Subscription> scheduled = new ConcurrentLinkedQueue<>();

@@ -18,9 +18,7 @@ import org.slf4j.LoggerFactory;
 public final class Connection {
   private static final Logger LOG = LoggerFactory.getLogger(Connection.class);
 
-  /**
-   * The type of stream.
-   */
+  /** The type of stream. */
   public enum Kind {
     /** {@code EventFeed}: one subscription for each region. */
     SINGLE,
@@ -160,7 +158,8 @@ public final class Connection {
   }
 
   /**
-   * Frees this connection's memory by ending the subscriptions that hold any. The client gets a Congested error and resubscribes from its checkpoint.
+   * Frees this connection's memory by ending the subscriptions that hold any. The client gets a
+   * Congested error and resubscribes from its checkpoint.
    */
   void shed(String reason) {
     Set<Subscription> withUnreadRows = sink.owners();

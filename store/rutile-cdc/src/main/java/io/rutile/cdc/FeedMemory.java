@@ -21,9 +21,7 @@ import java.util.concurrent.Executor;
  * <p>Safe for use by any thread. Calls nothing but its executor, so any lock may be held.
  */
 final class FeedMemory {
-  /**
-   * The source of rows. A scan stops at half of a connection's share to leave room for changes.
-   */
+  /** The source of rows. A scan stops at half of a connection's share to leave room for changes. */
   enum Producer {
     SCAN,
     CHANGES

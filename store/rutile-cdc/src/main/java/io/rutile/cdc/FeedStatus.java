@@ -2,6 +2,7 @@ package io.rutile.cdc;
 
 /**
  * The state of one {@code EventFeed} stream, for the dashboard.
+ *
  * @param id the stream's sequence number since the store started
  * @param regions subscriptions of the stream
  * @param scanning subscriptions whose incremental scan has not finished

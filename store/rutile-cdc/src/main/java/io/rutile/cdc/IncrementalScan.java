@@ -32,9 +32,7 @@ import org.slf4j.LoggerFactory;
 final class IncrementalScan {
   private static final Logger LOG = LoggerFactory.getLogger(IncrementalScan.class);
 
-  /**
-   * The dependencies shared by all scans of a store.
-   */
+  /** The dependencies shared by all scans of a store. */
   record Environment(
       Store store, TaskPool pool, Timers timers, RateLimiter limiter, HistoryCheck history) {}
 

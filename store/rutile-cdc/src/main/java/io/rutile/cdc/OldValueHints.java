@@ -5,7 +5,9 @@ import java.util.Arrays;
 import java.util.List;
 
 /**
- * The old values that an applied entry's transactions read while writing. They are mostly in the order of the changes, so each lookup starts after the previous match. Owned by one thread at a time.
+ * The old values that an applied entry's transactions read while writing. They are mostly in the
+ * order of the changes, so each lookup starts after the previous match. Owned by one thread at a
+ * time.
  */
 final class OldValueHints {
   /** Beyond this, reading the value from the engine is cheaper. */

@@ -46,6 +46,7 @@ final class OldValueReader implements AutoCloseable {
 
   /**
    * The value that is visible at a timestamp; empty if there is none.
+   *
    * @param hint what the transaction read while writing
    */
   LazyValue at(byte[] encodedKey, long timestamp, ValueBefore hint) {

@@ -8,7 +8,8 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * Finds the items whose key range contains a key. It is an interval tree laid out in a sorted list: the middle of each slice is that slice's root, and stores the largest end in it. Immutable.
+ * Finds the items whose key range contains a key. It is an interval tree laid out in a sorted list:
+ * the middle of each slice is that slice's root, and stores the largest end in it. Immutable.
  */
 final class RangeIndex<T> {
   private final List<T> items;

@@ -4,9 +4,7 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/**
- * Detects when a split or merge has fully replaced a region. Stateless.
- */
+/** Detects when a split or merge has fully replaced a region. Stateless. */
 final class RegionRanges {
   private RegionRanges() {}
 

@@ -13,8 +13,11 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The subscriptions of one region. A region has a few changefeeds, which get every applied entry, but it can have thousands of narrow watches, which get only the entries that touch their keys.
- * <p>Every split adds and removes watches by the thousand. So a change only drops the index, and the next reader rebuilds it. Thread-safe; the monitor is never held while calling out.
+ * The subscriptions of one region. A region has a few changefeeds, which get every applied entry,
+ * but it can have thousands of narrow watches, which get only the entries that touch their keys.
+ *
+ * <p>Every split adds and removes watches by the thousand. So a change only drops the index, and
+ * the next reader rebuilds it. Thread-safe; the monitor is never held while calling out.
  */
 final class RegionSubscriptions {
   private record Index(List<Subscription> changefeeds, RangeIndex<Subscription> watches) {}
@@ -101,7 +104,8 @@ final class RegionSubscriptions {
   }
 
   /**
-   * The touched watches, each with the highest timestamp of its commit and rollback records, or 0 if it has only locks.
+   * The touched watches, each with the highest timestamp of its commit and rollback records, or 0
+   * if it has only locks.
    */
   private static Map<Subscription, Long> touchedWatches(
       RangeIndex<Subscription> watches, AppliedBatch batch) {

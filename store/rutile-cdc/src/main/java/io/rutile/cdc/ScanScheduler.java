@@ -6,7 +6,9 @@ import java.util.SequencedMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides when an incremental scan may take its snapshot. A scan keeps the snapshot while it waits for its client, so each connection has its own slots, and one slow client does not hold up the scans of others. Connections are served round-robin. Thread-safe.
+ * Decides when an incremental scan may take its snapshot. A scan keeps the snapshot while it waits
+ * for its client, so each connection has its own slots, and one slow client does not hold up the
+ * scans of others. Connections are served round-robin. Thread-safe.
  */
 final class ScanScheduler {
   private static final int QUEUED_MAX = 10_000;

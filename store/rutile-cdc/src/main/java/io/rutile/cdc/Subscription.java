@@ -45,7 +45,8 @@ final class Subscription {
     void onInitialized();
 
     /**
-     * Advances the resolved ts while the watch {@link #isWaiting}, for at most {@code attempts} rounds.
+     * Advances the resolved ts while the watch {@link #isWaiting}, for at most {@code attempts}
+     * rounds.
      */
     void requestRounds(Subscription watch, int attempts);
 
@@ -177,7 +178,8 @@ final class Subscription {
   }
 
   /**
-   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable before observers are notified, so some of those may still arrive.
+   * The scan's snapshot contains exactly the entries up to {@code index}. An entry is readable
+   * before observers are notified, so some of those may still arrive.
    */
   synchronized void onSnapshot(long index) {
     snapshotIndex = index;
@@ -256,9 +258,7 @@ final class Subscription {
     awaitResolved(Math.max(timestamp, resolvedTs + 1), WatchRounds.ATTEMPTS);
   }
 
-  /**
-   * If this is a watch, requests on-demand rounds until the resolved ts reaches the timestamp.
-   */
+  /** If this is a watch, requests on-demand rounds until the resolved ts reaches the timestamp. */
   synchronized void awaitResolved(long timestamp, int attempts) {
     if (isWatch()) {
       awaitedTs = Math.max(awaitedTs, timestamp);

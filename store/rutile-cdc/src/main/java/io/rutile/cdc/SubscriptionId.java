@@ -1,6 +1,4 @@
 package io.rutile.cdc;
 
-/**
- * The client's identifier for a subscription. Unique within a connection.
- */
+/** The client's identifier for a subscription. Unique within a connection. */
 record SubscriptionId(long requestId, long regionId) {}

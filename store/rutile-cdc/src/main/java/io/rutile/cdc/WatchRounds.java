@@ -18,13 +18,12 @@ import java.util.concurrent.TimeUnit;
  * <p>Safe for use by any thread. The monitor is never held while calling out.
  */
 final class WatchRounds {
-  /**
-   * The pause between rounds. Under load, all commits in it share a round.
-   */
+  /** The pause between rounds. Under load, all commits in it share a round. */
   private static final long PAUSE_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * A watch that is still blocked after about a second is waiting for a lock. It requests rounds again when that lock is released.
+   * A watch that is still blocked after about a second is waiting for a lock. It requests rounds
+   * again when that lock is released.
    */
   static final int ATTEMPTS = 50;
 

@@ -121,9 +121,7 @@ final class CdcFixture {
     return KeyCodec.encode(name.getBytes(StandardCharsets.UTF_8));
   }
 
-  /**
-   * Writes to the engine; the caller decides when CDC is notified.
-   */
+  /** Writes to the engine; the caller decides when CDC is notified. */
   AppliedBatch write(List<Modify> modifies, boolean onePc) {
     Applied applied = raftKv.apply(WriteBatchData.of(modifies));
     return new AppliedBatch(REGION, applied.term(), applied.index(), onePc, modifies, List.of());

@@ -15,7 +15,9 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Admission control for ingests. An ingest is rejected while a client has suspended imports, while the engine has too many L0 files in normal mode, or while another call is ingesting the same file. Thread-safe; guarded by its monitor.
+ * Admission control for ingests. An ingest is rejected while a client has suspended imports, while
+ * the engine has too many L0 files in normal mode, or while another call is ingesting the same
+ * file. Thread-safe; guarded by its monitor.
  */
 public final class Admission {
   private static final Duration SUSPENSION_MAX = Duration.ofHours(6);
@@ -39,9 +41,7 @@ public final class Admission {
     settings = changed;
   }
 
-  /**
-   * Import mode expires after a timeout, unless the client renews it.
-   */
+  /** Import mode expires after a timeout, unless the client renews it. */
   public synchronized void switchMode(SwitchMode mode) {
     importing = mode == SwitchMode.Import;
     importUntilNanos = clock.monotonicNanos() + settings.modeTimeout().toNanos();
@@ -54,6 +54,7 @@ public final class Admission {
 
   /**
    * Suspends ingests.
+   *
    * @param seconds 0 to resume
    * @return whether they were already suspended
    */
@@ -72,7 +73,8 @@ public final class Admission {
   }
 
   /**
-   * Marks the files as in flight until {@link #end}, and returns null; or returns the reason to reject them.
+   * Marks the files as in flight until {@link #end}, and returns null; or returns the reason to
+   * reject them.
    */
   synchronized @Nullable Error begin(List<SSTMeta> files) {
     long pause = suspendedNanos();
@@ -98,9 +100,7 @@ public final class Admission {
     files.forEach(file -> inFlight.remove(key(file)));
   }
 
-  /**
-   * Files of different CFs share a UUID.
-   */
+  /** Files of different CFs share a UUID. */
   private static ByteString key(SSTMeta file) {
     return file.getUuid().concat(file.getCfNameBytes());
   }

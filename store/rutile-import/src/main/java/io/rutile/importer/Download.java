@@ -21,7 +21,8 @@ import javax.crypto.CipherInputStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Downloads one backup SST and rewrites it for one region. A file that needs no changes is kept as is. Used once, by one thread, which it blocks.
+ * Downloads one backup SST and rewrites it for one region. A file that needs no changes is kept as
+ * is. Used once, by one thread, which it blocks.
  */
 final class Download {
   private static final int BUFFER_BYTES = 256 * 1024;
@@ -50,9 +51,7 @@ final class Download {
     this.pace = pace;
   }
 
-  /**
-   * Returns the first and last key of the resulting file, or null if no entry is left.
-   */
+  /** Returns the first and last key of the resulting file, or null if no entry is left. */
   @Nullable Range run() {
     KeyRewrite rewrite = new KeyRewrite(meta, request.getRewriteRule(), request.getRequestType());
     Path fetched = folder.unfinished();
@@ -107,9 +106,7 @@ final class Download {
         .orElse(in);
   }
 
-  /**
-   * The range of all entries if they are all inside the requested range, otherwise null.
-   */
+  /** The range of all entries if they are all inside the requested range, otherwise null. */
   private static @Nullable Range whole(EngineIterator entries, KeyRewrite rewrite) {
     if (!entries.seekToFirst()) {
       return null;

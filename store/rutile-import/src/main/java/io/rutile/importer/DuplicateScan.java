@@ -51,9 +51,7 @@ public final class DuplicateScan implements AutoCloseable {
   /** Duplicates that were found but are in no batch yet; at most two. */
   private final Queue<Version> found = new ArrayDeque<>();
 
-  /**
-   * The newest version of the current key.
-   */
+  /** The newest version of the current key. */
   private @Nullable Version newest;
 
   private boolean newestReported;
@@ -149,9 +147,7 @@ public final class DuplicateScan implements AutoCloseable {
     found.add(older);
   }
 
-  /**
-   * Whether the GC fence shows that the value was already replaced at the lower bound.
-   */
+  /** Whether the GC fence shows that the value was already replaced at the lower bound. */
   private boolean isFenced(Write write) {
     Long fence = write.gcFence();
     return fence != null && fence != 0 && Long.compareUnsigned(fence, minCommitTs) <= 0;

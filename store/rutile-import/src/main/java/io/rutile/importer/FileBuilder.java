@@ -9,7 +9,8 @@ import java.nio.file.Path;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Builds one SST file from key-value pairs in ascending order. {@link #finish} verifies it and publishes it durably; otherwise {@link #close} deletes it. Owned by one thread at a time.
+ * Builds one SST file from key-value pairs in ascending order. {@link #finish} verifies it and
+ * publishes it durably; otherwise {@link #close} deletes it. Owned by one thread at a time.
  */
 final class FileBuilder implements AutoCloseable {
   private final KvEngine engine;
@@ -42,9 +43,7 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length + value.length;
   }
 
-  /**
-   * Deletions alone produce no file.
-   */
+  /** Deletions alone produce no file. */
   void delete(byte[] dataKey) {
     try {
       writer.delete(dataKey);
@@ -54,18 +53,14 @@ final class FileBuilder implements AutoCloseable {
     bytes += dataKey.length;
   }
 
-  /**
-   * Clients match on this text.
-   */
+  /** Clients match on this text. */
   private static RuntimeException translated(EngineException e) {
     return e.kind() == EngineException.Kind.INVALID_ARGUMENT
         ? ImportException.engine("Keys must be added in strict ascending order.")
         : e;
   }
 
-  /**
-   * Returns the file's metadata with its size, or null if nothing was put.
-   */
+  /** Returns the file's metadata with its size, or null if nothing was put. */
   @Nullable SSTMeta finish() {
     if (entries == 0) {
       return null;

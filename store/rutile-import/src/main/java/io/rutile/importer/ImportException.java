@@ -4,7 +4,8 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /**
- * A failed import request. The message starts with the name of TiKV's error, which clients match on.
+ * A failed import request. The message starts with the name of TiKV's error, which clients match
+ * on.
  */
 public final class ImportException extends RutileException {
   private static final long serialVersionUID = 1;
@@ -17,16 +18,12 @@ public final class ImportException extends RutileException {
     super("KV:SstImporter:" + name, ErrorCategory.RETRY_LATER, name + "(\"" + text + "\")", cause);
   }
 
-  /**
-   * The request's region epoch is newer than this store's; the client retries later.
-   */
+  /** The request's region epoch is newer than this store's; the client retries later. */
   static ImportException tooNew(String text) {
     return new ImportException("RequestTooNew", ErrorCategory.RETRY_LATER, text);
   }
 
-  /**
-   * The region has changed or is not on this store; the client looks it up again.
-   */
+  /** The region has changed or is not on this store; the client looks it up again. */
   static ImportException tooOld(String text) {
     return new ImportException("RequestTooOld", ErrorCategory.RETRY_ELSEWHERE, text);
   }
@@ -40,17 +37,13 @@ public final class ImportException extends RutileException {
     return new ImportException("BadFormat", ErrorCategory.CALLER, text);
   }
 
-  /**
-   * A stream's chunks are out of order.
-   */
+  /** A stream's chunks are out of order. */
   public static ImportException invalidChunk() {
     return new ImportException(
         "InvalidChunk", ErrorCategory.CALLER, "the first chunk must contain the SST meta");
   }
 
-  /**
-   * A caller that only needs the file to exist treats this as success.
-   */
+  /** A caller that only needs the file to exist treats this as success. */
   static ImportException fileExists(String file) {
     return new ImportException("FileExists", ErrorCategory.CALLER, file);
   }
@@ -76,9 +69,7 @@ public final class ImportException extends RutileException {
     return new ImportException("Engine", ErrorCategory.CALLER, text);
   }
 
-  /**
-   * BR matches on this text, and then retries without a decryption key.
-   */
+  /** BR matches on this text, and then retries without a decryption key. */
   static ImportException corrupt(Throwable cause) {
     return new ImportException("Engine", "Engine Engine: Corruption: " + cause.getMessage(), cause);
   }

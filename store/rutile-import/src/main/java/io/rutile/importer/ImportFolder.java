@@ -22,7 +22,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The directory in which SST files are staged until their region ingests them. A file's name encodes its region and epoch: {@code {uuid}_{region}_{conf_ver}_{version}_{cf}_2.sst}. Temporary files and the hard links given to the engine are in subdirectories, which are emptied at startup. Thread-safe.
+ * The directory in which SST files are staged until their region ingests them. A file's name
+ * encodes its region and epoch: {@code {uuid}_{region}_{conf_ver}_{version}_{cf}_2.sst}. Temporary
+ * files and the hard links given to the engine are in subdirectories, which are emptied at startup.
+ * Thread-safe.
  */
 final class ImportFolder {
   private static final int UUID_BYTES = 16;
@@ -31,6 +34,7 @@ final class ImportFolder {
 
   /**
    * A staged file.
+   *
    * @param epoch the region's epoch when the file was created
    */
   record StagedFile(Path file, long regionId, RegionEpoch epoch) {}
@@ -40,9 +44,7 @@ final class ImportFolder {
   private final Path links;
   private final AtomicLong next = new AtomicLong();
 
-  /**
-   * Creates the directory if needed.
-   */
+  /** Creates the directory if needed. */
   ImportFolder(Path directory) {
     this.directory = directory;
     this.unfinished = directory.resolve(".temp");
@@ -64,9 +66,7 @@ final class ImportFolder {
     }
   }
 
-  /**
-   * The path of the completed file.
-   */
+  /** The path of the completed file. */
   Path file(SSTMeta meta) {
     if (meta.getUuid().size() != UUID_BYTES) {
       throw ImportException.badFormat("the uuid must have 16 bytes, not " + meta.getUuid().size());
@@ -85,9 +85,7 @@ final class ImportFolder {
             + "_2.sst");
   }
 
-  /**
-   * The file's CF, which must be default or write.
-   */
+  /** The file's CF, which must be default or write. */
   static Cf columnFamily(SSTMeta meta) {
     return Cf.ofWireName(meta.getCfName())
         .filter(cf -> cf == Cf.DEFAULT || cf == Cf.WRITE)
@@ -100,9 +98,7 @@ final class ImportFolder {
     return Files.exists(file(meta));
   }
 
-  /**
-   * A new path for a temporary file.
-   */
+  /** A new path for a temporary file. */
   Path unfinished() {
     return unfinished.resolve(next.getAndIncrement() + ".sst");
   }
@@ -115,9 +111,7 @@ final class ImportFolder {
     }
   }
 
-  /**
-   * Durably renames a complete, synced file to its final path, replacing any existing file.
-   */
+  /** Durably renames a complete, synced file to its final path, replacing any existing file. */
   void publish(Path whole, SSTMeta meta) {
     Path file = file(meta);
     try {
@@ -128,9 +122,7 @@ final class ImportFolder {
     }
   }
 
-  /**
-   * Creates a hard link that the engine may move; null if the file system cannot create one.
-   */
+  /** Creates a hard link that the engine may move; null if the file system cannot create one. */
   @Nullable Path link(SSTMeta meta) {
     Path link = links.resolve(next.getAndIncrement() + ".sst");
     try {
@@ -148,9 +140,7 @@ final class ImportFolder {
     }
   }
 
-  /**
-   * Deletes the local copies of objects at or below the path {@code prefix}.
-   */
+  /** Deletes the local copies of objects at or below the path {@code prefix}. */
   void clear(String prefix) {
     Path copies = LocalFolder.inside(directory, prefix);
     String top = directory.toAbsolutePath().normalize().relativize(copies).getName(0).toString();
@@ -170,9 +160,7 @@ final class ImportFolder {
     return NAME.matcher(name).matches();
   }
 
-  /**
-   * All staged files. Files with other names are ignored.
-   */
+  /** All staged files. Files with other names are ignored. */
   List<StagedFile> staged() {
     List<StagedFile> found = new ArrayList<>();
     try (Stream<Path> files = Files.list(directory)) {

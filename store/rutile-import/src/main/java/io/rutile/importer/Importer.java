@@ -54,7 +54,13 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Builds SST files from clients' data, and ingests them into regions.
- * <p>An ingest entry must find its files on every replica, since a replica without them can only be repaired by a snapshot. So before the leader proposes one, it checks that every other replica's store has the files, and sends any that are missing. It does not wait for unreachable stores if a majority has the files: they will need a snapshot anyway. A replica that joins in the meantime changes the epoch, which must match that of the files.
+ *
+ * <p>An ingest entry must find its files on every replica, since a replica without them can only be
+ * repaired by a snapshot. So before the leader proposes one, it checks that every other replica's
+ * store has the files, and sends any that are missing. It does not wait for unreachable stores if a
+ * majority has the files: they will need a snapshot anyway. A replica that joins in the meantime
+ * changes the epoch, which must match that of the files.
+ *
  * <p>Thread-safe; blocks on the disk. Downloads, applies and duplicate scans wait for a slot.
  */
 public final class Importer {
@@ -82,6 +88,7 @@ public final class Importer {
 
   /**
    * The importer's dependencies, all owned by the caller.
+   *
    * @param files the instance that the store was opened with
    */
   public record Parts(
@@ -135,27 +142,21 @@ public final class Importer {
     return admission;
   }
 
-  /**
-   * Starts writing one region's SST files from transactional key-value pairs.
-   */
+  /** Starts writing one region's SST files from transactional key-value pairs. */
   public PairWriter<WriteBatch> write(SSTMeta meta, Context context) {
     checkWrite(meta);
     return new TxnPairWriter(
         parts.engine(), parts.files().folder(), meta, parts.apiVersion(), context.getTxnSource());
   }
 
-  /**
-   * Starts writing one region's SST file from RawKV pairs.
-   */
+  /** Starts writing one region's SST file from RawKV pairs. */
   public PairWriter<RawWriteBatch> rawWrite(SSTMeta meta) {
     checkWrite(meta);
     return new RawPairWriter(
         parts.engine(), parts.files().folder(), meta, parts.apiVersion(), parts.clock());
   }
 
-  /**
-   * Starts receiving a prebuilt SST file.
-   */
+  /** Starts receiving a prebuilt SST file. */
   public Upload upload(SSTMeta meta) {
     checkDisk();
     return new Upload(parts.engine().files(), parts.files().folder(), meta);
@@ -167,6 +168,7 @@ public final class Importer {
 
   /**
    * Downloads a backup file for one region, and rewrites its keys.
+   *
    * @return the first and last key, or null if no entry is left
    */
   public @Nullable Range download(DownloadRequest request) {
@@ -186,9 +188,7 @@ public final class Importer {
     }
   }
 
-  /**
-   * Applies log backup files to a region that this store leads.
-   */
+  /** Applies log backup files to a region that this store leads. */
   public void apply(ApplyRequest request) {
     checkDisk();
     applies.acquire();
@@ -218,9 +218,7 @@ public final class Importer {
         .orElseGet(() -> keysOf(region));
   }
 
-  /**
-   * Twice the files' uncompressed length, for the events and the Raft entries built from them.
-   */
+  /** Twice the files' uncompressed length, for the events and the Raft entries built from them. */
   private static long applyBytes(ApplyRequest request) {
     long length =
         filesOf(request).stream()
@@ -230,9 +228,7 @@ public final class Importer {
     return Math.min(2 * length, APPLY_BYTES);
   }
 
-  /**
-   * Compacts a range whose keys are encoded like region boundaries.
-   */
+  /** Compacts a range whose keys are encoded like region boundaries. */
   public void compact(Range range) {
     byte[] start = KeyCodec.dataKey(range.getStart().toByteArray());
     byte[] end = KeyCodec.dataEndKey(range.getEnd().toByteArray());
@@ -241,18 +237,14 @@ public final class Importer {
     }
   }
 
-  /**
-   * Rejects an empty range.
-   */
+  /** Rejects an empty range. */
   public static void checkPartition(Range range) {
     if (Bytes.compare(range.getStart().toByteArray(), range.getEnd().toByteArray()) >= 0) {
       throw ImportException.badFormat("the partition range is empty");
     }
   }
 
-  /**
-   * Deletes the local copies of files under a prefix.
-   */
+  /** Deletes the local copies of files under a prefix. */
   public void clear(String prefix) {
     parts.files().folder().clear(prefix);
   }
@@ -290,7 +282,8 @@ public final class Importer {
   }
 
   /**
-   * Ingests files into a region that this store leads. The stage completes with null on success, and otherwise with the error for the response.
+   * Ingests files into a region that this store leads. The stage completes with null on success,
+   * and otherwise with the error for the response.
    */
   public CompletionStage<@Nullable Error> ingest(Context context, List<SSTMeta> files) {
     KeyRange keys;
@@ -315,7 +308,10 @@ public final class Importer {
   }
 
   /**
-   * A file's metadata may claim any range, so this checks its actual keys. Keys outside the region would reach only some replicas of their own region. A missing file or a stale epoch is refused later.
+   * A file's metadata may claim any range, so this checks its actual keys. Keys outside the region
+   * would reach only some replicas of their own region. A missing file or a stale epoch is refused
+   * later.
+   *
    * @return the range of the file's keys, or all keys if that is unknown
    */
   private KeyRange checkKeys(SSTMeta file) {
@@ -359,9 +355,7 @@ public final class Importer {
         .thenApply(applied -> null);
   }
 
-  /**
-   * Completes when every reachable replica has the files; fails if those are not a majority.
-   */
+  /** Completes when every reachable replica has the files; fails if those are not a majority. */
   private CompletableFuture<Void> replicate(Region region, List<SSTMeta> files) {
     Map<Peer, CompletableFuture<Boolean>> ready = new LinkedHashMap<>();
     for (Peer peer : region.getPeersList()) {
@@ -409,9 +403,7 @@ public final class Importer {
         });
   }
 
-  /**
-   * The same text and error type as in TiKV.
-   */
+  /** The same text and error type as in TiKV. */
   private static RegionErrorException missing() {
     Error error =
         RegionErrors.staleCommand().error().toBuilder()
@@ -449,9 +441,7 @@ public final class Importer {
     return scans.hasWaiters();
   }
 
-  /**
-   * Waits for a leader snapshot of the region, for a duplicate scan.
-   */
+  /** Waits for a leader snapshot of the region, for a duplicate scan. */
   public RegionSnapshot snapshot(Context context) {
     return parts.clock().join(parts.store().snapshot(RegionContext.of(context), ReadGuard.LEADER));
   }
@@ -461,9 +451,7 @@ public final class Importer {
     return new DuplicateScan(snapshot, request, newReservation());
   }
 
-  /**
-   * Deletes the files that can no longer be ingested.
-   */
+  /** Deletes the files that can no longer be ingested. */
   public void cleanUp() {
     logKeys.clear();
     parts.files().cleanUp(this::region);

@@ -4,9 +4,7 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.nio.file.Path;
 import java.util.concurrent.CompletionStage;
 
-/**
- * Copies SST files to the other replicas of a region. Thread-safe.
- */
+/** Copies SST files to the other replicas of a region. Thread-safe. */
 @FunctionalInterface
 public interface ReplicaFiles {
   /**

@@ -7,7 +7,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * The download rate limit. Each task may set a limit with a TTL, and the lowest applies to the whole store. Thread-safe.
+ * The download rate limit. Each task may set a limit with a TTL, and the lowest applies to the
+ * whole store. Thread-safe.
  */
 public final class SpeedLimits {
   /**
@@ -42,18 +43,14 @@ public final class SpeedLimits {
     limits.put(task, new Limit(bytesPerSecond, ttlSeconds != 0, end));
   }
 
-  /**
-   * The current limit in bytes per second; {@code Long.MAX_VALUE} for none.
-   */
+  /** The current limit in bytes per second; {@code Long.MAX_VALUE} for none. */
   public synchronized long current() {
     long now = clock.monotonicNanos();
     limits.values().removeIf(limit -> limit.ends() && now - limit.endNanos() >= 0);
     return limits.values().stream().mapToLong(Limit::bytesPerSecond).min().orElse(Long.MAX_VALUE);
   }
 
-  /**
-   * Blocks until the limit allows these bytes.
-   */
+  /** Blocks until the limit allows these bytes. */
   void pace(long bytes) {
     pace.acquire(bytes);
   }

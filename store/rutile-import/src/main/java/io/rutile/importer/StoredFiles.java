@@ -25,16 +25,15 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The staged SST files of this store, which its regions ingest. Created before the store opens, since it may apply an ingest right away. Thread-safe.
+ * The staged SST files of this store, which its regions ingest. Created before the store opens,
+ * since it may apply an ingest right away. Thread-safe.
  */
 public final class StoredFiles implements ImportedFiles {
   private static final Logger LOG = LoggerFactory.getLogger(StoredFiles.class);
 
   private final ImportFolder folder;
 
-  /**
-   * Opens the directory and deletes its temporary files.
-   */
+  /** Opens the directory and deletes its temporary files. */
   public StoredFiles(Path directory) {
     this.folder = new ImportFolder(directory);
   }
@@ -49,7 +48,9 @@ public final class StoredFiles implements ImportedFiles {
   }
 
   /**
-   * Ingests the default CF before the write CF, so that no reader sees a write record without its value. The engine gets hard links, or copies the files if linking fails. The files stay until {@link #release}, in case the entry is applied again after a crash.
+   * Ingests the default CF before the write CF, so that no reader sees a write record without its
+   * value. The engine gets hard links, or copies the files if linking fails. The files stay until
+   * {@link #release}, in case the entry is applied again after a crash.
    */
   @Override
   public boolean ingest(KvEngine engine, List<SSTMeta> files) {
@@ -64,8 +65,7 @@ public final class StoredFiles implements ImportedFiles {
         if (link != null) {
           links.add(link);
         }
-        byCf
-            .computeIfAbsent(ImportFolder.columnFamily(file), cf -> new ArrayList<>())
+        byCf.computeIfAbsent(ImportFolder.columnFamily(file), cf -> new ArrayList<>())
             .add(link == null ? folder.file(file) : link);
       }
       boolean move = links.size() == files.size();
@@ -87,9 +87,7 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
-  /**
-   * A file that cannot be deleted now is deleted at the next startup or cleanup.
-   */
+  /** A file that cannot be deleted now is deleted at the next startup or cleanup. */
   private static void remove(Path file) {
     try {
       ImportFolder.delete(file);
@@ -156,7 +154,9 @@ public final class StoredFiles implements ImportedFiles {
   }
 
   /**
-   * Deletes the files that can no longer be ingested, because their region has changed or is not on this store.
+   * Deletes the files that can no longer be ingested, because their region has changed or is not on
+   * this store.
+   *
    * @param regions looks up a region of this store
    */
   void cleanUp(LongFunction<Optional<Region>> regions) {
@@ -176,9 +176,7 @@ public final class StoredFiles implements ImportedFiles {
     }
   }
 
-  /**
-   * Whether {@code epoch} is older than {@code other} in either component.
-   */
+  /** Whether {@code epoch} is older than {@code other} in either component. */
   static boolean isOlder(RegionEpoch epoch, RegionEpoch other) {
     return epoch.getVersion() < other.getVersion() || epoch.getConfVer() < other.getConfVer();
   }

@@ -15,7 +15,8 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes pairs as committed versions, with the batch's timestamp as both start_ts and commit_ts. Each gets a record in the write CF, and a long value goes to the default CF.
+ * Writes pairs as committed versions, with the batch's timestamp as both start_ts and commit_ts.
+ * Each gets a record in the write CF, and a long value goes to the default CF.
  */
 final class TxnPairWriter implements PairWriter<WriteBatch> {
   private final APIVersion apiVersion;

@@ -10,7 +10,8 @@ import java.nio.file.Path;
 import java.util.zip.CRC32;
 
 /**
- * Receives a prebuilt SST file. It is published once its checksum is verified; otherwise {@link #close} deletes it. Owned by one thread at a time.
+ * Receives a prebuilt SST file. It is published once its checksum is verified; otherwise {@link
+ * #close} deletes it. Owned by one thread at a time.
  */
 public final class Upload implements AutoCloseable {
   private final ImportFolder folder;

@@ -19,9 +19,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * RawKV SST files, as {@code RawKVClient.ingest} requests them.
- */
+/** RawKV SST files, as {@code RawKVClient.ingest} requests them. */
 class RawPairWriterTest {
   private static final int TTL_SECONDS = 60;
   private static final SSTMeta META =

@@ -99,9 +99,7 @@ class StoredFilesTest {
     assertThat(files.folder().has(staged)).isTrue();
   }
 
-  /**
-   * A ZIP file system has no hard links.
-   */
+  /** A ZIP file system has no hard links. */
   @Test
   void filesAreCopiedWhereNoLinkCanBeMade() throws Exception {
     try (FileSystem archive =

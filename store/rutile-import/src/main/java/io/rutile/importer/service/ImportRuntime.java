@@ -17,7 +17,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An {@link Importer}'s runtime in a real store: connections to other stores and to external storage, and a periodic cleanup of stale files. Closing it does not block.
+ * An {@link Importer}'s runtime in a real store: connections to other stores and to external
+ * storage, and a periodic cleanup of stale files. Closing it does not block.
  */
 public final class ImportRuntime implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(ImportRuntime.class);
@@ -28,6 +29,7 @@ public final class ImportRuntime implements AutoCloseable {
 
   /**
    * How to reach other stores.
+   *
    * @param resolve looks up a store's address
    * @param invalidate called for a store whose address may have changed
    */

@@ -68,8 +68,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The SST import service, for {@code ADD INDEX}, {@code IMPORT INTO}, Lightning, BR and client-java.
- * <p>Clients expect errors in two forms. Write and upload errors are the gRPC status UNKNOWN, whose text they search for error names. Ingest errors are in the response.
+ * The SST import service, for {@code ADD INDEX}, {@code IMPORT INTO}, Lightning, BR and
+ * client-java.
+ *
+ * <p>Clients expect errors in two forms. Write and upload errors are the gRPC status UNKNOWN, whose
+ * text they search for error names. Ingest errors are in the response.
  */
 public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   private static final Duration STALL_TIMEOUT = Duration.ofMinutes(1);
@@ -128,7 +131,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /**
-   * Builds SST files from a stream whose first message has their metadata, and whose others have pairs.
+   * Builds SST files from a stream whose first message has their metadata, and whose others have
+   * pairs.
    */
   private abstract static class Pairs<Q, B, R> implements ChunkStream.Sink<Q, R> {
     private @Nullable PairWriter<B> writer;
@@ -172,7 +176,8 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
   }
 
   /**
-   * An SST writer holds about three times its largest block: twice in its grown buffer, and once compressed.
+   * An SST writer holds about three times its largest block: twice in its grown buffer, and once
+   * compressed.
    */
   private static long writerBytes(List<Pair> pairs) {
     long largest = 0;
@@ -317,9 +322,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
         });
   }
 
-  /**
-   * Only validates the range: the engine chooses its own file boundaries.
-   */
+  /** Only validates the range: the engine chooses its own file boundaries. */
   @Override
   public void addForcePartitionRange(
       AddPartitionRangeRequest request, StreamObserver<AddPartitionRangeResponse> call) {
@@ -368,9 +371,7 @@ public final class ImportSstService extends ImportSSTGrpc.ImportSSTImplBase {
     ingest(request.getContext(), List.of(request.getSst()), call);
   }
 
-  /**
-   * Clients send a request without files to check that the store supports this call.
-   */
+  /** Clients send a request without files to check that the store supports this call. */
   @Override
   public void multiIngest(MultiIngestRequest request, StreamObserver<IngestResponse> call) {
     ingest(request.getContext(), request.getSstsList(), call);

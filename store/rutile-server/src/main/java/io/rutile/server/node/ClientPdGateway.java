@@ -134,7 +134,7 @@ final class ClientPdGateway implements PdGateway, AutoCloseable {
       unsent.put(report.getRegion().getId(), report);
       if (connections.get() != before) {
         sendUnsent(); // The stream has connected meanwhile, and its flush may have missed this
-                      // heartbeat.
+        // heartbeat.
       }
     }
   }
