@@ -14,10 +14,9 @@ import io.rutile.proto.keyspacepb.KeyspaceMeta;
 import java.util.List;
 
 /**
- * A complete full, incremental or raw backup.
- *
+ * A completed backup: full, incremental or raw.
  * @param meta lists all data files
- * @param keyspaces all that the cluster had, if the backup records them
+ * @param keyspaces the source cluster's keyspaces, if the backup records them
  */
 record Backup(StorageBackend backend, BackupMeta meta, List<KeyspaceMeta> keyspaces) {
   static Backup read(StorageOpener storages, StorageBackend backend, CipherInfo cipher) {

@@ -56,7 +56,9 @@ public record BackupSpec(
     }
   }
 
-  /** The same backup, with its span taken to be relative to a prefix. */
+  /**
+   * A copy whose span is interpreted as relative to a prefix.
+   */
   public BackupSpec within(byte[] prefix) {
     byte[] end =
         span.end().length == 0 ? Bytes.prefixEnd(prefix) : Bytes.concat(prefix, span.end());

@@ -57,7 +57,9 @@ public final class BackupVerifier {
     }
   }
 
-  /** What is wrong with a file, as a predicate; empty if nothing is. */
+  /**
+   * The file's defect, worded to follow its name; empty if it is intact.
+   */
   static Optional<String> defect(ObjectStorage storage, File file, boolean contents) {
     try {
       long size = storage.size(file.getName());

@@ -16,12 +16,10 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Everything through which a coordinator reaches the outside world, so that a simulation can
- * replace it. All of it belongs to the caller.
- *
+ * A coordinator's access to the outside world, which a simulation can replace. The caller owns all of it.
  * @param clock every wait goes through it
- * @param executor must start each task without waiting for earlier ones: tasks block
- * @param randoms for the ids of downloaded files
+ * @param executor must start each task without waiting for earlier ones, since tasks block
+ * @param randoms for the IDs of downloaded files
  */
 public record CoordinatorContext(
     StorageOpener storages,

@@ -82,7 +82,9 @@ public final class GrpcClusterClient implements ClusterClient {
     return known;
   }
 
-  /** Asks any store that answers: all have the same. */
+  /**
+   * Asks any reachable store, since all have the same version.
+   */
   private APIVersion askApiVersion() {
     RutileException failure = new BackupException("the cluster has no store");
     for (long storeId : storeIds()) {

@@ -23,8 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Gives restored keys their keyspaces back. Keys carry only the ID, so a name with another ID would
- * lead to another application's data. Used once, by one thread.
+ * Recreates the keyspaces of restored keys. Keys carry only the keyspace ID, so a name with a different ID would point to another application's data. Used once, by one thread.
  */
 final class KeyspaceRestore {
   private static final Logger LOG = LoggerFactory.getLogger(KeyspaceRestore.class);
@@ -60,7 +59,9 @@ final class KeyspaceRestore {
     return KeyRange.withPrefix(raw ? KeyspacePrefix.raw(id) : KeyspacePrefix.txn(id));
   }
 
-  /** The keyspaces that the cluster lacks. Refuses if it has a name or an ID for another one. */
+  /**
+   * The keyspaces that the cluster lacks. Throws if one's name or ID is taken by another keyspace.
+   */
   List<KeyspaceMeta> missing() {
     if (recorded.isEmpty()) {
       return List.of();
@@ -90,7 +91,9 @@ final class KeyspaceRestore {
     }
   }
 
-  /** The highest ID goes first, so that PD gives none of the others away in the meantime. */
+  /**
+   * The highest ID goes first, so that PD allocates none of the others in the meantime.
+   */
   void create(List<KeyspaceMeta> missing) {
     for (KeyspaceMeta keyspace : missing.reversed()) {
       try {
@@ -106,9 +109,7 @@ final class KeyspaceRestore {
   }
 
   /**
-   * Finds the restored keyspaces whose names were not recorded, and keeps PD from giving their IDs
-   * to new ones.
-   *
+   * Finds the restored keyspaces whose names were not recorded, and keeps PD from allocating their IDs.
    * @return a warning for each
    */
   List<String> reserveUnrecorded() {
@@ -123,7 +124,9 @@ final class KeyspaceRestore {
     return ids.stream().map(id -> warning(id, names.get(id), reserved)).toList();
   }
 
-  /** TiKV's PD and releases up to 0.5.0 cannot. The data is in by now, so the restore goes on. */
+  /**
+   * TiKV's PD and releases up to 0.5.0 cannot reserve IDs. The data is already restored, so that is not fatal.
+   */
   private boolean tryReserve(int lastId) {
     try {
       cluster.reserveKeyspaceIds(lastId);

@@ -9,8 +9,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Keeps renewing something that the cluster grants for {@link #TTL}, such as a service safe point,
- * so that it expires by itself if the coordinator dies. Closed by the thread that acquired it.
+ * Keeps renewing a grant that lasts for {@link #TTL}, such as a service safe point, so that it expires if the coordinator dies. Closed by the thread that acquired it.
  */
 final class Lease implements AutoCloseable {
   static final Duration TTL = Duration.ofMinutes(5);
@@ -80,7 +79,7 @@ final class Lease implements AutoCloseable {
       closed = true;
       inFlight = renewal;
     }
-    clock.join(inFlight); // or it could outlast the release
+    clock.join(inFlight); // Otherwise a renewal could land after the release.
     tryTo("release", release);
   }
 }

@@ -16,8 +16,7 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Has the stores report on the key range of a backup, through the scan modes that write no files.
- * Immutable.
+ * Inspects a backup's key range in the cluster, with the scan modes that write no files. Immutable.
  */
 final class RangeInspector {
   private final ClusterClient cluster;

@@ -16,11 +16,8 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Sends a backup request to every store, in rounds, until each key of some ranges has been answered
- * for exactly once. Regions that move, split or hold locks leave holes for the next round.
- *
- * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never
- * held across a wait.
+ * Sends a backup request to every store, in rounds, until responses cover each key of the given ranges exactly once. Regions that move, split or hold locks leave holes for the next round.
+ * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never held across a wait.
  */
 final class RangeScan {
   /** Bounds the size of a request. */
@@ -38,7 +35,9 @@ final class RangeScan {
   private final List<BackupRange> completed = new ArrayList<>();
   private final List<Long> resolvedLocks = new ArrayList<>();
 
-  /** What went wrong in one round. */
+  /**
+   * The locks and errors of one round.
+   */
   private record Obstacles(Queue<KeyError> locks, Queue<String> errors) {}
 
   RangeScan(
@@ -97,7 +96,7 @@ final class RangeScan {
         }
       }
       if (!met.locks().isEmpty()) {
-        advancedNanos = now; // a live transaction may take as long as it likes
+        advancedNanos = now; // Waiting for a live transaction never times out.
       } else if (now - advancedNanos > STALL_TIMEOUT.toNanos()) {
         String key = Bytes.hex(ranges.getFirst().getStartKey().toByteArray());
         throw StoreErrors.failed(

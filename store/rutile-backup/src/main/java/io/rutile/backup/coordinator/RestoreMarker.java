@@ -17,9 +17,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An object beside a full backup which says that a restore into some cluster has started and not
- * finished. It only permits a second attempt to find data in the target. It is not trusted beyond
- * that: what is restored already is determined from the target's checksums.
+ * An object next to a full backup that records an unfinished restore into some cluster. It only permits a second attempt to find data in the target. It is not trusted beyond that: the target's checksums determine what is already restored.
  */
 final class RestoreMarker {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreMarker.class);

@@ -8,7 +8,9 @@ import java.time.ZoneOffset;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/** TSO timestamps as users write and read them. Stateless. */
+/**
+ * Parses and formats TSO timestamps for users. Stateless.
+ */
 public final class Timestamps {
   private static final Instant LAST =
       Instant.ofEpochMilli(TimeStamp.physicalMillis(Long.MAX_VALUE));

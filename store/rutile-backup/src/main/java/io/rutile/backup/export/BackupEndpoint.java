@@ -52,11 +52,10 @@ public final class BackupEndpoint {
   private volatile BackupSettings settings;
 
   /**
-   * What backups work with; all of it belongs to the caller.
-   *
-   * @param folder for files that are being built; emptied now
+   * The endpoint's dependencies, all owned by the caller.
+   * @param folder for temporary SST files; leftovers are deleted at construction
    * @param executor runs the export of one region, which blocks in the engine
-   * @param memory large values are reserved from it
+   * @param memory the quota from which large values are reserved
    */
   public record Parts(
       Store store,
@@ -78,7 +77,8 @@ public final class BackupEndpoint {
     this.workers = new ConcurrencyLimit(settings.threads(), parts.clock());
     try {
       Files.createDirectories(parts.folder());
-      // Only our own drafts: an operator may well keep backups in a directory of this name.
+      // Only our own temporary files: an operator may well keep backups in a directory of this
+      // name.
       Directories.deleteFiles(parts.folder(), name -> name.matches("\\d+\\.sst"));
     } catch (IOException e) {
       throw new UncheckedIOException("failed to create backup directory " + parts.folder(), e);

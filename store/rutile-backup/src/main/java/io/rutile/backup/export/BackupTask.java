@@ -9,10 +9,9 @@ import java.nio.file.Path;
 import java.util.function.Supplier;
 
 /**
- * What the workers of one request share.
- *
- * @param drafts paths for files that are being built
- * @param limiter of all bytes that the request writes
+ * The state shared by the workers of one request.
+ * @param drafts supplies paths for temporary SST files
+ * @param limiter throttles all bytes that the request writes
  * @param fileBytesMax bytes of keys and values after which a region continues in another file
  */
 record BackupTask(

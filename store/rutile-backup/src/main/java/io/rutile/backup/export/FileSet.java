@@ -8,7 +8,9 @@ import java.util.EnumMap;
 import java.util.List;
 import java.util.Map;
 
-/** The files of one part of a region, one for each family that has entries. Owned by one thread. */
+/**
+ * The SST files for one key range of a region, one for each CF that has entries. Owned by one thread.
+ */
 final class FileSet implements AutoCloseable {
   private final BackupTask task;
   private final Map<Cf, TableFile> files = new EnumMap<>(Cf.class);
@@ -36,7 +38,9 @@ final class FileSet implements AutoCloseable {
     files.values().forEach(TableFile::finish);
   }
 
-  /** Values come before the records that name them, as BR expects. */
+  /**
+   * The default CF's file comes before the write CF's, as BR expects.
+   */
   List<File> save(String name) throws IOException {
     List<File> saved = new ArrayList<>();
     for (TableFile file : files.values()) {

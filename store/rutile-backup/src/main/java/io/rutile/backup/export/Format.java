@@ -13,14 +13,16 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawEntries;
 
-/** How keys are written in a request, in regions, and in the files that it asks for. Immutable. */
+/**
+ * Converts keys between their forms in a backup request, in regions and in the backup files. Immutable.
+ */
 final class Format {
   private final BackupRequest request;
   private final RawEntries entries;
   private final boolean convert;
 
   /**
-   * @throws io.rutile.base.error.RutileException for a family that does not exist
+   * @throws io.rutile.base.error.RutileException for an unknown column family
    */
   Format(BackupRequest request, APIVersion store) {
     this.request = request;
@@ -35,13 +37,17 @@ final class Format {
     }
   }
 
-  /** API V2 has one family, which BR calls by its name. */
+  /**
+   * API V2 has only the default CF, which BR nevertheless names.
+   */
   private Cf family() {
     boolean only = entries.version() == APIVersion.V2 && request.getCf().equals("default");
     return only ? Cf.DEFAULT : entries.family(request.getCf());
   }
 
-  /** The range of encoded keys; empty bounds stay. */
+  /**
+   * The range of encoded keys; empty bounds stay empty.
+   */
   KeyRange encoded(byte[] start, byte[] end) {
     return new KeyRange(encoded(start), encoded(end));
   }
@@ -53,24 +59,32 @@ final class Format {
     return request.getIsRawKv() ? entries.encodedKey(userKey) : KeyCodec.encode(userKey);
   }
 
-  /** The first key of a user at or behind a bound of a region; an empty bound stays. */
+  /**
+   * The first user key at or after a region boundary; an empty bound stays empty.
+   */
   byte[] userKey(byte[] bound) {
     boolean asTheyCome = request.getIsRawKv() && entries.version() != APIVersion.V2;
     return asTheyCome ? bound : KeyCodec.decodeBound(bound);
   }
 
-  /** Whether users can have keys in a range at all: regions may be cut anywhere. */
+  /**
+   * Whether a range can contain any user key, since region boundaries are arbitrary bytes.
+   */
   boolean hasRoom(KeyRange range) {
     return range.end().length == 0
         || Bytes.compare(userKey(range.start()), userKey(range.end())) < 0;
   }
 
-  /** A bound of a region as the files know it. */
+  /**
+   * A range bound in the key format of the backup files.
+   */
   byte[] inFile(byte[] userKey) {
     return convert ? RawRows.userKeyInV2(userKey) : userKey;
   }
 
-  /** Where the next file begins: a user's key of a row, as regions are bounded by. */
+  /**
+   * The start of the next file: the row's key, encoded like a region boundary.
+   */
   byte[] boundary(Row row) {
     byte[] key = row.entries().getLast().key();
     if (!request.getIsRawKv()) {

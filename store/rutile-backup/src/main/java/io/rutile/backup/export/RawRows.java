@@ -12,8 +12,7 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raw pairs with their times of expiry; those that are deleted or expired are left out. For a store
- * of API V2 the pairs of an older one get the prefix of raw keys, and a version older than all.
+ * RawKV entries with their expiry times, skipping deleted and expired ones. When converting to API V2, each key gets the raw key prefix and the oldest possible version.
  */
 final class RawRows implements Rows {
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
@@ -33,7 +32,9 @@ final class RawRows implements Rows {
   private boolean valid;
   private boolean closed;
 
-  /** The length of the value under the cursor, if it needs a reservation; else 0. */
+  /**
+   * The length of the current value if it needs a reservation, otherwise 0.
+   */
   private int largeValue;
 
   /**
@@ -55,7 +56,9 @@ final class RawRows implements Rows {
     this.memory = memory;
   }
 
-  /** A user's key as it is called after the backup. */
+  /**
+   * Adds the API V2 prefix to a user key.
+   */
   static byte[] userKeyInV2(byte[] userKey) {
     return Bytes.concat(V2_PREFIX, userKey);
   }

@@ -34,12 +34,8 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Backs up what one region has of a range: a response for each set of files, and one with the
- * reason when it cannot go on. Used once, by one thread, which it blocks.
- *
- * <p>Before the snapshot max_ts is raised to the backup's timestamp, and after that no commit at or
- * below it can come from a lock in memory that was not seen. A lock that will commit there ends the
- * region's part: the client resolves it and asks again.
+ * Backs up one region's share of a range. It sends a response for each set of files, and one with the error if it fails. Used once, by one thread, which it blocks.
+ * <p>Before the snapshot, max_ts is raised to the backup ts, so no commit at or below it can come from a memory lock that was not seen. A lock that may commit there fails this region's export: the client resolves it and retries.
  */
 final class RegionExport {
   private final BackupTask task;
@@ -107,7 +103,9 @@ final class RegionExport {
     }
   }
 
-  /** Answers for the whole range with a description that names no object. */
+  /**
+   * Sends one response for the whole range, with file metadata that names no object.
+   */
   private void describe(Optional<File> file) {
     BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
     answers.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
@@ -190,7 +188,9 @@ final class RegionExport {
     }
   }
 
-  /** Nobody reads the name; it must be another one at each try and on each store. */
+  /**
+   * The name is never parsed; it only has to be unique for each attempt and each store.
+   */
   private String name(byte[] start, long storeId, long nowMillis) {
     char divider =
         switch (task.request().getStorageBackend().getBackendCase()) {
@@ -231,7 +231,7 @@ final class RegionExport {
   static Error error(Throwable failure) {
     Error.Builder error = Error.newBuilder().setMsg(text(failure));
     return switch (failure) {
-      // Clients take a key error for a lock to resolve.
+      // Clients treat a key error as a lock to resolve.
       case TxnException txn when txn.error() instanceof TxnError.BelowSafePoint -> error.build();
       case TxnException txn -> error.setKvError(KeyErrors.of(txn)).build();
       case RegionErrorException region -> error.setRegionError(region.error()).build();

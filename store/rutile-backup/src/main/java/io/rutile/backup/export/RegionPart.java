@@ -10,8 +10,7 @@ import java.util.NavigableMap;
 import java.util.Objects;
 
 /**
- * What one region has of a range that is to be backed up.
- *
+ * The intersection of one region with a range to back up.
  * @param range encoded keys
  */
 record RegionPart(RegionStatus status, KeyRange range) {
@@ -20,8 +19,7 @@ record RegionPart(RegionStatus status, KeyRange range) {
   }
 
   /**
-   * The parts of a range, in order.
-   *
+   * Splits a range by region, in key order.
    * @param regions by start key
    */
   static List<RegionPart> of(NavigableMap<byte[], RegionStatus> regions, KeyRange wanted) {

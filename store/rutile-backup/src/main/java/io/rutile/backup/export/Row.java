@@ -5,11 +5,9 @@ import java.util.List;
 
 /**
  * One key of a backup.
- *
- * @param userKey as clients know it
- * @param userValue as clients know it; empty for a deletion
- * @param entries what the files get: of a transactional key its record, and its value if that is
- *     long
+ * @param userKey as clients see it
+ * @param userValue as clients see it; empty for a delete
+ * @param entries what is written to the files: for a transactional key, its write record and any long value
  */
 record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
   /**
@@ -17,7 +15,9 @@ record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
    */
   record Entry(Cf cf, byte[] key, byte[] value) {}
 
-  /** The family whose file counts the key. */
+  /**
+   * The CF whose file counts this key in its checksum.
+   */
   Cf countedIn() {
     return entries.getFirst().cf();
   }

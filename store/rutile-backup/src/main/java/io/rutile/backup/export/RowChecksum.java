@@ -21,7 +21,9 @@ final class RowChecksum {
     return bytes;
   }
 
-  /** A file description with the counts and the checksum set. */
+  /**
+   * File metadata with the counts and the checksum set.
+   */
   File.Builder describe() {
     return File.newBuilder().setTotalKvs(keys).setTotalBytes(bytes).setCrc64Xor(crc64Xor);
   }

@@ -19,9 +19,7 @@ import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One file of a backup, while it is made on the store's own disk. What is counted of a key is
- * counted as BR's checksum of a table is, so that the sums over all files agree with it. Owned by
- * one thread.
+ * One SST file of a backup, built on the store's local disk. Keys are counted as in BR's table checksum, so that the sums over all files match it. Owned by one thread.
  */
 final class TableFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 128 << 10;
@@ -62,14 +60,13 @@ final class TableFile implements AutoCloseable {
 
   /**
    * Uploads the finished file.
-   *
-   * @param name without the family and the ending
+   * @param name without the CF and the extension
    */
   File save(String name) throws IOException {
     byte[] iv = new byte[FileCipher.IV_BYTES];
     Randoms.secure().nextBytes(iv);
     Cipher cipher = FileCipher.of(task.request().getCipherInfo(), iv).orElse(null);
-    // An object of a backup is not encrypted as this store's own files are.
+    // The store's encryption at rest does not apply to backup objects.
     boolean asWritten = cipher == null && files == DataFiles.PLAIN;
     Path whole = asWritten ? path : task.draft();
     try {
@@ -91,7 +88,9 @@ final class TableFile implements AutoCloseable {
     }
   }
 
-  /** Goes over the bytes as they are stored, at the pace of the request. */
+  /**
+   * Computes the SHA-256 of the bytes to upload, under the request's rate limit.
+   */
   private byte[] digest(@Nullable Cipher cipher, @Nullable Path copy) throws IOException {
     MessageDigest digest = Sha256.digest();
     try (InputStream in = files.read(path);
@@ -119,7 +118,7 @@ final class TableFile implements AutoCloseable {
     try {
       Files.deleteIfExists(path);
     } catch (IOException e) {
-      // The folder is emptied at the next start.
+      // Leftover files are deleted at the next startup.
     }
   }
 }

@@ -46,7 +46,9 @@ final class AzureCredentials {
     }
   }
 
-  /** What Microsoft Entra answered, if that is why a request failed. */
+  /**
+   * The error from Microsoft Entra, if that is why a request failed.
+   */
   static Optional<KmsException> failure(RuntimeException e) {
     return Failures.find(e, MsalServiceException.class)
         .map(answer ->

@@ -4,7 +4,9 @@ import io.rutile.engine.crypt.KmsException;
 import io.rutile.engine.crypt.KmsException.Kind;
 import java.util.Optional;
 
-/** What the vendors have in common when they report an error. Stateless. */
+/**
+ * Error handling shared by all KMS vendors. Stateless.
+ */
 final class Failures {
   private Failures() {}
 

@@ -8,12 +8,8 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.List;
 
 /**
- * Advances the global checkpoint: the lowest checkpoint of any key. The store that leads the task's
- * first key does it. Several advancers, TiDB's among them, may run at once, because each publishes
- * only what is true and none lowers a checkpoint.
- *
- * <p>The order of publication is what a restore relies on: the gaps and keyspaces so far, then the
- * checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
+ * Advances the global checkpoint: the lowest checkpoint of any key. It runs on the store that leads the task's first key. Several advancers, including TiDB's, may run at once, because each publishes only valid checkpoints and none lowers one.
+ * <p>A restore relies on the order of publication: the gaps and keyspaces so far, then the checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;
@@ -61,7 +57,8 @@ final class CheckpointAdvancer {
   }
 
   private void publish(long checkpoint) {
-    // Stores answer for whichever task they run. Their answers count if ours has outlived them.
+    // Stores report for whichever task they run, so their reports count only if this task still
+    // exists.
     LogTask task = context.tasks.reload(context.task()).orElse(null);
     if (task == null) {
       return;

@@ -6,9 +6,7 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * What the name of a metadata file says about its flush, in BR's format. Readers use it to skip
- * files without fetching them.
- *
+ * The fields in the name of a flush's metadata file, in BR's format. Readers use them to skip files without fetching them.
  * @param minBeginTs the oldest start ts of its commit records
  */
 record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long maxTs, long flags) {

@@ -33,11 +33,7 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records a {@link LogGap} ahead of each write that no stream delivers.
- *
- * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
- * before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write
- * that the log does not know of. PD is asked for tasks each time, because the store's own view may
- * be seconds old. Safe for use by any thread.
+ * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write whose gap is not in the log. Tasks are read from PD each time, because the store's own view may be seconds old. Thread-safe.
  */
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
@@ -60,14 +56,13 @@ public final class GapRecorder implements UnloggedWrites {
   private record Late(KeyRange range, long commitTs) {}
 
   /**
-   * @param pending whether a log backup has been told of it
+   * @param pending whether it was recorded as pending for a log backup
    */
   private record Begun(GapRecord record, boolean pending) {}
 
   /**
    * @param executor runs tasks that block on PD
-   * @param onRecorded hears of each of this store's gaps once PD has it, and before its write
-   *     starts
+   * @param onRecorded called with each of this store's gaps once PD has it, and before its write starts
    */
   public GapRecorder(
       TaskBoard board,
@@ -167,7 +162,7 @@ public final class GapRecorder implements UnloggedWrites {
       long now = cluster.timestamp();
       // A retry must not reopen a gap that has timed out meanwhile.
       if (!retrying || !record.isSettled(now)) {
-        // A task that started during the write has to hear of it too.
+        // A task that started during the write needs the gap too.
         put(record.finishedAt(now), begun.pending());
       }
       return true;

@@ -21,13 +21,8 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches up on the changes that a region had between its checkpoint and the start of its
- * observation, and runs its {@linkplain Rescan rescans}.
- *
- * <p>A scan waits for flushes when memory is full, with its cursors closed. It counts only once the
- * GC safe point is known not to have passed its start: otherwise it may have missed deletions, and
- * the task has to stop. Regions take turns, so one that cannot be read does not starve the others.
- * Owned by: its thread.
+ * Catches up on the changes that a region had between its checkpoint and the start of its observation, and runs its {@linkplain Rescan rescans}.
+ * <p>When memory is full, a scan closes its cursors and waits for a flush. It counts only once the GC safe point is known not to have passed its start: otherwise it may have missed deletions, and the task has to stop. Regions are scanned round-robin, so one that cannot be read does not starve the others. Owned by: its thread.
  */
 final class InitialScanner {
   /** How long regions are scanned before one safe point check confirms them all. */
@@ -36,7 +31,9 @@ final class InitialScanner {
   private static final Duration RETRY_DELAY = Duration.ofSeconds(1);
   private static final Duration MEMORY_POLL = Duration.ofMillis(20);
 
-  /** A scan that keeps failing logs the same changes each time, so it rests this much longer. */
+  /**
+   * A failing scan logs the same changes each time, so it backs off for this multiple of its duration.
+   */
   private static final int FAILURE_BACKOFF = 10;
 
   private final TaskContext context;
@@ -76,7 +73,7 @@ final class InitialScanner {
     long resumeTs = context.task().resumeTs();
     due.forEach(log -> log.onLogged(resumeTs));
     if (context.health.isFailing(Job.FLUSH)) {
-      // There is nowhere to put the changes, but the operator should hear at once if they are lost.
+      // There is nowhere to put the changes, but their loss to GC must be reported at once.
       due.forEach(this::defer);
       checkSafePoint(due.stream().mapToLong(RegionLog::checkpoint).min().orElseThrow());
       return;
@@ -161,7 +158,7 @@ final class InitialScanner {
       }
       return true;
     } catch (RegionErrorException e) {
-      return false; // a split, a merge or an election, of which the observer is about to hear
+      return false; // A split, merge or election, which the observer is about to report.
     } catch (RuntimeException e) {
       long now = context.clock.monotonicNanos();
       log.deferScan(now + FAILURE_BACKOFF * (now - startNanos));
@@ -194,7 +191,9 @@ final class InitialScanner {
                 commit.record()));
   }
 
-  /** Waits for memory. Gives up, and with that the snapshot, when no flush is going to free any. */
+  /**
+   * Waits for memory. Gives up, releasing the snapshot, if no flush is going to free any.
+   */
   private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
       changes.releaseCursors();

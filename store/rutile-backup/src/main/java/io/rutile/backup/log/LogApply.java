@@ -26,17 +26,20 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Writes the changes of files of logs into one region, in the window of time and keys that each
- * file's description has. Doing it twice does no harm. Used once, by one thread, which it blocks.
+ * Applies log backup files to one region, within the time and key range in each file's metadata. Idempotent. Used once, by one thread, which it blocks.
  */
 public final class LogApply {
-  /** Half of what one entry of the Raft log may have. */
+  /**
+   * Half of the size limit of a Raft entry.
+   */
   private static final int ENTRY_BYTES_MAX = 4 << 20;
 
   private static final int MODIFY_OVERHEAD_BYTES = 64;
   private static final int IN_FLIGHT_MAX = 3;
 
-  /** Marks records that change feeds must not carry: their time is over. */
+  /**
+   * The txn source bit that keeps CDC from replicating these old records.
+   */
   private static final long BY_RESTORE = 1L << 16;
 
   private final RaftKv store;
@@ -60,10 +63,8 @@ public final class LogApply {
   }
 
   /**
-   * Returns when the region has everything.
-   *
-   * @throws io.rutile.base.error.RutileException when a file is corrupt or the region refuses; some
-   *     changes may be written then
+   * Returns when the region has applied everything.
+   * @throws io.rutile.base.error.RutileException if a file is corrupt or the region rejects a write; some changes may have been written then
    */
   public void run() {
     List<KVMeta> metas =
@@ -83,7 +84,7 @@ public final class LogApply {
         await();
       }
     } finally {
-      // After a failure, too, nothing may be applied once the caller has its answer.
+      // Even after a failure, nothing may be applied after this method returns.
       inFlight.forEach(entry -> clock.join(entry.handle((_, _) -> true)));
     }
   }
@@ -123,7 +124,9 @@ public final class LogApply {
         rule.getNewKeyPrefix().toByteArray(), Arrays.copyOfRange(key, old.length, key.length));
   }
 
-  /** Nothing for records that change no value. */
+  /**
+   * Marks a write record as restored; empty for a record that changes no value.
+   */
   private static byte[] marked(byte[] record) {
     Write write = WriteCodec.decode(record);
     return write.type().changesValue()

@@ -25,9 +25,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A log in external storage, as a restore reads it. Its bounds are those at the time it was opened;
- * the task may go on writing. Methods fail with {@link LogBackupException} or with the storage's
- * exception. The caller keeps the storage open. Immutable.
+ * Reads a log backup in external storage, for a restore. Its bounds are those at the time it was opened; the task may still be writing. Methods fail with {@link LogBackupException} or with the storage's exception. The caller keeps the storage open. Immutable.
  */
 public final class LogArchive {
   /** A data file, which is a byte range of an object. */
@@ -110,7 +108,9 @@ public final class LogArchive {
     return truncatedTs;
   }
 
-  /** Up to when the log is complete; 0 if it has no checkpoint yet. */
+  /**
+   * The timestamp up to which the log is complete; 0 if it has no checkpoint yet.
+   */
   public long checkpoint() {
     return checkpoint;
   }
@@ -142,7 +142,7 @@ public final class LogArchive {
     String before = files.floor(LogLayout.keyspaceFile(toTs));
     boolean isNewer = before != null && before.compareTo(LogLayout.keyspaceFile(fromTs)) > 0;
     Map<Integer, KeyspaceMeta> byId = new TreeMap<>();
-    // The first to know a keyspace decides its state and config.
+    // The first list that has a keyspace determines its state and config.
     Stream.of(
             isNewer ? readKeyspaces(before) : ofBackup,
             isNewer ? ofBackup : readKeyspaces(before),
@@ -160,7 +160,9 @@ public final class LogArchive {
                 new LogBackupException(LogBackupException.Kind.CORRUPT, file + " is corrupt"));
   }
 
-  /** The files for the commits in (fromTs, toTs]. Fails if one is missing or cut short. */
+  /**
+   * The files for the commits in (fromTs, toTs]. Fails if one is missing or truncated.
+   */
   public Window window(long fromTs, long toTs) {
     FlushIndex index = new FlushIndex(storage, truncatedTs);
     List<LogFile> files = new ArrayList<>();

@@ -23,21 +23,17 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A store's part in log backup: it logs the changes of the regions that the store leads while a
- * task asks for it. One task runs at a time, as in BR. The package comment has the design.
- *
- * <p>This class connects the store to the current {@link LogSession}. Its monitor orders changes of
- * leadership with changes of session, and is never held during I/O. Safe for use by any thread.
+ * The store side of log backup: while a task exists, it logs the changes of the regions that the store leads. One task runs at a time, as in BR. The package comment has the design.
+ * <p>This class connects the store to the current {@link LogSession}. Its monitor orders leadership changes with session changes, and is never held during I/O. Thread-safe.
  */
 public final class LogBackup implements RegionObserver, AutoCloseable {
   /** The error of {@link #flushNow} when there is nothing to flush. */
   public static final String NO_TASK = "no log backup task is running";
 
   /**
-   * What log backup works with; all of it belongs to the caller.
-   *
-   * @param executor gives each of a handful of long-running jobs a thread of its own
-   * @param onObserve runs when the store starts to need resolved timestamps
+   * Log backup's dependencies, all owned by the caller.
+   * @param executor gives each of a few long-running jobs its own thread
+   * @param onObserve runs when the store starts to need the resolved ts
    */
   public record Parts(
       long storeId,
@@ -106,7 +102,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return LogMemory.quotaBytes(settings.bytesMax());
   }
 
-  /** Flushes soon. The stage completes with the error, or with an empty text on success. */
+  /**
+   * Requests a flush. The stage completes with the error, or with an empty string on success.
+   */
   public CompletableFuture<String> flushNow() {
     return signals.request();
   }
@@ -131,7 +129,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return signals.subscribe(subscriber);
   }
 
-  /** The checkpoint of each region, or why this store does not know it. Blocks. */
+  /**
+   * The checkpoint of each region, or an error if this store does not have it. Blocks.
+   */
   public List<RegionCheckpoint> checkpoints(List<RegionIdentity> regions) {
     TaskContext context = regions.isEmpty() ? null : verifiedContext();
     return regions.stream()
@@ -225,7 +225,9 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     }
   }
 
-  /** Tells the jobs to end. The owner of the executor waits for them before it closes the store. */
+  /**
+   * Signals the jobs to stop. The owner of the executor waits for them before it closes the store.
+   */
   @Override
   public synchronized void close() {
     closed = true;

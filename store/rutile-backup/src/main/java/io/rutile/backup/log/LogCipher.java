@@ -17,8 +17,7 @@ import java.io.InputStream;
 import javax.crypto.CipherInputStream;
 
 /**
- * Encrypts the files of a log as its task asks: with the task's own key, or with a new one that
- * each file's description carries, sealed by a master key. Immutable.
+ * Encrypts a log's files as its task specifies: with the task's own key, or with a new data key that is sealed by a master key and stored in each file's metadata. Immutable.
  */
 final class LogCipher {
   static final LogCipher NONE =
@@ -26,7 +25,9 @@ final class LogCipher {
 
   private final CipherInfo key;
 
-  /** What the descriptions of all files have in common. */
+  /**
+   * The encryption metadata common to all files.
+   */
   private final FileEncryptionInfo mode;
 
   private LogCipher(CipherInfo key, FileEncryptionInfo mode) {
@@ -35,8 +36,7 @@ final class LogCipher {
   }
 
   /**
-   * @throws io.rutile.base.error.RutileException when the task asks for what cannot be had here:
-   *     nothing may be logged then
+   * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this store; nothing may be logged then
    */
   static LogCipher of(StreamBackupTaskSecurityConfig asked, SealedKeys sealer) {
     return switch (asked.getEncryptionCase()) {
@@ -80,7 +80,9 @@ final class LogCipher {
     return ByteString.copyFrom(bytes);
   }
 
-  /** The bytes to store; how they were encrypted goes into the file's description. */
+  /**
+   * Returns the bytes to store, and records the encryption in the file's metadata.
+   */
   byte[] encrypt(byte[] file, DataFileInfo.Builder description) {
     if (FileCipher.keyBytes(key.getCipherType()) == 0) {
       return file;
@@ -96,10 +98,9 @@ final class LogCipher {
   }
 
   /**
-   * What a file was before {@link #encrypt}.
-   *
-   * @param keys those of the one who restores
-   * @throws StorageException when none of them is for this file
+   * The inverse of {@link #encrypt}.
+   * @param keys the keys supplied for the restore
+   * @throws StorageException if none of them fits this file
    */
   static InputStream decrypt(
       InputStream stored, FileEncryptionInfo how, ApplyRequest keys, SealedKeys sealer) {

@@ -9,11 +9,12 @@ import io.rutile.proto.logbackuppb.RegionIdentity;
 import java.util.List;
 
 /**
- * What log backup asks of PD and of other stores. Every method blocks, and throws when it gets no
- * answer. Safe for use by any thread.
+ * Log backup's calls to PD and to other stores. Every method blocks, and throws if it gets no response. Thread-safe.
  */
 public interface LogCluster {
-  /** A fresh timestamp from the oracle. */
+  /**
+   * A new TSO timestamp.
+   */
   long timestamp();
 
   /**

@@ -38,8 +38,7 @@ final class LogFlush {
   private static final int OBJECT_BYTES = 8 << 20;
 
   /**
-   * What the changes of a data file have in common.
-   *
+   * Groups changes into data files.
    * @param meta whether they are schema keys, which BR reads by itself
    * @param table 0 for keys of no table
    */
@@ -62,7 +61,7 @@ final class LogFlush {
   private long checkpoint;
 
   /**
-   * @param flushTs a timestamp drawn after the changes were taken
+   * @param flushTs a timestamp fetched after the changes were taken
    */
   LogFlush(ObjectStorage storage, long storeId, long flushTs, LogCipher cipher) {
     this.cipher = cipher;
@@ -91,7 +90,9 @@ final class LogFlush {
     writeMetadata();
   }
 
-  /** Null for a raw pair of API V1 among the rows: the log holds transactions only. */
+  /**
+   * Null for RawKV data of API V1, since the log holds only transactions.
+   */
   private static @Nullable FileKey fileKey(Region region, LogChange change) {
     byte[] userKey;
     try {

@@ -47,7 +47,9 @@ public record LogTask(
     return Math.max(info.getStartTs(), globalCheckpoint);
   }
 
-  /** The errors that the checkpoint has not left behind, and all of them once the task failed. */
+  /**
+   * The errors that are newer than the checkpoint, or all of them once the task has failed.
+   */
   public List<StreamBackupError> currentErrors() {
     long checkpointMillis = TimeStamp.physicalMillis(storageCheckpoint);
     return errors.stream()

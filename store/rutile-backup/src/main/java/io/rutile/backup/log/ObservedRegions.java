@@ -51,7 +51,9 @@ final class ObservedRegions {
     this.memory = memory;
   }
 
-  /** Starts over with a region, from a timestamp up to which the whole cluster is logged. */
+  /**
+   * Starts observing a region from scratch, from a timestamp up to which the whole cluster is logged.
+   */
   void add(Region region, long checkpoint) {
     remove(region.getId());
     if (task.overlaps(region.getStartKey().toByteArray(), region.getEndKey().toByteArray())) {
@@ -65,7 +67,9 @@ final class ObservedRegions {
     }
   }
 
-  /** A split or merge starts the region over; a change of peers does not. */
+  /**
+   * A split or merge restarts the region's observation; a change of peers does not.
+   */
   void update(Region region, long checkpoint) {
     RegionLog log = logs.get(region.getId());
     if (log != null && log.hasRangeOf(region)) {

@@ -72,7 +72,6 @@ final class RegionLog {
     return region.getRegionEpoch().getVersion() == other.getRegionEpoch().getVersion();
   }
 
-  /** The region has other peers now. */
   void onPeersChanged(Region changed) {
     region = changed;
   }
@@ -103,7 +102,9 @@ final class RegionLog {
     }
   }
 
-  /** Starts the rescan that is wanted; null if the region needs a new observation instead. */
+  /**
+   * Starts the pending rescan; null if the region needs a new observation instead.
+   */
   synchronized @Nullable Observation beginRescan() {
     if (current == null || !current.scanned || current.running != null) {
       return null;
@@ -160,7 +161,9 @@ final class RegionLog {
     return checkpoint;
   }
 
-  /** The checkpoint stands in until the first one arrives. */
+  /**
+   * Falls back to the checkpoint until the first resolved ts arrives.
+   */
   synchronized long resolvedTs() {
     return Math.max(resolvedTs, checkpoint);
   }
@@ -239,7 +242,9 @@ final class RegionLog {
       onScanNeeded.run();
     }
 
-    /** Up to when no scan is outstanding. */
+    /**
+     * The timestamp up to which no scan is outstanding.
+     */
     private long completeTs() {
       Rescan outstanding = wanted == null ? running : wanted.plus(running);
       return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();

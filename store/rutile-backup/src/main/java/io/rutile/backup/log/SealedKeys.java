@@ -23,9 +23,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Seals the key of a log's files with a master key, in the envelope that TiKV and BR write and
- * read. It remembers the keys that a KMS has provided, so that a running task outlasts an outage
- * and a restore does not ask once per file. Safe for use by any thread.
+ * Seals a log's data key with a master key, in the envelope that TiKV and BR use. It caches the keys that a KMS has provided, so that a running task survives an outage and a restore does not call the KMS for every file. Thread-safe.
  */
 public final class SealedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(SealedKeys.class);
@@ -61,8 +59,7 @@ public final class SealedKeys {
   }
 
   /**
-   * Follows rotations of the KMS keys. A key that its KMS now refuses is forgotten, because what it
-   * seals might never be opened.
+   * Follows rotations of the KMS keys. A key that its KMS now refuses is dropped, because data sealed with it might never be decrypted.
    */
   synchronized void refresh() {
     kmsSources.values().removeIf(source -> source.filter(SealedKeys::staysUsable).isEmpty());
@@ -80,7 +77,9 @@ public final class SealedKeys {
     }
   }
 
-  /** Seals by the first master key that can be used. */
+  /**
+   * Seals with the first usable master key.
+   */
   EncryptedContent seal(ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> named) {
     MasterKey master =
         first(named, source -> Optional.of(source.sealingKey()))
@@ -137,9 +136,8 @@ public final class SealedKeys {
   }
 
   /**
-   * The first result that one of the master keys gives; empty if all could be used, in vain.
-   *
-   * @throws StorageException if there is no result and some master key could not be used
+   * The first result that one of the master keys gives; empty if all are usable but none gives one.
+   * @throws StorageException if there is no result and some master key was unusable
    */
   private <T> Optional<T> first(
       List<io.rutile.proto.encryptionpb.MasterKey> named,

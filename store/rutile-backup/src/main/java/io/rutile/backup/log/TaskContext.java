@@ -6,7 +6,9 @@ import io.rutile.base.codec.TimeStamp;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/** What the jobs of one {@link LogSession} share. Safe for use by any thread. */
+/**
+ * The state shared by the jobs of one {@link LogSession}. Thread-safe.
+ */
 final class TaskContext {
 
   final LogBackup.Parts parts;
@@ -64,8 +66,7 @@ final class TaskContext {
   }
 
   /**
-   * Opens the task's storage. A volume that gets unmounted leaves an empty directory behind, which
-   * must not pass for the log.
+   * Opens the task's storage. An unmounted volume leaves an empty directory behind, which must not be mistaken for the log.
    */
   ObjectStorage openStorage() {
     ObjectStorage storage = parts.storages().open(task.info().getStorage());

@@ -14,8 +14,7 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What currently keeps this store from advancing a task's checkpoint. It becomes the store's last
- * error in PD, which status, BR and the dashboard show. Safe for use by any thread.
+ * Tracks the problems that keep this store from advancing a task's checkpoint. They become the store's last error in PD, which the status command, BR and the dashboard show. Thread-safe.
  */
 final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
@@ -77,7 +76,9 @@ final class TaskHealth {
     }
   }
 
-  /** A job has found why the checkpoint lags. */
+  /**
+   * Records why the checkpoint lags.
+   */
   void onStall(Job job, String reason) {
     if (set(job, reason, false)) {
       LOG.atInfo()
@@ -87,7 +88,9 @@ final class TaskHealth {
     }
   }
 
-  /** Returns whether the message is news. Retries fail with ever new object names, which is not. */
+  /**
+   * Returns whether the problem is new. Retries fail with different object names, which does not count.
+   */
   private synchronized boolean set(Job job, String message, boolean failure) {
     Problem before = problems.get(job);
     if (before != null && before.failure() == failure) {

@@ -50,7 +50,7 @@ final class TaskWatcher {
     Clock clock = parts.clock();
     boolean warned = false;
     do {
-      // Only a poll that begins after a request can tell it that there is no task.
+      // Only a poll that starts after a flush request may answer it with "no task".
       CompletableFuture<String> request = session == null ? signals.takeRequest() : null;
       String refusal = LogBackup.NO_TASK;
       try {
@@ -58,7 +58,7 @@ final class TaskWatcher {
         warned = false;
       } catch (RuntimeException e) {
         refusal = "failed to sync log backup task with PD: " + e.getMessage();
-        // Without a task there is nothing to say: the PD client reports an outage itself.
+        // Without a task, no warning is needed: the PD client reports an outage itself.
         if (!warned && !stopped && (session != null || e instanceof LogBackupException)) {
           LOG.atWarn()
               .addKeyValue("err", e.getMessage())

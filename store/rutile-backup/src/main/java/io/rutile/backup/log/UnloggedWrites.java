@@ -8,9 +8,7 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Runs writes that no stream can deliver. A write starts once PD has its {@link LogGap}, so that
- * every log backup, incremental backup and watch is sure to learn of it. If that cannot be ensured,
- * it fails with a retryable region error instead. Safe for use by any thread.
+ * Runs writes that no stream can deliver. A write starts only once PD has its {@link LogGap}, so that every log backup, incremental backup and watch sees the gap. If that cannot be ensured, it fails with a retryable region error instead. Thread-safe.
  */
 public interface UnloggedWrites {
   /** For a store that belongs to no cluster with log backup. */
@@ -43,7 +41,9 @@ public interface UnloggedWrites {
    */
   <T> CompletionStage<T> run(LogGap.Kind kind, KeyRange range, Supplier<CompletionStage<T>> write);
 
-  /** The same on the caller's thread. */
+  /**
+   * Like {@link #run}, on the caller's thread.
+   */
   void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write);
 
   /** The cluster's gaps that end after the timestamp, from one read of PD. Does not block. */

@@ -6,7 +6,9 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.backup.BackupResponse;
 import io.rutile.proto.backup.File;
 
-/** Counts what backups answer, under TiKV's names. Safe for use by any thread. */
+/**
+ * Metrics of backup responses, under TiKV's names. Thread-safe.
+ */
 public final class BackupMetrics {
   private final Histogram sizes;
   private final CompatCounter errors;

@@ -15,8 +15,7 @@ import io.rutile.rpc.server.ReadyStream;
 import java.util.concurrent.Executor;
 
 /**
- * Backups of what this store leads, as BR asks for them. A response has its own error; only a
- * request that makes no sense ends with a status.
+ * The backup service that BR calls. Errors are reported in the responses; only an invalid request ends with an error status.
  */
 public final class BackupService extends BackupGrpc.BackupImplBase {
   private final BackupEndpoint backups;
@@ -25,7 +24,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   private final Executor executor;
 
   /**
-   * @param executor runs what blocks
+   * @param executor runs blocking work
    */
   public BackupService(
       BackupEndpoint backups, VolumeSnapshots volumes, BackupMetrics metrics, Executor executor) {

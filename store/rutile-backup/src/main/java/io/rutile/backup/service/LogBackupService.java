@@ -19,7 +19,9 @@ import io.rutile.rpc.server.OpenStreams;
 import java.util.List;
 import java.util.concurrent.Executor;
 
-/** Region checkpoints for advancers. With log backup disabled, every call is UNIMPLEMENTED. */
+/**
+ * Serves region checkpoints to advancers. With log backup disabled, every call is UNIMPLEMENTED.
+ */
 public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
   private static final int EVENTS_MAX = 1024;
 
@@ -84,7 +86,9 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     });
   }
 
-  /** One message at least, so that the client knows that the store logs. */
+  /**
+   * Sends at least one message, which shows the client that the store is logging.
+   */
   private static void send(
       LongLivedCall<SubscribeFlushEventResponse> call, List<FlushEvent> events) {
     if (!call.isReady()) {

@@ -24,9 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a store for a snapshot of its volume: its regions stay as they are for as long as the
- * client asks, who waits meanwhile until leaders have applied what was under way. A stream that
- * breaks leaves the rest of its time, so that the snapshot stays good. Safe for use by any thread.
+ * Prepares a store for a volume snapshot. Its regions do not change for the length of the client's lease, while the client waits for leaders to apply what was in flight. A broken stream leaves its lease in force, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {
   private static final Duration LEASE_MAX = Duration.ofHours(6);
@@ -40,7 +38,9 @@ public final class VolumeSnapshots {
     this.streams = streams;
   }
 
-  /** Two who prepare would each take the other's end for their own: the later one stays. */
+  /**
+   * Two clients would end each other's lease, so a new stream cancels the previous one.
+   */
   StreamObserver<PrepareSnapshotBackupRequest> prepare(
       StreamObserver<PrepareSnapshotBackupResponse> call) {
     Preparation preparation = new Preparation(call);
@@ -53,7 +53,9 @@ public final class VolumeSnapshots {
     return preparation;
   }
 
-  /** One client's stream. Guarded by its monitor, but for what the store does. */
+  /**
+   * One client's stream. Its own state is guarded by its monitor.
+   */
   private final class Preparation implements StreamObserver<PrepareSnapshotBackupRequest> {
     private final ServerCallStreamObserver<PrepareSnapshotBackupResponse> call;
     private final Runnable ended;
@@ -143,7 +145,9 @@ public final class VolumeSnapshots {
       end(null);
     }
 
-    /** Answers that are still to come are not wanted any more. */
+    /**
+     * Drops the responses that are still pending.
+     */
     @Override
     public void onCompleted() {
       end(Status.OK);
@@ -160,7 +164,9 @@ public final class VolumeSnapshots {
         : RegionErrors.serverIsBusy(String.valueOf(cause.getMessage()));
   }
 
-  /** Tells of each region that this store leads whether it is about to change. */
+  /**
+   * Reports, for each region that this store leads, whether it has a pending admin command.
+   */
   void tellChanging(StreamObserver<CheckAdminResponse> observer) {
     ServerCallStreamObserver<CheckAdminResponse> call =
         (ServerCallStreamObserver<CheckAdminResponse>) observer;

@@ -125,7 +125,7 @@ final class AzureConnection {
   }
 
   /**
-   * @param what begins the message of a failure
+   * @param what the prefix of the error message
    */
   <T> T call(String what, Request<T> request) {
     try {

@@ -81,7 +81,7 @@ final class AzureOptions {
   private static void validate(AzureBlobStorageOrBuilder azure) {
     Endpoints.validate(azure.getEndpoint());
     if (azure.getAccountName().isEmpty()) {
-      // BR gives up at these words.
+      // BR stops retrying when it sees this text.
       throw StorageException.refused(
           "credential info not found: Azure needs account-name or AZURE_STORAGE_ACCOUNT");
     }

@@ -15,9 +15,8 @@ public final class FileCipher {
   private FileCipher() {}
 
   /**
-   * The length of that method's keys; 0 for no encryption.
-   *
-   * @throws StorageException when the method is not supported
+   * The key length of a method, in bytes; 0 for no encryption.
+   * @throws StorageException if the method is not supported
    */
   public static int keyBytes(EncryptionMethod method) {
     return switch (method) {

@@ -48,7 +48,7 @@ final class GcsConnection {
   }
 
   /**
-   * @param what begins the message of a failure
+   * @param what the prefix of the error message
    */
   <T extends @Nullable Object> T call(String what, Request<T> request) {
     for (int attempt = 1; ; attempt++) {

@@ -28,9 +28,7 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A folder that every store sees at the same place. It has to be there: a store that lacks it must
- * not put its part of a backup where nobody looks for it. An object is written beside its name and
- * then renamed.
+ * A directory that is mounted at the same path on every store. It must already exist, so that a store without the mount does not write its share of a backup to a local disk. An object is written to a temporary file and then renamed.
  */
 public final class LocalFolder implements ObjectStorage {
   private static final int MARK_BYTES = 8;
@@ -74,7 +72,7 @@ public final class LocalFolder implements ObjectStorage {
     try {
       Files.createDirectory(directory);
     } catch (FileAlreadyExistsException e) {
-      if (!Files.isDirectory(directory)) { // otherwise another writer was faster
+      if (!Files.isDirectory(directory)) { // Otherwise another writer has just created it.
         throw new FileSystemException(directory.toString(), null, "Not a directory");
       }
     }
@@ -85,7 +83,9 @@ public final class LocalFolder implements ObjectStorage {
     return Objects.requireNonNull(path.getParent());
   }
 
-  /** A path below a folder. */
+  /**
+   * Resolves a name in a directory, and rejects one that would escape it.
+   */
   public static Path inside(Path folder, String name) {
     Path root = folder.toAbsolutePath().normalize();
     try {
@@ -99,7 +99,9 @@ public final class LocalFolder implements ObjectStorage {
     throw StorageException.invalidPath(name);
   }
 
-  /** What a folder does that may fail. */
+  /**
+   * A file operation that may fail.
+   */
   @FunctionalInterface
   private interface Work<T> {
     T run(Path object) throws IOException;

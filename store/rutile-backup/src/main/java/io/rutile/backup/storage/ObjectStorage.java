@@ -5,11 +5,12 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * Named objects that are there as a whole or not at all. Names have parts that are divided by
- * slashes. Every method fails with {@link StorageException}, and with nothing else.
+ * A store of named objects, each written atomically. Names are slash-separated paths. Methods fail only with {@link StorageException}.
  */
 public interface ObjectStorage extends AutoCloseable {
-  /** Stores a file; it may be moved. An object of that name is replaced. */
+  /**
+   * Stores a file, possibly by moving it. Replaces any object of that name.
+   */
   void write(String name, Path file);
 
   void write(String name, byte[] content);
@@ -25,12 +26,16 @@ public interface ObjectStorage extends AutoCloseable {
   /** A whole object, for small ones. */
   byte[] read(String name);
 
-  /** Bytes of an object. */
+  /**
+   * The size of an object in bytes.
+   */
   long size(String name);
 
   boolean exists(String name);
 
-  /** The names of all objects that begin so, in order. */
+  /**
+   * The sorted names of all objects with this prefix.
+   */
   List<String> list(String prefix);
 
   /** Removes an object, if it exists. */

@@ -16,9 +16,7 @@ import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * Who a bucket is asked as: the keys of the request, else its profile, else whoever Amazon's tools
- * would be on this machine. Where the request names a role, that one assumes it first. Safe for use
- * by any thread.
+ * The credentials for a bucket: the request's keys, else its profile, else the default AWS credential chain on this machine. If the request names a role, they are used to assume it. Thread-safe.
  */
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private static final String SESSION = "rutile";
@@ -30,7 +28,7 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private volatile @Nullable AwsCredentials lastResolved;
 
   /**
-   * @param tokenService asked only for a role
+   * @param tokenService used only to assume a role
    */
   S3Credentials(S3 place, Supplier<StsClientBuilder> tokenService) {
     this.place = place;

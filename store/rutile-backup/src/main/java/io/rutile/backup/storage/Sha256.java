@@ -3,7 +3,9 @@ package io.rutile.backup.storage;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/** The checksum by which the files of a backup are known. Stateless. */
+/**
+ * SHA-256, the checksum of backup files. Stateless.
+ */
 public final class Sha256 {
   private Sha256() {}
 

@@ -39,7 +39,9 @@ public final class StorageCache implements StorageOpener {
     clients.clear();
   }
 
-  /** A storage that each of its users closes once. The cache is the first. */
+  /**
+   * A reference-counted storage, which each user closes once. The cache holds the first reference.
+   */
   private static final class Shared implements ObjectStorage {
     private final ObjectStorage storage;
     private final AtomicInteger users = new AtomicInteger(1);

@@ -11,8 +11,7 @@ import io.rutile.base.error.RutileException;
 import java.util.Locale;
 
 /**
- * An object cannot be written or read. BR reads the text: it ends a backup at {@code NotFound} and
- * {@code PermissionDenied}, and tries again at {@code error during dispatch}.
+ * A failure to read or write an object. BR matches on the text: it aborts a backup on {@code NotFound} and {@code PermissionDenied}, and retries on {@code error during dispatch}.
  */
 public final class StorageException extends RutileException {
   private static final long serialVersionUID = 1;
@@ -24,7 +23,7 @@ public final class StorageException extends RutileException {
   private final boolean notFound;
 
   /**
-   * @param form how BR expects it to be said
+   * @param form the message format that BR expects
    */
   private StorageException(ErrorCategory category, String form, String what, Throwable cause) {
     super("KV:Io:Io", category, String.format(Locale.ROOT, form, what), cause);
@@ -38,7 +37,9 @@ public final class StorageException extends RutileException {
     this.notFound = false;
   }
 
-  /** What went wrong, in words for people. */
+  /**
+   * The human-readable description, without BR's format around it.
+   */
   public String what() {
     return what;
   }
@@ -57,12 +58,16 @@ public final class StorageException extends RutileException {
         ErrorCategory.CALLER, "Io(Custom { kind: PermissionDenied, error: \"%s\" })", what, cause);
   }
 
-  /** Another try would end in the same way. */
+  /**
+   * A permanent failure.
+   */
   static StorageException failed(String what, Throwable cause) {
     return new StorageException(ErrorCategory.CALLER, "Io(\"%s\")", what, cause);
   }
 
-  /** Another try may succeed. */
+  /**
+   * A transient failure.
+   */
   public static StorageException disturbed(String what, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
@@ -88,17 +93,23 @@ public final class StorageException extends RutileException {
     return new StorageException("bad storage backend: " + what);
   }
 
-  /** An object that ended while it was read. */
+  /**
+   * A read that failed partway through an object.
+   */
   public static StorageException broken(String name, Throwable cause) {
     return disturbed("failed to get object " + name + ": " + cause.getMessage(), cause);
   }
 
-  /** A request that no storage could serve. */
+  /**
+   * An invalid request.
+   */
   public static StorageException refused(String why) {
     return new StorageException(why);
   }
 
-  /** A name that leads out of the storage. */
+  /**
+   * A name that escapes the storage's root.
+   */
   static StorageException invalidPath(String name) {
     return new StorageException("InvalidSSTPath(\"" + name + "\")");
   }

@@ -5,7 +5,9 @@ import io.rutile.proto.backup.StorageBackend;
 /** Opens the external storage that a request or task names. Simulations supply their own. */
 @FunctionalInterface
 public interface StorageOpener {
-  /** Local folders and the object stores of the clouds. */
+  /**
+   * Local directories and cloud object stores.
+   */
   StorageOpener REAL =
       new StorageOpener() {
         @Override

@@ -154,7 +154,9 @@ public final class StorageUrl {
     return host;
   }
 
-  /** What the names of all objects under this prefix begin with. */
+  /**
+   * The prefix with a trailing slash, or empty for the root.
+   */
   static String folder(String prefix) {
     String trimmed = trimSlashes(prefix);
     return trimmed.isEmpty() ? "" : trimmed + "/";

@@ -3,16 +3,19 @@ package io.rutile.backup.storage;
 import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Path;
 
-/** Opens what a request names. A cloud's library is loaded when it is first needed. Stateless. */
+/**
+ * Opens the storage backend that a request names. A cloud's library is loaded on first use. Stateless.
+ */
 public final class Storages {
-  /** The least that S3 takes for a part. */
+  /**
+   * S3's minimum part size.
+   */
   public static final long PART_BYTES = 5 << 20;
 
   private Storages() {}
 
   /**
-   * Opens the place of a new backup, making a folder that is not there yet. Only the command that
-   * begins a backup does that: a store that lacks the folder has another disk in its place.
+   * Opens the destination of a new backup, creating a missing directory. Only the command that starts a backup does that: on a store, a missing directory means that the shared disk is not mounted.
    */
   public static ObjectStorage create(StorageBackend backend) {
     if (backend.hasLocal()) {

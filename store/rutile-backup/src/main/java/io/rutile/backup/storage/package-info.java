@@ -1,6 +1,5 @@
 /**
- * Where backups lie: folders and buckets, behind one interface. Safe for use by any thread; every
- * call blocks until it is done.
+ * External storage for backups: directories and buckets behind one interface. Thread-safe; every call blocks.
  */
 @NullMarked
 package io.rutile.backup.storage;

@@ -99,7 +99,9 @@ class LogCipherTest {
         .hasMessageContaining("failed to read the master key");
   }
 
-  /** Key, nonce and texts are a vector of NIST's for AES-GCM; the names of the parts are TiKV's. */
+  /**
+   * The key, nonce and texts are a NIST test vector for AES-GCM; the field names are TiKV's.
+   */
   @Test
   void keysAreSealedInTheFormOfTikv() throws IOException {
     MasterKey master = inAFile("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");

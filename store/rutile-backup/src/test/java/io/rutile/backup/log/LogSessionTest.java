@@ -299,7 +299,7 @@ class LogSessionTest {
     assertThat(store.log.checkpoints(List.of(other)).getFirst().getCheckpoint()).isEqualTo(now);
     assertThat(errors()).contains("initial scan failed: region 1: bad block");
     assertThat(metrics()).containsEntry("store_last_checkpoint_region_id", 1.0);
-    // BR takes the largest of these for the end of the log.
+    // BR treats the largest of these as the end of the log.
     assertThat(store.storage.list("v1/global_checkpoint/"))
         .extracting(name ->
             Long.reverseBytes(

@@ -36,7 +36,9 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What backups need of a storage: a folder, and a bucket of an S3 server on this machine. */
+/**
+ * Tests the storage backends on a directory and on a local S3 server.
+ */
 class ObjectStorageTest {
   private static final String TOKEN_SERVICE = "aws.endpointUrlSts";
   private static final String LENT_KEYS =
@@ -157,7 +159,9 @@ class ObjectStorageTest {
     }
   }
 
-  /** Answers with the given status for so many times, then well. */
+  /**
+   * Fails the first {@code times} requests with the given status, then succeeds.
+   */
   private static HttpServer troubled(int status, int times, AtomicInteger calls) throws Exception {
     return serve(exchange -> {
       exchange.getRequestBody().readAllBytes();
@@ -179,7 +183,7 @@ class ObjectStorageTest {
       assertThatThrownBy(() -> storage.write("meta", new byte[1]))
           .isInstanceOf(StorageException.class)
           .hasMessageContaining("failed to put object meta")
-          .hasMessageContaining("error during dispatch"); // BR tries again
+          .hasMessageContaining("error during dispatch"); // BR retries this
     } finally {
       server.stop(0);
     }

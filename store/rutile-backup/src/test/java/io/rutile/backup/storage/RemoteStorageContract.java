@@ -22,7 +22,9 @@ import org.junit.jupiter.api.Test;
 abstract class RemoteStorageContract extends StorageContract {
   static final int PAGE_SIZE = 4;
 
-  /** BR repeats a request whose error has these words. */
+  /**
+   * BR retries a request whose error contains this text.
+   */
   static final String RETRYABLE = "error during dispatch";
 
   abstract FaultyProxy proxy();
@@ -133,7 +135,7 @@ abstract class RemoteStorageContract extends StorageContract {
       assertThat(stackTrace(failure)).doesNotContain(secret());
     }
     assertThatThrownBy(() -> storage.read("meta")).hasMessageContaining("expired");
-    // The answer to a HEAD request has no body to tell the cause.
+    // The response to a HEAD request has no body that could give the cause.
     assertThatThrownBy(() -> storage.exists("meta")).isInstanceOf(StorageException.class);
   }
 }
