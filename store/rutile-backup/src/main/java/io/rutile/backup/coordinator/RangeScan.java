@@ -83,25 +83,25 @@ final class RangeScan {
         !ranges.isEmpty();
         ranges = missing()) {
       int before = completedCount();
-      Obstacles met = round(ranges, onRange);
+      Obstacles obstacles = round(ranges, onRange);
       long now = context.clock().monotonicNanos();
       if (completedCount() > before) {
         advancedNanos = now;
         onRound.run();
         continue;
       }
-      for (String error : met.errors()) {
+      for (String error : obstacles.errors()) {
         if (StoreErrors.isPermanent(error)) {
           throw StoreErrors.failed(operation, error);
         }
       }
-      if (!met.locks().isEmpty()) {
+      if (!obstacles.locks().isEmpty()) {
         advancedNanos = now; // Waiting for a live transaction never times out.
       } else if (now - advancedNanos > STALL_TIMEOUT.toNanos()) {
         String key = Bytes.hex(ranges.getFirst().getStartKey().toByteArray());
         throw StoreErrors.failed(
             operation,
-            Objects.requireNonNullElse(met.errors().peek(), "no leader serves key [" + key + "]"));
+            Objects.requireNonNullElse(obstacles.errors().peek(), "no leader serves key [" + key + "]"));
       }
       context.sleep(RETRY_DELAY);
     }
@@ -112,20 +112,20 @@ final class RangeScan {
     BackupRequest.Builder builder = request.toBuilder().addAllSubRanges(ranges);
     builder.getContextBuilder().addAllResolvedLocks(resolvedLocks);
     BackupRequest round = builder.build();
-    Obstacles met = new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
+    Obstacles obstacles = new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
     try {
       List<Long> stores = cluster.storeIds();
-      context.forEach(stores, stores.size(), store -> ask(store, round, met, onRange));
-      if (!met.locks().isEmpty()) {
-        cluster.resolveLocks(List.copyOf(met.locks()), request.getEndVersion(), resolvedLocks);
+      context.forEach(stores, stores.size(), store -> ask(store, round, obstacles, onRange));
+      if (!obstacles.locks().isEmpty()) {
+        cluster.resolveLocks(List.copyOf(obstacles.locks()), request.getEndVersion(), resolvedLocks);
       }
     } catch (RutileException e) {
-      met.errors().add(StoreErrors.transientMessage(e));
+      obstacles.errors().add(StoreErrors.transientMessage(e));
     }
-    return met;
+    return obstacles;
   }
 
-  private void ask(long storeId, BackupRequest round, Obstacles met, Runnable onRange) {
+  private void ask(long storeId, BackupRequest round, Obstacles obstacles, Runnable onRange) {
     try {
       cluster.backup(
           storeId,
@@ -133,17 +133,17 @@ final class RangeScan {
           response -> {
             Error error = response.getError();
             if (error.hasKvError()) {
-              met.locks().add(error.getKvError());
+              obstacles.locks().add(error.getKvError());
             } else if (!response.hasError()) {
               if (complete(range(response))) {
                 onRange.run();
               }
             } else if (!error.hasRegionError()) {
-              met.errors().add("store " + storeId + ": " + error.getMsg());
+              obstacles.errors().add("store " + storeId + ": " + error.getMsg());
             }
           });
     } catch (RutileException e) {
-      met.errors().add(String.valueOf(e.getMessage()));
+      obstacles.errors().add(String.valueOf(e.getMessage()));
     }
   }
 

@@ -193,7 +193,7 @@ public final class BackupEndpoint {
               served,
               format.encoded(range.getStartKey().toByteArray(), range.getEndKey().toByteArray())));
     }
-    found.removeIf(part -> !format.hasRoom(part.range()));
+    found.removeIf(part -> !format.canHoldUserKey(part.range()));
     return found;
   }
 }

@@ -63,14 +63,14 @@ final class Format {
    * The first user key at or after a region boundary; an empty bound stays empty.
    */
   byte[] userKey(byte[] bound) {
-    boolean asTheyCome = request.getIsRawKv() && entries.version() != APIVersion.V2;
-    return asTheyCome ? bound : KeyCodec.decodeBound(bound);
+    boolean unencoded = request.getIsRawKv() && entries.version() != APIVersion.V2;
+    return unencoded ? bound : KeyCodec.decodeBound(bound);
   }
 
   /**
    * Whether a range can contain any user key, since region boundaries are arbitrary bytes.
    */
-  boolean hasRoom(KeyRange range) {
+  boolean canHoldUserKey(KeyRange range) {
     return range.end().length == 0
         || Bytes.compare(userKey(range.start()), userKey(range.end())) < 0;
   }

@@ -41,13 +41,13 @@ final class RegionExport {
   private final BackupTask task;
   private final Format format;
   private final RegionPart part;
-  private final Consumer<BackupResponse> answers;
+  private final Consumer<BackupResponse> responses;
 
-  RegionExport(BackupTask task, Format format, RegionPart part, Consumer<BackupResponse> answers) {
+  RegionExport(BackupTask task, Format format, RegionPart part, Consumer<BackupResponse> responses) {
     this.task = task;
     this.format = format;
     this.part = part;
-    this.answers = answers;
+    this.responses = responses;
   }
 
   /** Never throws: every failure becomes a response. */
@@ -71,7 +71,7 @@ final class RegionExport {
         case PROBE -> describe(probe(snapshot, nowMillis / 1000, memory));
       }
     } catch (RuntimeException | IOException e) {
-      answers.accept(BackupResponse.newBuilder().setError(error(e)).build());
+      responses.accept(BackupResponse.newBuilder().setError(error(e)).build());
     }
   }
 
@@ -108,7 +108,7 @@ final class RegionExport {
    */
   private void describe(Optional<File> file) {
     BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
-    answers.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
+    responses.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
   }
 
   private ReadSpec spec() {
@@ -171,7 +171,7 @@ final class RegionExport {
       checkRetention();
       for (int i = 0; i < sets.size(); i++) {
         List<File> saved = sets.get(i).save(name(bounds.get(i), storeId, nowMillis));
-        answers.accept(response(bounds.get(i), bounds.get(i + 1), saved));
+        responses.accept(response(bounds.get(i), bounds.get(i + 1), saved));
       }
     } finally {
       sets.forEach(FileSet::close);

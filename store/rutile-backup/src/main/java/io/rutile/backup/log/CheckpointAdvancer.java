@@ -47,11 +47,11 @@ final class CheckpointAdvancer {
       bottleneck = collector.bottleneck();
     }
     long reached = Math.max(context.task().resumeTs(), collected);
-    boolean news = reached > published;
-    if (news) {
+    boolean advanced = reached > published;
+    if (advanced) {
       publish(reached);
     }
-    if (round || news) {
+    if (round || advanced) {
       diagnose(reached);
     }
   }

@@ -197,7 +197,7 @@ final class InitialScanner {
   private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
       changes.releaseCursors();
-      context.memory.askForFlush();
+      context.memory.requestFlush();
       if (observation.isCancelled()
           || context.health.isFailing(Job.FLUSH)
           || !context.clock.awaitMonotonic(

@@ -136,7 +136,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     TaskContext context = regions.isEmpty() ? null : verifiedContext();
     return regions.stream()
         .map(
-            asked -> checkpoint(asked, context == null ? null : context.regions.get(asked.getId())))
+            requested -> checkpoint(requested, context == null ? null : context.regions.get(requested.getId())))
         .toList();
   }
 
@@ -149,14 +149,14 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return context != null && context.tasks.reload(context.task()).isPresent() ? context : null;
   }
 
-  private static RegionCheckpoint checkpoint(RegionIdentity asked, @Nullable RegionLog log) {
-    RegionCheckpoint.Builder answer = RegionCheckpoint.newBuilder().setRegion(asked);
+  private static RegionCheckpoint checkpoint(RegionIdentity requested, @Nullable RegionLog log) {
+    RegionCheckpoint.Builder answer = RegionCheckpoint.newBuilder().setRegion(requested);
     if (log == null) {
       answer.setErr(
           Error.newBuilder()
               .setMessage("the store does not observe the region")
-              .setNotLeader(NotLeader.newBuilder().setRegionId(asked.getId())));
-    } else if (log.region().getRegionEpoch().getVersion() != asked.getEpochVersion()) {
+              .setNotLeader(NotLeader.newBuilder().setRegionId(requested.getId())));
+    } else if (log.region().getRegionEpoch().getVersion() != requested.getEpochVersion()) {
       answer.setErr(
           Error.newBuilder()
               .setMessage("epoch not match")

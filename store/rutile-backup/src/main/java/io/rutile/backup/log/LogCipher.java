@@ -38,11 +38,11 @@ final class LogCipher {
   /**
    * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this store; nothing may be logged then
    */
-  static LogCipher of(StreamBackupTaskSecurityConfig asked, SealedKeys sealer) {
-    return switch (asked.getEncryptionCase()) {
+  static LogCipher of(StreamBackupTaskSecurityConfig requested, SealedKeys sealer) {
+    return switch (requested.getEncryptionCase()) {
       case ENCRYPTION_NOT_SET -> NONE;
-      case PLAINTEXT_DATA_KEY -> withKey(asked.getPlaintextDataKey());
-      case MASTER_KEY_CONFIG -> withNewKey(asked.getMasterKeyConfig(), sealer);
+      case PLAINTEXT_DATA_KEY -> withKey(requested.getPlaintextDataKey());
+      case MASTER_KEY_CONFIG -> withNewKey(requested.getMasterKeyConfig(), sealer);
     };
   }
 
@@ -103,24 +103,24 @@ final class LogCipher {
    * @throws StorageException if none of them fits this file
    */
   static InputStream decrypt(
-      InputStream stored, FileEncryptionInfo how, ApplyRequest keys, SealedKeys sealer) {
-    if (how.getFileIv().isEmpty()) {
+      InputStream stored, FileEncryptionInfo encryption, ApplyRequest keys, SealedKeys sealer) {
+    if (encryption.getFileIv().isEmpty()) {
       return stored;
     }
     CipherInfo key = keys.getCipherInfo();
-    if (how.hasMasterKeyBased()) {
+    if (encryption.hasMasterKeyBased()) {
       ByteString dataKey =
           sealer.open(
-              how.getMasterKeyBased().getDataKeyEncryptedContentList(), keys.getMasterKeysList());
+              encryption.getMasterKeyBased().getDataKeyEncryptedContentList(), keys.getMasterKeysList());
       key =
           CipherInfo.newBuilder()
-              .setCipherType(how.getEncryptionMethod())
+              .setCipherType(encryption.getEncryptionMethod())
               .setCipherKey(dataKey)
               .build();
     }
     return new CipherInputStream(
         stored,
-        FileCipher.of(key, how.getFileIv().toByteArray())
+        FileCipher.of(key, encryption.getFileIv().toByteArray())
             .orElseThrow(
                 () -> StorageException.refused("the log is encrypted, but no key was given")));
   }

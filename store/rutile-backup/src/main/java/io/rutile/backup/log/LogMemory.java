@@ -13,7 +13,7 @@ final class LogMemory {
   private static final int OVERDRAFT = 2;
 
   private final AtomicLong held = new AtomicLong();
-  private final AtomicBoolean asked = new AtomicBoolean();
+  private final AtomicBoolean flushRequested = new AtomicBoolean();
   private final LongSupplier limitBytes;
 
   LogMemory(LongSupplier limitBytes) {
@@ -46,13 +46,13 @@ final class LogMemory {
   }
 
   /** A scan is waiting for memory, perhaps for more than is left below the limit. */
-  void askForFlush() {
-    asked.set(true);
+  void requestFlush() {
+    flushRequested.set(true);
   }
 
   /** Whether a flush should start now; the caller then starts one. */
   boolean needsFlush() {
-    return (asked.getAndSet(false) && held.get() > 0) || isFull();
+    return (flushRequested.getAndSet(false) && held.get() > 0) || isFull();
   }
 
   long heldBytes() {

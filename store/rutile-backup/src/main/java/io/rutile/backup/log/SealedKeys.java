@@ -165,7 +165,7 @@ public final class SealedKeys {
     throw failures.stream()
         .filter(e -> e instanceof KmsException kms && kms.kind() == KmsException.Kind.UNAVAILABLE)
         .findFirst()
-        .map(outage -> StorageException.disturbed(message, outage))
+        .map(outage -> StorageException.transientFailure(message, outage))
         .orElseGet(() -> StorageException.refused(message));
   }
 

@@ -43,7 +43,7 @@ public final class BackupService extends BackupGrpc.BackupImplBase {
   @Override
   public void checkPendingAdminOp(
       CheckAdminRequest request, StreamObserver<CheckAdminResponse> call) {
-    volumes.tellChanging(call);
+    volumes.reportPendingAdmin(call);
   }
 
   @Override

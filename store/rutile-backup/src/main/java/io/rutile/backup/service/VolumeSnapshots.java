@@ -167,7 +167,7 @@ public final class VolumeSnapshots {
   /**
    * Reports, for each region that this store leads, whether it has a pending admin command.
    */
-  void tellChanging(StreamObserver<CheckAdminResponse> observer) {
+  void reportPendingAdmin(StreamObserver<CheckAdminResponse> observer) {
     ServerCallStreamObserver<CheckAdminResponse> call =
         (ServerCallStreamObserver<CheckAdminResponse>) observer;
     List<CompletableFuture<CheckAdminResponse>> answers = new ArrayList<>();

@@ -99,7 +99,7 @@ final class AzureIdentity implements TokenCredential {
     String text = "failed to get an Azure access token: " + redact(Causes.describe(root));
     return new Failure(
         isTransient(failure)
-            ? StorageException.disturbed(text, Secrets.withoutMessage(failure))
+            ? StorageException.transientFailure(text, Secrets.withoutMessage(failure))
             : StorageException.denied(text, Secrets.withoutMessage(failure)));
   }
 

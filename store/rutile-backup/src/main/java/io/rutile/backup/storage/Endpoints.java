@@ -52,7 +52,7 @@ final class Endpoints {
       }
       return new URI(scheme, null, host, port, parts.group("path"), null, null);
     } catch (UnknownHostException e) {
-      throw StorageException.disturbed("failed to resolve endpoint host " + host, e);
+      throw StorageException.transientFailure("failed to resolve endpoint host " + host, e);
     } catch (URISyntaxException e) {
       throw StorageUrl.invalid("the endpoint's host name is not valid");
     }

@@ -108,7 +108,7 @@ final class GcsConnection {
     return switch (failure) {
       case HttpResponseException answer ->
           StorageException.ofStatus(answer.getStatusCode(), text, cause);
-      case IOException _ -> StorageException.disturbed(text, cause);
+      case IOException _ -> StorageException.transientFailure(text, cause);
       default -> StorageException.failed(text, cause);
     };
   }

@@ -129,7 +129,7 @@ final class GcsCredentials {
     } catch (IOException | RuntimeException e) {
       String text = "failed to get a GCS access token: " + redact(String.valueOf(e.getMessage()));
       throw isTransient(e)
-          ? StorageException.disturbed(text, Secrets.withoutMessage(e))
+          ? StorageException.transientFailure(text, Secrets.withoutMessage(e))
           : StorageException.denied(text, Secrets.withoutMessage(e));
     }
   }

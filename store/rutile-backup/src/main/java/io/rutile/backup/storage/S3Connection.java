@@ -175,7 +175,7 @@ final class S3Connection implements AutoCloseable {
           : StorageException.ofStatus(answer.statusCode(), text, cause);
     }
     return failure instanceof SdkException
-        ? StorageException.disturbed(text, cause)
+        ? StorageException.transientFailure(text, cause)
         : StorageException.failed(text, cause);
   }
 

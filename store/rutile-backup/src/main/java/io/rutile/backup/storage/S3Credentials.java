@@ -21,58 +21,58 @@ import software.amazon.awssdk.utils.SdkAutoCloseable;
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private static final String SESSION = "rutile";
 
-  private final S3 place;
-  private final AwsCredentialsProvider own;
-  private final AwsCredentialsProvider acting;
+  private final S3 s3;
+  private final AwsCredentialsProvider base;
+  private final AwsCredentialsProvider effective;
   private final @Nullable StsClient tokens;
   private volatile @Nullable AwsCredentials lastResolved;
 
   /**
    * @param tokenService used only to assume a role
    */
-  S3Credentials(S3 place, Supplier<StsClientBuilder> tokenService) {
-    this.place = place;
-    own = own(place);
-    if (place.getRoleArn().isEmpty()) {
+  S3Credentials(S3 s3, Supplier<StsClientBuilder> tokenService) {
+    this.s3 = s3;
+    base = base(s3);
+    if (s3.getRoleArn().isEmpty()) {
       tokens = null;
-      acting = own;
+      effective = base;
       return;
     }
-    tokens = tokenService.get().credentialsProvider(own).build();
-    acting =
+    tokens = tokenService.get().credentialsProvider(base).build();
+    effective =
         StsAssumeRoleCredentialsProvider.builder()
             .stsClient(tokens)
             .refreshRequest(request ->
                 request
-                    .roleArn(place.getRoleArn())
+                    .roleArn(s3.getRoleArn())
                     .roleSessionName(SESSION)
-                    .externalId(place.getExternalId().isEmpty() ? null : place.getExternalId()))
+                    .externalId(s3.getExternalId().isEmpty() ? null : s3.getExternalId()))
             .build();
   }
 
-  private static AwsCredentialsProvider own(S3 place) {
-    if (!place.getAccessKey().isEmpty() && !place.getSecretAccessKey().isEmpty()) {
+  private static AwsCredentialsProvider base(S3 s3) {
+    if (!s3.getAccessKey().isEmpty() && !s3.getSecretAccessKey().isEmpty()) {
       return StaticCredentialsProvider.create(
-          place.getSessionToken().isEmpty()
-              ? AwsBasicCredentials.create(place.getAccessKey(), place.getSecretAccessKey())
+          s3.getSessionToken().isEmpty()
+              ? AwsBasicCredentials.create(s3.getAccessKey(), s3.getSecretAccessKey())
               : AwsSessionCredentials.create(
-                  place.getAccessKey(), place.getSecretAccessKey(), place.getSessionToken()));
+                  s3.getAccessKey(), s3.getSecretAccessKey(), s3.getSessionToken()));
     }
-    return place.getProfile().isEmpty()
+    return s3.getProfile().isEmpty()
         ? DefaultCredentialsProvider.builder().build()
-        : ProfileCredentialsProvider.create(place.getProfile());
+        : ProfileCredentialsProvider.create(s3.getProfile());
   }
 
   @Override
   public AwsCredentials resolveCredentials() {
-    AwsCredentials resolved = acting.resolveCredentials();
+    AwsCredentials resolved = effective.resolveCredentials();
     lastResolved = resolved;
     return resolved;
   }
 
   /** Masks the configured credentials, and those that requests were last signed with. */
   String redact(String message) {
-    String redacted = redact(message, place);
+    String redacted = redact(message, s3);
     AwsCredentials used = lastResolved;
     if (used == null) {
       return redacted;
@@ -82,23 +82,23 @@ final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   }
 
   /** Masks the configured credentials. */
-  static String redact(String message, S3 place) {
+  static String redact(String message, S3 s3) {
     return Secrets.mask(
         message,
-        place.getSessionToken(),
-        place.getSecretAccessKey(),
-        place.getAccessKey(),
-        place.getExternalId(),
-        place.getSseKmsKeyId());
+        s3.getSessionToken(),
+        s3.getSecretAccessKey(),
+        s3.getAccessKey(),
+        s3.getExternalId(),
+        s3.getSseKmsKeyId());
   }
 
   @Override
   public void close() {
     if (tokens != null) {
-      close(acting);
+      close(effective);
       tokens.close();
     }
-    close(own);
+    close(base);
   }
 
   private static void close(AwsCredentialsProvider provider) {

@@ -68,7 +68,7 @@ public final class StorageException extends RutileException {
   /**
    * A transient failure.
    */
-  public static StorageException disturbed(String what, Throwable cause) {
+  public static StorageException transientFailure(String what, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
   }
@@ -78,7 +78,7 @@ public final class StorageException extends RutileException {
     return switch (status) {
       case HTTP_NOT_FOUND -> notFound(what, cause);
       case HTTP_UNAUTHORIZED, HTTP_FORBIDDEN -> denied(what, cause);
-      default -> isTransient(status) ? disturbed(what, cause) : failed(what, cause);
+      default -> isTransient(status) ? transientFailure(what, cause) : failed(what, cause);
     };
   }
 
@@ -97,7 +97,7 @@ public final class StorageException extends RutileException {
    * A read that failed partway through an object.
    */
   public static StorageException broken(String name, Throwable cause) {
-    return disturbed("failed to get object " + name + ": " + cause.getMessage(), cause);
+    return transientFailure("failed to get object " + name + ": " + cause.getMessage(), cause);
   }
 
   /**

@@ -20,7 +20,7 @@ class TimestampsTest {
         "2026-01-31 07:00 -05:00",
         "2026-01-31 13:00:00+01"
       })
-  void readsTimesAsPeopleWriteThem(String text) {
+  void parsesCommonTimeFormats(String text) {
     long millis = Instant.parse("2026-01-31T12:00:00Z").toEpochMilli();
 
     assertThat(Timestamps.parse(text)).isEqualTo(TimeStamp.compose(millis, 0));
@@ -35,7 +35,7 @@ class TimestampsTest {
         "2026-01-31T12:00+99",
         ""
       })
-  void guessesNothing(String text) {
+  void rejectsAmbiguousAndInvalidTimes(String text) {
     assertThatThrownBy(() -> Timestamps.parse(text)).hasMessageContaining("a time with its zone");
   }
 }

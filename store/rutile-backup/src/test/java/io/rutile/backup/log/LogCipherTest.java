@@ -39,7 +39,7 @@ class LogCipherTest {
   private final DataFileInfo.Builder description = DataFileInfo.newBuilder();
 
   @Test
-  void aTaskWithoutKeysIsLoggedAsItIs() {
+  void aTaskWithoutKeysIsLoggedUnencrypted() {
     LogCipher cipher = cipher(StreamBackupTaskSecurityConfig.getDefaultInstance());
 
     assertThat(cipher.encrypt(FILE, description)).isEqualTo(FILE);
@@ -47,7 +47,7 @@ class LogCipherTest {
   }
 
   @Test
-  void theKeyOfTheTaskEncryptsEachFileInAnotherWay() throws IOException {
+  void theTaskKeyEncryptsEachFileWithANewIv() throws IOException {
     CipherInfo key =
         CipherInfo.newBuilder()
             .setCipherType(EncryptionMethod.AES192_CTR)
@@ -58,13 +58,13 @@ class LogCipherTest {
 
     byte[] stored = cipher.encrypt(FILE, description);
 
-    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    FileEncryptionInfo encryption = description.getFileEncryptionInfo();
     assertThat(stored).isNotEqualTo(FILE).isNotEqualTo(cipher.encrypt(FILE, description));
-    assertThat(how.hasPlainTextDataKey()).isTrue();
-    assertThat(how.getEncryptionMethod()).isEqualTo(EncryptionMethod.AES192_CTR);
-    assertThat(decrypt(stored, how, ApplyRequest.newBuilder().setCipherInfo(key).build()))
+    assertThat(encryption.hasPlainTextDataKey()).isTrue();
+    assertThat(encryption.getEncryptionMethod()).isEqualTo(EncryptionMethod.AES192_CTR);
+    assertThat(decrypt(stored, encryption, ApplyRequest.newBuilder().setCipherInfo(key).build()))
         .isEqualTo(FILE);
-    assertThatThrownBy(() -> decrypt(stored, how, ApplyRequest.getDefaultInstance()))
+    assertThatThrownBy(() -> decrypt(stored, encryption, ApplyRequest.getDefaultInstance()))
         .hasMessageContaining("no key was given");
   }
 
@@ -85,15 +85,15 @@ class LogCipherTest {
 
     byte[] stored = cipher(under(INCOMPLETE, right)).encrypt(FILE, description);
 
-    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    FileEncryptionInfo encryption = description.getFileEncryptionInfo();
     assertThat(stored).isNotEqualTo(FILE);
-    assertThat(decrypt(stored, how, having(wrong, right))).isEqualTo(FILE);
-    assertThatThrownBy(() -> decrypt(stored, how, having(wrong)))
+    assertThat(decrypt(stored, encryption, having(wrong, right))).isEqualTo(FILE);
+    assertThatThrownBy(() -> decrypt(stored, encryption, having(wrong)))
         .hasMessageContaining("a different master key");
   }
 
   @Test
-  void aTaskWhoseMasterKeyCannotBeHadIsRefused() {
+  void aTaskWithAnUnavailableMasterKeyIsRefused() {
     assertThatThrownBy(() -> cipher(under(INCOMPLETE))).hasMessageContaining("needs key-id");
     assertThatThrownBy(() -> cipher(under(at(directory.resolve("missing")))))
         .hasMessageContaining("failed to read the master key");
@@ -103,7 +103,7 @@ class LogCipherTest {
    * The key, nonce and texts are a NIST test vector for AES-GCM; the field names are TiKV's.
    */
   @Test
-  void keysAreSealedInTheFormOfTikv() throws IOException {
+  void keysAreSealedInTikvsFormat() throws IOException {
     MasterKey master = inAFile("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
     EncryptedContent sealed =
         EncryptedContent.newBuilder()
@@ -123,7 +123,7 @@ class LogCipherTest {
 
   /** The same vector, with its key as a KMS returns it. */
   @Test
-  void keysUnderAKmsAreSealedInTheFormOfTikv() {
+  void kmsKeysAreSealedInTikvsFormat() {
     ByteString key = hex("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
     EncryptedContent sealed =
         EncryptedContent.newBuilder()
@@ -147,8 +147,8 @@ class LogCipherTest {
   @Test
   void aKmsIsNeededOnlyForTheFirstFile() throws IOException {
     byte[] first = cipher(under(inKms("a"))).encrypt(FILE, description);
-    FileEncryptionInfo how = description.getFileEncryptionInfo();
-    assertThat(decrypt(first, how, having(inKms("b"), inKms("a")))).isEqualTo(FILE);
+    FileEncryptionInfo encryption = description.getFileEncryptionInfo();
+    assertThat(decrypt(first, encryption, having(inKms("b"), inKms("a")))).isEqualTo(FILE);
     kms.down = true;
 
     byte[] second = cipher(under(inKms("a"))).encrypt(FILE, description);
@@ -160,13 +160,13 @@ class LogCipherTest {
   @Test
   void anOutageIsRetriedAndAWrongKeyIsNot() {
     byte[] stored = cipher(under(inKms("a"))).encrypt(FILE, description);
-    FileEncryptionInfo how = description.getFileEncryptionInfo();
+    FileEncryptionInfo encryption = description.getFileEncryptionInfo();
 
-    assertThatThrownBy(() -> decrypt(stored, how, having(inKms("b"))))
+    assertThatThrownBy(() -> decrypt(stored, encryption, having(inKms("b"))))
         .hasMessageContaining("incorrect key b")
         .hasMessageNotContaining("error during dispatch");
     kms.down = true;
-    assertThatThrownBy(() -> decrypt(stored, how, having(inKms("a"))))
+    assertThatThrownBy(() -> decrypt(stored, encryption, having(inKms("a"))))
         .hasMessageContainingAll("error during dispatch", "the KMS is unavailable");
   }
 
@@ -198,9 +198,9 @@ class LogCipherTest {
         .build();
   }
 
-  private byte[] decrypt(byte[] stored, FileEncryptionInfo how, ApplyRequest keys)
+  private byte[] decrypt(byte[] stored, FileEncryptionInfo encryption, ApplyRequest keys)
       throws IOException {
-    return LogCipher.decrypt(new ByteArrayInputStream(stored), how, keys, restorer).readAllBytes();
+    return LogCipher.decrypt(new ByteArrayInputStream(stored), encryption, keys, restorer).readAllBytes();
   }
 
   private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {

@@ -522,7 +522,7 @@ class LogSessionTest {
   }
 
   @Test
-  void flushRequestIsToldOfNoTaskOnlyIfPdSaysSoAfterwards() {
+  void flushRequestReportsNoTaskOnlyAfterALaterPoll() {
     store.admin.stop();
     store.watch();
     CompletableFuture<String> idle = store.log.flushNow();
@@ -569,7 +569,7 @@ class LogSessionTest {
   }
 
   @Test
-  void rawPairsOfApiV1AreSkipped() {
+  void rawKvDataOfApiV1IsSkipped() {
     store.round();
     for (Cf cf : List.of(Cf.DEFAULT, Cf.WRITE)) {
       store.apply(new Modify.Put(cf, "r".getBytes(UTF_8), "P".getBytes(UTF_8)));
@@ -581,7 +581,7 @@ class LogSessionTest {
   }
 
   @Test
-  void rawPairsOfApiV2AreSkipped() {
+  void rawKvDataOfApiV2IsSkipped() {
     LogFixture v2 = new LogFixture(APIVersion.V2);
     v2.round();
     v2.apply(

@@ -41,7 +41,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class ObjectStorageTest {
   private static final String TOKEN_SERVICE = "aws.endpointUrlSts";
-  private static final String LENT_KEYS =
+  private static final String ASSUMED_ROLE_KEYS =
       """
       <AssumeRoleResponse><AssumeRoleResult>
         <Credentials>
@@ -74,7 +74,7 @@ class ObjectStorageTest {
         .build();
   }
 
-  private void behaves(ObjectStorage storage) throws Exception {
+  private void assertBasicOperations(ObjectStorage storage) throws Exception {
     byte[] large = new byte[(int) Storages.PART_BYTES * 2 + 17];
     new Random(7).nextBytes(large);
     Path file = directory.resolve("large");
@@ -106,9 +106,9 @@ class ObjectStorageTest {
   }
 
   @Test
-  void aFolder() throws Exception {
+  void aDirectorySupportsAllOperations() throws Exception {
     try (ObjectStorage storage = Storages.open(folder())) {
-      behaves(storage);
+      assertBasicOperations(storage);
       assertThatThrownBy(() -> storage.read("../large")).hasMessageContaining("InvalidSSTPath");
       try (Stream<Path> files = Files.walk(directory.resolve("folder"))) {
         assertThat(files.filter(Files::isRegularFile)).hasSize(2);
@@ -138,7 +138,7 @@ class ObjectStorageTest {
   }
 
   @Test
-  void aBucket() throws Exception {
+  void aBucketSupportsAllOperations() throws Exception {
     LocalS3 server = LocalS3.builder().port(-1).mode(LocalS3Mode.IN_MEMORY).build();
     server.start();
     try (HttpClient http = HttpClient.newHttpClient();
@@ -147,7 +147,7 @@ class ObjectStorageTest {
       http.send(
           HttpRequest.newBuilder(place).PUT(HttpRequest.BodyPublishers.noBody()).build(),
           HttpResponse.BodyHandlers.discarding());
-      behaves(storage);
+      assertBasicOperations(storage);
       assertThat(
               http.send(
                       HttpRequest.newBuilder(URI.create(place + "/daily/meta")).build(),
@@ -162,7 +162,7 @@ class ObjectStorageTest {
   /**
    * Fails the first {@code times} requests with the given status, then succeeds.
    */
-  private static HttpServer troubled(int status, int times, AtomicInteger calls) throws Exception {
+  private static HttpServer failingServer(int status, int times, AtomicInteger calls) throws Exception {
     return serve(exchange -> {
       exchange.getRequestBody().readAllBytes();
       int answer = calls.getAndIncrement() < times ? status : 200;
@@ -172,9 +172,9 @@ class ObjectStorageTest {
   }
 
   @Test
-  void aBucketInTrouble() throws Exception {
+  void serverErrorsAreRetriedAndDenialsAreNot() throws Exception {
     AtomicInteger calls = new AtomicInteger();
-    HttpServer server = troubled(500, 3, calls);
+    HttpServer server = failingServer(500, 3, calls);
     try (ObjectStorage storage =
         StorageContract.openWithShortBackoff(bucket(server.getAddress().getPort()))) {
       storage.write("meta", new byte[1]);
@@ -188,7 +188,7 @@ class ObjectStorageTest {
       server.stop(0);
     }
     calls.set(0);
-    server = troubled(403, 1, calls);
+    server = failingServer(403, 1, calls);
     try (ObjectStorage storage = Storages.open(bucket(server.getAddress().getPort()))) {
       assertThatThrownBy(() -> storage.write("meta", new byte[1]))
           .hasMessageContaining("PermissionDenied");
@@ -258,9 +258,9 @@ class ObjectStorageTest {
   }
 
   @Test
-  void aRoleIsAssumedOnceAndTheBucketIsAskedWithItsKeys() throws Exception {
-    List<String> asked = new CopyOnWriteArrayList<>();
-    HttpServer server = serve(exchange -> answerAsTokenServiceAndBucket(exchange, asked));
+  void aRoleIsAssumedOnceAndItsKeysSignRequests() throws Exception {
+    List<String> requests = new CopyOnWriteArrayList<>();
+    HttpServer server = serve(exchange -> answerAsTokenServiceAndBucket(exchange, requests));
     String here = "http://127.0.0.1:" + server.getAddress().getPort();
     String place =
         "s3://backups/daily?access-key=own&secret-access-key=secret&external-id=ticket"
@@ -274,19 +274,19 @@ class ObjectStorageTest {
       System.clearProperty(TOKEN_SERVICE);
       server.stop(0);
     }
-    assertThat(asked).hasSize(3);
-    assertThat(asked.getFirst())
+    assertThat(requests).hasSize(3);
+    assertThat(requests.getFirst())
         .contains("Credential=own/", "Action=AssumeRole", "role%2Fbackup", "ExternalId=ticket");
-    assertThat(asked.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
+    assertThat(requests.subList(1, 3)).allMatch(request -> request.contains("Credential=lent/"));
   }
 
-  private static void answerAsTokenServiceAndBucket(HttpExchange exchange, List<String> asked)
+  private static void answerAsTokenServiceAndBucket(HttpExchange exchange, List<String> requests)
       throws IOException {
     String body = new String(exchange.getRequestBody().readAllBytes(), StandardCharsets.UTF_8);
-    asked.add(exchange.getRequestHeaders().getFirst("Authorization") + " " + body);
+    requests.add(exchange.getRequestHeaders().getFirst("Authorization") + " " + body);
     if (exchange.getRequestMethod().equals("POST")) {
       exchange.sendResponseHeaders(200, 0);
-      exchange.getResponseBody().write(LENT_KEYS.getBytes(StandardCharsets.UTF_8));
+      exchange.getResponseBody().write(ASSUMED_ROLE_KEYS.getBytes(StandardCharsets.UTF_8));
     } else {
       exchange.sendResponseHeaders(200, -1);
     }
@@ -294,7 +294,7 @@ class ObjectStorageTest {
   }
 
   @Test
-  void whatCannotBeUsedIsSaid() {
+  void unusableBackendsAreRejected() {
     StorageBackend hadoop = StorageBackend.newBuilder().setHdfs(HDFS.getDefaultInstance()).build();
     assertThatThrownBy(() -> Storages.open(hadoop)).hasMessageContaining("HDFS");
     StorageBackend missing =
