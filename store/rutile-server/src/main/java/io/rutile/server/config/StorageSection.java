@@ -64,7 +64,7 @@ public record StorageSection(
     @Setting(
             key = "background-min-bytes-per-sec",
             about =
-                "Least rate to which compactions and snapshots slow down while requests are slower than usual; 0 also turns off the pacing of GC, backups and long reads.",
+                "Minimum rate to which compactions and snapshots are throttled while requests are slower than usual; 0 also turns off the pacing of GC, backups and long reads.",
             byDefault = "8MB",
             bytes = true,
             online = true)
