@@ -15,6 +15,7 @@ import java.util.List;
 
 /**
  * A completed backup: full, incremental or raw.
+ *
  * @param meta lists all data files
  * @param keyspaces the source cluster's keyspaces, if the backup records them
  */

@@ -3,9 +3,7 @@ package io.rutile.backup.coordinator;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/**
- * A backup or restore was refused or has failed. The message gives the cause and the remedy.
- */
+/** A backup or restore was refused or has failed. The message gives the cause and the remedy. */
 public final class BackupException extends RutileException {
   private static final long serialVersionUID = 1;
 

@@ -56,9 +56,7 @@ public record BackupSpec(
     }
   }
 
-  /**
-   * A copy whose span is interpreted as relative to a prefix.
-   */
+  /** A copy whose span is interpreted as relative to a prefix. */
   public BackupSpec within(byte[] prefix) {
     byte[] end =
         span.end().length == 0 ? Bytes.prefixEnd(prefix) : Bytes.concat(prefix, span.end());

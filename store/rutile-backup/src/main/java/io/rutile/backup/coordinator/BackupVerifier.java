@@ -57,9 +57,7 @@ public final class BackupVerifier {
     }
   }
 
-  /**
-   * The file's defect, worded to follow its name; empty if it is intact.
-   */
+  /** The file's defect, worded to follow its name; empty if it is intact. */
   static Optional<String> defect(ObjectStorage storage, File file, boolean contents) {
     try {
       long size = storage.size(file.getName());

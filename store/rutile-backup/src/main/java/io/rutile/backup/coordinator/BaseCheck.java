@@ -5,12 +5,17 @@ import io.rutile.base.gap.LogGap;
 import java.util.List;
 
 /**
- * Checks that a backup's keys have changed only through commits since it was taken, so that an incremental backup can build on it. Immutable.
+ * Checks that a backup's keys have changed only through commits since it was taken, so that an
+ * incremental backup can build on it. Immutable.
  */
 record BaseCheck(ClusterClient cluster, CoordinatorContext context, Backup base) {
   /**
-   * An ingest may add versions that are older than the base, which neither the base nor the increment would contain. Only a full base has the checksums to rule that out. Keys that GC has removed do no harm, but could hide ingested ones.
-   * <p>GC is held at the base, so it removes no key of a full base. If such a key is missing, it was erased without a gap record: by an older store, or before PD lost its data.
+   * An ingest may add versions that are older than the base, which neither the base nor the
+   * increment would contain. Only a full base has the checksums to rule that out. Keys that GC has
+   * removed do no harm, but could hide ingested ones.
+   *
+   * <p>GC is held at the base, so it removes no key of a full base. If such a key is missing, it
+   * was erased without a gap record: by an older store, or before PD lost its data.
    */
   void beforeExport(long backupTs) {
     long now = cluster.timestamp();

@@ -21,7 +21,9 @@ import java.util.Optional;
 import java.util.function.Consumer;
 
 /**
- * The calls that a coordinator makes to PD and the stores. Each call blocks. A transient failure, such as an unreachable store, is a {@link RutileException} of category {@code RETRY_LATER}. Thread-safe.
+ * The calls that a coordinator makes to PD and the stores. Each call blocks. A transient failure,
+ * such as an unreachable store, is a {@link RutileException} of category {@code RETRY_LATER}.
+ * Thread-safe.
  */
 public interface ClusterClient {
   long clusterId();
@@ -41,9 +43,7 @@ public interface ClusterClient {
    */
   List<RegionInfo> scanRegions(byte[] start, byte[] end, int limit);
 
-  /**
-   * The gaps, changes that no stream delivers, that ended after the timestamp.
-   */
+  /** The gaps, changes that no stream delivers, that ended after the timestamp. */
   List<LogGap> gapsSince(long timestamp);
 
   /** All keyspaces, in the order of their IDs. */

@@ -16,7 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A coordinator's access to the outside world, which a simulation can replace. The caller owns all of it.
+ * A coordinator's access to the outside world, which a simulation can replace. The caller owns all
+ * of it.
+ *
  * @param clock every wait goes through it
  * @param executor must start each task without waiting for earlier ones, since tasks block
  * @param randoms for the IDs of downloaded files

@@ -8,9 +8,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.TreeMap;
 
-/**
- * The key ranges that no store's response has covered yet. Not thread-safe.
- */
+/** The key ranges that no store's response has covered yet. Not thread-safe. */
 final class Coverage {
   private final TreeMap<byte[], KeyRange> missing = new TreeMap<>(Bytes.ORDER);
 

@@ -18,6 +18,7 @@ import java.util.TreeMap;
 record FileGroup(KeyRange span, List<File> files) {
   /**
    * Partitions the span of a backup, in key order.
+   *
    * @throws BackupException if the files overlap or are outside the span
    */
   static List<FileGroup> partition(KeyRange whole, List<File> files) {

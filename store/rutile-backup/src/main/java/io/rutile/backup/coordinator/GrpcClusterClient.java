@@ -82,9 +82,7 @@ public final class GrpcClusterClient implements ClusterClient {
     return known;
   }
 
-  /**
-   * Asks any reachable store, since all have the same version.
-   */
+  /** Asks any reachable store, since all have the same version. */
   private APIVersion askApiVersion() {
     RutileException failure = new BackupException("the cluster has no store");
     for (long storeId : storeIds()) {

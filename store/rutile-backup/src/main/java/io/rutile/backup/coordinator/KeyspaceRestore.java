@@ -23,7 +23,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Recreates the keyspaces of restored keys. Keys carry only the keyspace ID, so a name with a different ID would point to another application's data. Used once, by one thread.
+ * Recreates the keyspaces of restored keys. Keys carry only the keyspace ID, so a name with a
+ * different ID would point to another application's data. Used once, by one thread.
  */
 final class KeyspaceRestore {
   private static final Logger LOG = LoggerFactory.getLogger(KeyspaceRestore.class);
@@ -91,9 +92,7 @@ final class KeyspaceRestore {
     }
   }
 
-  /**
-   * The highest ID goes first, so that PD allocates none of the others in the meantime.
-   */
+  /** The highest ID goes first, so that PD allocates none of the others in the meantime. */
   void create(List<KeyspaceMeta> missing) {
     for (KeyspaceMeta keyspace : missing.reversed()) {
       try {
@@ -109,7 +108,9 @@ final class KeyspaceRestore {
   }
 
   /**
-   * Finds the restored keyspaces whose names were not recorded, and keeps PD from allocating their IDs.
+   * Finds the restored keyspaces whose names were not recorded, and keeps PD from allocating their
+   * IDs.
+   *
    * @return a warning for each
    */
   List<String> reserveUnrecorded() {
@@ -125,7 +126,8 @@ final class KeyspaceRestore {
   }
 
   /**
-   * TiKV's PD and releases up to 0.5.0 cannot reserve IDs. The data is already restored, so that is not fatal.
+   * TiKV's PD and releases up to 0.5.0 cannot reserve IDs. The data is already restored, so that is
+   * not fatal.
    */
   private boolean tryReserve(int lastId) {
     try {

@@ -23,8 +23,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Computes from a log the checksum that an incremental backup from the backup to the restore point would have: that of each key's newest commit in between. It also detects commits whose long value is missing from the log, or appears in two versions. It never chooses between those, since the restore could make the same wrong choice.
- * <p>The files overlap and may repeat each other, so the newest commits are collected in memory. When they exceed the budget, the highest keys are left to a further pass, which reads only the files that have such keys. Used once, by one thread.
+ * Computes from a log the checksum that an incremental backup from the backup to the restore point
+ * would have: that of each key's newest commit in between. It also detects commits whose long value
+ * is missing from the log, or appears in two versions. It never chooses between those, since the
+ * restore could make the same wrong choice.
+ *
+ * <p>The files overlap and may repeat each other, so the newest commits are collected in memory.
+ * When they exceed the budget, the highest keys are left to a further pass, which reads only the
+ * files that have such keys. Used once, by one thread.
  */
 final class LogChecksum {
   static final long MEMORY_BYTES = 48 << 20;

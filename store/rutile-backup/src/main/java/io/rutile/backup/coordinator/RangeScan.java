@@ -16,8 +16,11 @@ import java.util.Queue;
 import java.util.concurrent.ConcurrentLinkedQueue;
 
 /**
- * Sends a backup request to every store, in rounds, until responses cover each key of the given ranges exactly once. Regions that move, split or hold locks leave holes for the next round.
- * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never held across a wait.
+ * Sends a backup request to every store, in rounds, until responses cover each key of the given
+ * ranges exactly once. Regions that move, split or hold locks leave holes for the next round.
+ *
+ * <p>Used once. Responses arrive on one thread per store; the monitor guards the state and is never
+ * held across a wait.
  */
 final class RangeScan {
   /** Bounds the size of a request. */
@@ -35,9 +38,7 @@ final class RangeScan {
   private final List<BackupRange> completed = new ArrayList<>();
   private final List<Long> resolvedLocks = new ArrayList<>();
 
-  /**
-   * The locks and errors of one round.
-   */
+  /** The locks and errors of one round. */
   private record Obstacles(Queue<KeyError> locks, Queue<String> errors) {}
 
   RangeScan(
@@ -101,7 +102,8 @@ final class RangeScan {
         String key = Bytes.hex(ranges.getFirst().getStartKey().toByteArray());
         throw StoreErrors.failed(
             operation,
-            Objects.requireNonNullElse(obstacles.errors().peek(), "no leader serves key [" + key + "]"));
+            Objects.requireNonNullElse(
+                obstacles.errors().peek(), "no leader serves key [" + key + "]"));
       }
       context.sleep(RETRY_DELAY);
     }
@@ -112,12 +114,14 @@ final class RangeScan {
     BackupRequest.Builder builder = request.toBuilder().addAllSubRanges(ranges);
     builder.getContextBuilder().addAllResolvedLocks(resolvedLocks);
     BackupRequest round = builder.build();
-    Obstacles obstacles = new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
+    Obstacles obstacles =
+        new Obstacles(new ConcurrentLinkedQueue<>(), new ConcurrentLinkedQueue<>());
     try {
       List<Long> stores = cluster.storeIds();
       context.forEach(stores, stores.size(), store -> ask(store, round, obstacles, onRange));
       if (!obstacles.locks().isEmpty()) {
-        cluster.resolveLocks(List.copyOf(obstacles.locks()), request.getEndVersion(), resolvedLocks);
+        cluster.resolveLocks(
+            List.copyOf(obstacles.locks()), request.getEndVersion(), resolvedLocks);
       }
     } catch (RutileException e) {
       obstacles.errors().add(StoreErrors.transientMessage(e));

@@ -185,9 +185,7 @@ public final class RestoreCoordinator {
         last.isRaw() ? 0 : plan.restoreTs(), keys - expired, logChecksum.keys(), expired, warnings);
   }
 
-  /**
-   * Returns the number of keys that a compaction has dropped because their TTL expired.
-   */
+  /** Returns the number of keys that a compaction has dropped because their TTL expired. */
   private long verify(Backup backup) {
     boolean mayExpire = backup.isRaw() && backup.meta().getApiVersion() != APIVersion.V1;
     long expired = 0;

@@ -17,7 +17,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * An object next to a full backup that records an unfinished restore into some cluster. It only permits a second attempt to find data in the target. It is not trusted beyond that: the target's checksums determine what is already restored.
+ * An object next to a full backup that records an unfinished restore into some cluster. It only
+ * permits a second attempt to find data in the target. It is not trusted beyond that: the target's
+ * checksums determine what is already restored.
  */
 final class RestoreMarker {
   private static final Logger LOG = LoggerFactory.getLogger(RestoreMarker.class);

@@ -11,9 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.Optional;
 
-/**
- * Checks that a cluster is a valid restore target, without changing it. Immutable.
- */
+/** Checks that a cluster is a valid restore target, without changing it. Immutable. */
 final class RestoreTarget {
   /** How far PD's clock may lag behind the source's before a restore refuses to wait for it. */
   private static final Duration CLOCK_SKEW_MAX = Duration.ofSeconds(30);

@@ -17,7 +17,8 @@ import java.util.Optional;
 import java.util.random.RandomGenerator;
 
 /**
- * Restores the files of one backup. Every replica of a region downloads its share of a file group, then the leader ingests it. Restoring a group is idempotent. Thread-safe.
+ * Restores the files of one backup. Every replica of a region downloads its share of a file group,
+ * then the leader ingests it. Restoring a group is idempotent. Thread-safe.
  */
 final class SstRestore {
   private static final int UUID_BYTES = 16;

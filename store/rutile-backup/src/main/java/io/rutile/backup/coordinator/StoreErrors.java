@@ -3,9 +3,7 @@ package io.rutile.backup.coordinator;
 import io.rutile.base.error.RutileException;
 import java.util.List;
 
-/**
- * Classifies stores' errors as transient or permanent. Stateless.
- */
+/** Classifies stores' errors as transient or permanent. Stateless. */
 final class StoreErrors {
   /** Backup and import responses carry only a message, which BR searches in the same way. */
   private static final List<String> PERMANENT =

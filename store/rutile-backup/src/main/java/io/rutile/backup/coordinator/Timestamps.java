@@ -8,9 +8,7 @@ import java.time.ZoneOffset;
 import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
-/**
- * Parses and formats TSO timestamps for users. Stateless.
- */
+/** Parses and formats TSO timestamps for users. Stateless. */
 public final class Timestamps {
   private static final Instant LAST =
       Instant.ofEpochMilli(TimeStamp.physicalMillis(Long.MAX_VALUE));

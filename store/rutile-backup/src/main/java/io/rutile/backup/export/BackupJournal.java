@@ -56,7 +56,8 @@ public final class BackupJournal {
   }
 
   /**
-   * Newest first. A backup queries every store, so one that had nothing to export lists nothing: otherwise a backup would look empty once the stores that did export it have restarted.
+   * Newest first. A backup queries every store, so one that had nothing to export lists nothing:
+   * otherwise a backup would look empty once the stores that did export it have restarted.
    */
   public synchronized List<Entry> recent() {
     return backups.reversed().entrySet().stream()

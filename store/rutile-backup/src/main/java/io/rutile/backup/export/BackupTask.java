@@ -10,6 +10,7 @@ import java.util.function.Supplier;
 
 /**
  * The state shared by the workers of one request.
+ *
  * @param drafts supplies paths for temporary SST files
  * @param limiter throttles all bytes that the request writes
  * @param fileBytesMax bytes of keys and values after which a region continues in another file

@@ -9,7 +9,8 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * The SST files for one key range of a region, one for each CF that has entries. Owned by one thread.
+ * The SST files for one key range of a region, one for each CF that has entries. Owned by one
+ * thread.
  */
 final class FileSet implements AutoCloseable {
   private final BackupTask task;
@@ -38,9 +39,7 @@ final class FileSet implements AutoCloseable {
     files.values().forEach(TableFile::finish);
   }
 
-  /**
-   * The default CF's file comes before the write CF's, as BR expects.
-   */
+  /** The default CF's file comes before the write CF's, as BR expects. */
   List<File> save(String name) throws IOException {
     List<File> saved = new ArrayList<>();
     for (TableFile file : files.values()) {

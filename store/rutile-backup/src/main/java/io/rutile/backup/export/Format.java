@@ -14,7 +14,8 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.raw.RawEntries;
 
 /**
- * Converts keys between their forms in a backup request, in regions and in the backup files. Immutable.
+ * Converts keys between their forms in a backup request, in regions and in the backup files.
+ * Immutable.
  */
 final class Format {
   private final BackupRequest request;
@@ -37,17 +38,13 @@ final class Format {
     }
   }
 
-  /**
-   * API V2 has only the default CF, which BR nevertheless names.
-   */
+  /** API V2 has only the default CF, which BR nevertheless names. */
   private Cf family() {
     boolean only = entries.version() == APIVersion.V2 && request.getCf().equals("default");
     return only ? Cf.DEFAULT : entries.family(request.getCf());
   }
 
-  /**
-   * The range of encoded keys; empty bounds stay empty.
-   */
+  /** The range of encoded keys; empty bounds stay empty. */
   KeyRange encoded(byte[] start, byte[] end) {
     return new KeyRange(encoded(start), encoded(end));
   }
@@ -59,32 +56,24 @@ final class Format {
     return request.getIsRawKv() ? entries.encodedKey(userKey) : KeyCodec.encode(userKey);
   }
 
-  /**
-   * The first user key at or after a region boundary; an empty bound stays empty.
-   */
+  /** The first user key at or after a region boundary; an empty bound stays empty. */
   byte[] userKey(byte[] bound) {
     boolean unencoded = request.getIsRawKv() && entries.version() != APIVersion.V2;
     return unencoded ? bound : KeyCodec.decodeBound(bound);
   }
 
-  /**
-   * Whether a range can contain any user key, since region boundaries are arbitrary bytes.
-   */
+  /** Whether a range can contain any user key, since region boundaries are arbitrary bytes. */
   boolean canHoldUserKey(KeyRange range) {
     return range.end().length == 0
         || Bytes.compare(userKey(range.start()), userKey(range.end())) < 0;
   }
 
-  /**
-   * A range bound in the key format of the backup files.
-   */
+  /** A range bound in the key format of the backup files. */
   byte[] inFile(byte[] userKey) {
     return convert ? RawRows.userKeyInV2(userKey) : userKey;
   }
 
-  /**
-   * The start of the next file: the row's key, encoded like a region boundary.
-   */
+  /** The start of the next file: the row's key, encoded like a region boundary. */
   byte[] boundary(Row row) {
     byte[] key = row.entries().getLast().key();
     if (!request.getIsRawKv()) {

@@ -12,7 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * RawKV entries with their expiry times, skipping deleted and expired ones. When converting to API V2, each key gets the raw key prefix and the oldest possible version.
+ * RawKV entries with their expiry times, skipping deleted and expired ones. When converting to API
+ * V2, each key gets the raw key prefix and the oldest possible version.
  */
 final class RawRows implements Rows {
   private static final byte[] V2_PREFIX = {'r', 0, 0, 0};
@@ -32,9 +33,7 @@ final class RawRows implements Rows {
   private boolean valid;
   private boolean closed;
 
-  /**
-   * The length of the current value if it needs a reservation, otherwise 0.
-   */
+  /** The length of the current value if it needs a reservation, otherwise 0. */
   private int largeValue;
 
   /**
@@ -56,9 +55,7 @@ final class RawRows implements Rows {
     this.memory = memory;
   }
 
-  /**
-   * Adds the API V2 prefix to a user key.
-   */
+  /** Adds the API V2 prefix to a user key. */
   static byte[] userKeyInV2(byte[] userKey) {
     return Bytes.concat(V2_PREFIX, userKey);
   }

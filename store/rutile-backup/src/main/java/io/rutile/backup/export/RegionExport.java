@@ -34,8 +34,12 @@ import java.util.concurrent.CompletionException;
 import java.util.function.Consumer;
 
 /**
- * Backs up one region's share of a range. It sends a response for each set of files, and one with the error if it fails. Used once, by one thread, which it blocks.
- * <p>Before the snapshot, max_ts is raised to the backup ts, so no commit at or below it can come from a memory lock that was not seen. A lock that may commit there fails this region's export: the client resolves it and retries.
+ * Backs up one region's share of a range. It sends a response for each set of files, and one with
+ * the error if it fails. Used once, by one thread, which it blocks.
+ *
+ * <p>Before the snapshot, max_ts is raised to the backup ts, so no commit at or below it can come
+ * from a memory lock that was not seen. A lock that may commit there fails this region's export:
+ * the client resolves it and retries.
  */
 final class RegionExport {
   private final BackupTask task;
@@ -43,7 +47,8 @@ final class RegionExport {
   private final RegionPart part;
   private final Consumer<BackupResponse> responses;
 
-  RegionExport(BackupTask task, Format format, RegionPart part, Consumer<BackupResponse> responses) {
+  RegionExport(
+      BackupTask task, Format format, RegionPart part, Consumer<BackupResponse> responses) {
     this.task = task;
     this.format = format;
     this.part = part;
@@ -103,9 +108,7 @@ final class RegionExport {
     }
   }
 
-  /**
-   * Sends one response for the whole range, with file metadata that names no object.
-   */
+  /** Sends one response for the whole range, with file metadata that names no object. */
   private void describe(Optional<File> file) {
     BackupResponse empty = response(part.range().start(), part.range().end(), List.of());
     responses.accept(empty.toBuilder().addAllFiles(file.stream().toList()).build());
@@ -188,9 +191,7 @@ final class RegionExport {
     }
   }
 
-  /**
-   * The name is never parsed; it only has to be unique for each attempt and each store.
-   */
+  /** The name is never parsed; it only has to be unique for each attempt and each store. */
   private String name(byte[] start, long storeId, long nowMillis) {
     char divider =
         switch (task.request().getStorageBackend().getBackendCase()) {

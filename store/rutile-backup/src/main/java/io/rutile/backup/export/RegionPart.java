@@ -11,6 +11,7 @@ import java.util.Objects;
 
 /**
  * The intersection of one region with a range to back up.
+ *
  * @param range encoded keys
  */
 record RegionPart(RegionStatus status, KeyRange range) {
@@ -20,6 +21,7 @@ record RegionPart(RegionStatus status, KeyRange range) {
 
   /**
    * Splits a range by region, in key order.
+   *
    * @param regions by start key
    */
   static List<RegionPart> of(NavigableMap<byte[], RegionStatus> regions, KeyRange wanted) {

@@ -5,9 +5,11 @@ import java.util.List;
 
 /**
  * One key of a backup.
+ *
  * @param userKey as clients see it
  * @param userValue as clients see it; empty for a delete
- * @param entries what is written to the files: for a transactional key, its write record and any long value
+ * @param entries what is written to the files: for a transactional key, its write record and any
+ *     long value
  */
 record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
   /**
@@ -15,9 +17,7 @@ record Row(byte[] userKey, byte[] userValue, List<Entry> entries) {
    */
   record Entry(Cf cf, byte[] key, byte[] value) {}
 
-  /**
-   * The CF whose file counts this key in its checksum.
-   */
+  /** The CF whose file counts this key in its checksum. */
   Cf countedIn() {
     return entries.getFirst().cf();
   }

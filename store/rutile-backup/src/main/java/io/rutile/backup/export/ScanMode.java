@@ -6,7 +6,9 @@ import io.rutile.proto.backup.StorageBackend;
 import java.util.Arrays;
 
 /**
- * What a store does with the keys of a backup request. A restore uses the modes other than {@link #EXPORT} to inspect its target. They are sent in the request's {@code unique_id} together with the noop storage, so a store that does not support them runs an equivalent, slower backup.
+ * What a store does with the keys of a backup request. A restore uses the modes other than {@link
+ * #EXPORT} to inspect its target. They are sent in the request's {@code unique_id} together with
+ * the noop storage, so a store that does not support them runs an equivalent, slower backup.
  */
 public enum ScanMode {
   /** Write SST files. */

@@ -19,7 +19,8 @@ import javax.crypto.Cipher;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One SST file of a backup, built on the store's local disk. Keys are counted as in BR's table checksum, so that the sums over all files match it. Owned by one thread.
+ * One SST file of a backup, built on the store's local disk. Keys are counted as in BR's table
+ * checksum, so that the sums over all files match it. Owned by one thread.
  */
 final class TableFile implements AutoCloseable {
   private static final int BUFFER_BYTES = 128 << 10;
@@ -60,6 +61,7 @@ final class TableFile implements AutoCloseable {
 
   /**
    * Uploads the finished file.
+   *
    * @param name without the CF and the extension
    */
   File save(String name) throws IOException {
@@ -88,9 +90,7 @@ final class TableFile implements AutoCloseable {
     }
   }
 
-  /**
-   * Computes the SHA-256 of the bytes to upload, under the request's rate limit.
-   */
+  /** Computes the SHA-256 of the bytes to upload, under the request's rate limit. */
   private byte[] digest(@Nullable Cipher cipher, @Nullable Path copy) throws IOException {
     MessageDigest digest = Sha256.digest();
     try (InputStream in = files.read(path);

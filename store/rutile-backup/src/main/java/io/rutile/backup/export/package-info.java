@@ -1,5 +1,6 @@
 /**
- * The store side of backups: exports a range at a timestamp as SST files that can be ingested again. Each store writes the regions that it leads.
+ * The store side of backups: exports a range at a timestamp as SST files that can be ingested
+ * again. Each store writes the regions that it leads.
  */
 @NullMarked
 package io.rutile.backup.export;

@@ -46,9 +46,7 @@ final class AzureCredentials {
     }
   }
 
-  /**
-   * The error from Microsoft Entra, if that is why a request failed.
-   */
+  /** The error from Microsoft Entra, if that is why a request failed. */
   static Optional<KmsException> failure(RuntimeException e) {
     return Failures.find(e, MsalServiceException.class)
         .map(answer ->

@@ -15,8 +15,11 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.TimeoutException;
 
 /**
- * A {@link Kms} for the vendor in the settings. Every vendor gets the same form of error message and the same deadline, which also covers the libraries' retries and credential lookups.
- * <p>Calls are rare, so each creates its own client: nothing stays in memory between them, and rotated credentials are picked up. A vendor's classes are loaded only if it is used. Immutable.
+ * A {@link Kms} for the vendor in the settings. Every vendor gets the same form of error message
+ * and the same deadline, which also covers the libraries' retries and credential lookups.
+ *
+ * <p>Calls are rare, so each creates its own client: nothing stays in memory between them, and
+ * rotated credentials are picked up. A vendor's classes are loaded only if it is used. Immutable.
  */
 public final class CloudKms implements Kms {
   private static final Duration DEADLINE = Duration.ofSeconds(30);

@@ -4,9 +4,7 @@ import io.rutile.engine.crypt.KmsException;
 import io.rutile.engine.crypt.KmsException.Kind;
 import java.util.Optional;
 
-/**
- * Error handling shared by all KMS vendors. Stateless.
- */
+/** Error handling shared by all KMS vendors. Stateless. */
 final class Failures {
   private Failures() {}
 

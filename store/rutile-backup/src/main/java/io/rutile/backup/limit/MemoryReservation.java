@@ -7,7 +7,8 @@ import io.rutile.base.memory.MemoryQuota;
 import java.util.concurrent.TimeUnit;
 
 /**
- * A background task's reservation in the store's memory quota. Unlike a foreground request, it waits for a while before it gives up. Owned by one thread at a time.
+ * A background task's reservation in the store's memory quota. Unlike a foreground request, it
+ * waits for a while before it gives up. Owned by one thread at a time.
  */
 public final class MemoryReservation implements AutoCloseable {
   private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);

@@ -8,8 +8,12 @@ import io.rutile.proto.kvrpcpb.APIVersion;
 import java.util.List;
 
 /**
- * Advances the global checkpoint: the lowest checkpoint of any key. It runs on the store that leads the task's first key. Several advancers, including TiDB's, may run at once, because each publishes only valid checkpoints and none lowers one.
- * <p>A restore relies on the order of publication: the gaps and keyspaces so far, then the checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
+ * Advances the global checkpoint: the lowest checkpoint of any key. It runs on the store that leads
+ * the task's first key. Several advancers, including TiDB's, may run at once, because each
+ * publishes only valid checkpoints and none lowers one.
+ *
+ * <p>A restore relies on the order of publication: the gaps and keyspaces so far, then the
+ * checkpoint in external storage, then the one in PD, which releases GC. Owned by: its thread.
  */
 final class CheckpointAdvancer {
   private static final int ROUNDS_PER_FLUSH = 10;

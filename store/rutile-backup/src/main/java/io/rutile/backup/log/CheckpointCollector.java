@@ -17,7 +17,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One round of collecting checkpoints from the leaders of a task's regions. The results accumulate in {@link CheckpointSpans}, so no single round has to reach every region. Used once, by one thread.
+ * One round of collecting checkpoints from the leaders of a task's regions. The results accumulate
+ * in {@link CheckpointSpans}, so no single round has to reach every region. Used once, by one
+ * thread.
  */
 final class CheckpointCollector {
   private static final int PAGE_REGIONS = 1024;

@@ -6,7 +6,9 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * The fields in the name of a flush's metadata file, in BR's format. Readers use them to skip files without fetching them.
+ * The fields in the name of a flush's metadata file, in BR's format. Readers use them to skip files
+ * without fetching them.
+ *
  * @param minBeginTs the oldest start ts of its commit records
  */
 record FlushName(long flushTs, long storeId, long minBeginTs, long minTs, long maxTs, long flags) {

@@ -9,10 +9,14 @@ import java.util.regex.Pattern;
 import java.util.zip.CRC32C;
 
 /**
- * Proof that a metadata file was written, since nothing in BR's format would show that one is missing. It is an empty object whose name holds all its fields, so one listing reads every receipt.
+ * Proof that a metadata file was written, since nothing in BR's format would show that one is
+ * missing. It is an empty object whose name holds all its fields, so one listing reads every
+ * receipt.
+ *
  * @param metadata the path of the metadata file
  * @param checksum the CRC-32C of its content
- * @param pipelined whether the flush holds uncommitted values of a pipelined transaction, which releases up to 0.5.0 logged
+ * @param pipelined whether the flush holds uncommitted values of a pipelined transaction, which
+ *     releases up to 0.5.0 logged
  */
 record FlushReceipt(String metadata, long checksum, boolean pipelined) {
   private static final String PIPELINED = ".pipelined";

@@ -12,9 +12,7 @@ final class FlushSignals {
   private final List<Consumer<List<FlushEvent>>> subscribers = new CopyOnWriteArrayList<>();
   private @Nullable CompletableFuture<String> request;
 
-  /**
-   * Completes with the error of a flush that starts after this call, or with an empty string.
-   */
+  /** Completes with the error of a flush that starts after this call, or with an empty string. */
   synchronized CompletableFuture<String> request() {
     if (request == null) {
       request = new CompletableFuture<>();
@@ -22,9 +20,7 @@ final class FlushSignals {
     return request;
   }
 
-  /**
-   * The caller must complete the returned future.
-   */
+  /** The caller must complete the returned future. */
   synchronized @Nullable CompletableFuture<String> takeRequest() {
     CompletableFuture<String> taken = request;
     request = null;

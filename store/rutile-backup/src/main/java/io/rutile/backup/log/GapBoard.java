@@ -19,7 +19,9 @@ import java.util.stream.Collectors;
 import java.util.stream.Gatherers;
 
 /**
- * Stores gap records in PD, which survives a store's crash and keeps ingests independent of external storage. The history has all gaps, for watches and incremental backups. Those that affect a log backup are also pending until they have been copied to its log. Blocks. Stateless.
+ * Stores gap records in PD, which survives a store's crash and keeps ingests independent of
+ * external storage. The history has all gaps, for watches and incremental backups. Those that
+ * affect a log backup are also pending until they have been copied to its log. Blocks. Stateless.
  */
 public record GapBoard(TaskBoard board) {
   static final int HISTORY_RECORDS_MAX = 256;

@@ -33,7 +33,11 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Records a {@link LogGap} ahead of each write that no stream delivers.
- * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write whose gap is not in the log. Tasks are read from PD each time, because the store's own view may be seconds old. Thread-safe.
+ *
+ * <p>The record is in PD before the write starts, and the advancer copies PD's records to the log
+ * before it publishes a checkpoint. So no crash or leader change lets a checkpoint pass a write
+ * whose gap is not in the log. Tasks are read from PD each time, because the store's own view may
+ * be seconds old. Thread-safe.
  */
 public final class GapRecorder implements UnloggedWrites {
   private static final Logger LOG = LoggerFactory.getLogger(GapRecorder.class);
@@ -62,7 +66,8 @@ public final class GapRecorder implements UnloggedWrites {
 
   /**
    * @param executor runs tasks that block on PD
-   * @param onRecorded called with each of this store's gaps once PD has it, and before its write starts
+   * @param onRecorded called with each of this store's gaps once PD has it, and before its write
+   *     starts
    */
   public GapRecorder(
       TaskBoard board,

@@ -21,8 +21,13 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Catches up on the changes that a region had between its checkpoint and the start of its observation, and runs its {@linkplain Rescan rescans}.
- * <p>When memory is full, a scan closes its cursors and waits for a flush. It counts only once the GC safe point is known not to have passed its start: otherwise it may have missed deletions, and the task has to stop. Regions are scanned round-robin, so one that cannot be read does not starve the others. Owned by: its thread.
+ * Catches up on the changes that a region had between its checkpoint and the start of its
+ * observation, and runs its {@linkplain Rescan rescans}.
+ *
+ * <p>When memory is full, a scan closes its cursors and waits for a flush. It counts only once the
+ * GC safe point is known not to have passed its start: otherwise it may have missed deletions, and
+ * the task has to stop. Regions are scanned round-robin, so one that cannot be read does not starve
+ * the others. Owned by: its thread.
  */
 final class InitialScanner {
   /** How long regions are scanned before one safe point check confirms them all. */
@@ -32,7 +37,8 @@ final class InitialScanner {
   private static final Duration MEMORY_POLL = Duration.ofMillis(20);
 
   /**
-   * A failing scan logs the same changes each time, so it backs off for this multiple of its duration.
+   * A failing scan logs the same changes each time, so it backs off for this multiple of its
+   * duration.
    */
   private static final int FAILURE_BACKOFF = 10;
 
@@ -191,9 +197,7 @@ final class InitialScanner {
                 commit.record()));
   }
 
-  /**
-   * Waits for memory. Gives up, releasing the snapshot, if no flush is going to free any.
-   */
+  /** Waits for memory. Gives up, releasing the snapshot, if no flush is going to free any. */
   private boolean buffer(Observation observation, DeltaScanner changes, LogChange change) {
     while (context.memory.isFull() || !observation.tryAdd(List.of(change))) {
       changes.releaseCursors();

@@ -20,7 +20,9 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Resolves the locks of dead clients in regions whose resolved ts has stalled. Otherwise they would stay until their keys are read, and the checkpoint cannot pass them. A live transaction is left alone and reported as the cause of the lag. Owned by: its thread.
+ * Resolves the locks of dead clients in regions whose resolved ts has stalled. Otherwise they would
+ * stay until their keys are read, and the checkpoint cannot pass them. A live transaction is left
+ * alone and reported as the cause of the lag. Owned by: its thread.
  */
 final class LockSweeper {
   /** Most transactions end within their first TTL, which is this long. */

@@ -26,20 +26,17 @@ import java.util.concurrent.CompletionException;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Applies log backup files to one region, within the time and key range in each file's metadata. Idempotent. Used once, by one thread, which it blocks.
+ * Applies log backup files to one region, within the time and key range in each file's metadata.
+ * Idempotent. Used once, by one thread, which it blocks.
  */
 public final class LogApply {
-  /**
-   * Half of the size limit of a Raft entry.
-   */
+  /** Half of the size limit of a Raft entry. */
   private static final int ENTRY_BYTES_MAX = 4 << 20;
 
   private static final int MODIFY_OVERHEAD_BYTES = 64;
   private static final int IN_FLIGHT_MAX = 3;
 
-  /**
-   * The txn source bit that keeps CDC from replicating these old records.
-   */
+  /** The txn source bit that keeps CDC from replicating these old records. */
   private static final long BY_RESTORE = 1L << 16;
 
   private final RaftKv store;
@@ -64,7 +61,9 @@ public final class LogApply {
 
   /**
    * Returns when the region has applied everything.
-   * @throws io.rutile.base.error.RutileException if a file is corrupt or the region rejects a write; some changes may have been written then
+   *
+   * @throws io.rutile.base.error.RutileException if a file is corrupt or the region rejects a
+   *     write; some changes may have been written then
    */
   public void run() {
     List<KVMeta> metas =
@@ -124,9 +123,7 @@ public final class LogApply {
         rule.getNewKeyPrefix().toByteArray(), Arrays.copyOfRange(key, old.length, key.length));
   }
 
-  /**
-   * Marks a write record as restored; empty for a record that changes no value.
-   */
+  /** Marks a write record as restored; empty for a record that changes no value. */
   private static byte[] marked(byte[] record) {
     Write write = WriteCodec.decode(record);
     return write.type().changesValue()

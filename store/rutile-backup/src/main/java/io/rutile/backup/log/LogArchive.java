@@ -25,7 +25,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads a log backup in external storage, for a restore. Its bounds are those at the time it was opened; the task may still be writing. Methods fail with {@link LogBackupException} or with the storage's exception. The caller keeps the storage open. Immutable.
+ * Reads a log backup in external storage, for a restore. Its bounds are those at the time it was
+ * opened; the task may still be writing. Methods fail with {@link LogBackupException} or with the
+ * storage's exception. The caller keeps the storage open. Immutable.
  */
 public final class LogArchive {
   /** A data file, which is a byte range of an object. */
@@ -108,9 +110,7 @@ public final class LogArchive {
     return truncatedTs;
   }
 
-  /**
-   * The timestamp up to which the log is complete; 0 if it has no checkpoint yet.
-   */
+  /** The timestamp up to which the log is complete; 0 if it has no checkpoint yet. */
   public long checkpoint() {
     return checkpoint;
   }
@@ -160,9 +160,7 @@ public final class LogArchive {
                 new LogBackupException(LogBackupException.Kind.CORRUPT, file + " is corrupt"));
   }
 
-  /**
-   * The files for the commits in (fromTs, toTs]. Fails if one is missing or truncated.
-   */
+  /** The files for the commits in (fromTs, toTs]. Fails if one is missing or truncated. */
   public Window window(long fromTs, long toTs) {
     FlushIndex index = new FlushIndex(storage, truncatedTs);
     List<LogFile> files = new ArrayList<>();

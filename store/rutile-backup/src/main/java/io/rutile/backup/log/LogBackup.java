@@ -23,8 +23,11 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store side of log backup: while a task exists, it logs the changes of the regions that the store leads. One task runs at a time, as in BR. The package comment has the design.
- * <p>This class connects the store to the current {@link LogSession}. Its monitor orders leadership changes with session changes, and is never held during I/O. Thread-safe.
+ * The store side of log backup: while a task exists, it logs the changes of the regions that the
+ * store leads. One task runs at a time, as in BR. The package comment has the design.
+ *
+ * <p>This class connects the store to the current {@link LogSession}. Its monitor orders leadership
+ * changes with session changes, and is never held during I/O. Thread-safe.
  */
 public final class LogBackup implements RegionObserver, AutoCloseable {
   /** The error of {@link #flushNow} when there is nothing to flush. */
@@ -32,6 +35,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
 
   /**
    * Log backup's dependencies, all owned by the caller.
+   *
    * @param executor gives each of a few long-running jobs its own thread
    * @param onObserve runs when the store starts to need the resolved ts
    */
@@ -102,9 +106,7 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return LogMemory.quotaBytes(settings.bytesMax());
   }
 
-  /**
-   * Requests a flush. The stage completes with the error, or with an empty string on success.
-   */
+  /** Requests a flush. The stage completes with the error, or with an empty string on success. */
   public CompletableFuture<String> flushNow() {
     return signals.request();
   }
@@ -129,14 +131,12 @@ public final class LogBackup implements RegionObserver, AutoCloseable {
     return signals.subscribe(subscriber);
   }
 
-  /**
-   * The checkpoint of each region, or an error if this store does not have it. Blocks.
-   */
+  /** The checkpoint of each region, or an error if this store does not have it. Blocks. */
   public List<RegionCheckpoint> checkpoints(List<RegionIdentity> regions) {
     TaskContext context = regions.isEmpty() ? null : verifiedContext();
     return regions.stream()
-        .map(
-            requested -> checkpoint(requested, context == null ? null : context.regions.get(requested.getId())))
+        .map(requested ->
+            checkpoint(requested, context == null ? null : context.regions.get(requested.getId())))
         .toList();
   }
 

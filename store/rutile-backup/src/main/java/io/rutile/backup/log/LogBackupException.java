@@ -3,9 +3,7 @@ package io.rutile.backup.log;
 import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
-/**
- * A failure of a log backup task, or of an operation on a log in external storage.
- */
+/** A failure of a log backup task, or of an operation on a log in external storage. */
 public final class LogBackupException extends RutileException {
   private static final long serialVersionUID = 1;
 
@@ -16,9 +14,7 @@ public final class LogBackupException extends RutileException {
     UNSUPPORTED("Unsupported", ErrorCategory.CALLER),
     /** The storage holds no log. */
     NO_LOG("NoLog", ErrorCategory.CALLER),
-    /**
-     * A timestamp is beyond the log's checkpoint.
-     */
+    /** A timestamp is beyond the log's checkpoint. */
     BEYOND_CHECKPOINT("BeyondCheckpoint", ErrorCategory.CALLER),
     /** GC may have removed changes that are not in the log. */
     GC_PASSED_CHECKPOINT("GcPassedCheckpoint", ErrorCategory.CALLER),

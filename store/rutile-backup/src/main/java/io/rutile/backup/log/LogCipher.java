@@ -17,7 +17,8 @@ import java.io.InputStream;
 import javax.crypto.CipherInputStream;
 
 /**
- * Encrypts a log's files as its task specifies: with the task's own key, or with a new data key that is sealed by a master key and stored in each file's metadata. Immutable.
+ * Encrypts a log's files as its task specifies: with the task's own key, or with a new data key
+ * that is sealed by a master key and stored in each file's metadata. Immutable.
  */
 final class LogCipher {
   static final LogCipher NONE =
@@ -25,9 +26,7 @@ final class LogCipher {
 
   private final CipherInfo key;
 
-  /**
-   * The encryption metadata common to all files.
-   */
+  /** The encryption metadata common to all files. */
   private final FileEncryptionInfo mode;
 
   private LogCipher(CipherInfo key, FileEncryptionInfo mode) {
@@ -36,7 +35,8 @@ final class LogCipher {
   }
 
   /**
-   * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this store; nothing may be logged then
+   * @throws io.rutile.base.error.RutileException if the task's encryption is not available on this
+   *     store; nothing may be logged then
    */
   static LogCipher of(StreamBackupTaskSecurityConfig requested, SealedKeys sealer) {
     return switch (requested.getEncryptionCase()) {
@@ -80,9 +80,7 @@ final class LogCipher {
     return ByteString.copyFrom(bytes);
   }
 
-  /**
-   * Returns the bytes to store, and records the encryption in the file's metadata.
-   */
+  /** Returns the bytes to store, and records the encryption in the file's metadata. */
   byte[] encrypt(byte[] file, DataFileInfo.Builder description) {
     if (FileCipher.keyBytes(key.getCipherType()) == 0) {
       return file;
@@ -99,6 +97,7 @@ final class LogCipher {
 
   /**
    * The inverse of {@link #encrypt}.
+   *
    * @param keys the keys supplied for the restore
    * @throws StorageException if none of them fits this file
    */
@@ -111,7 +110,8 @@ final class LogCipher {
     if (encryption.hasMasterKeyBased()) {
       ByteString dataKey =
           sealer.open(
-              encryption.getMasterKeyBased().getDataKeyEncryptedContentList(), keys.getMasterKeysList());
+              encryption.getMasterKeyBased().getDataKeyEncryptedContentList(),
+              keys.getMasterKeysList());
       key =
           CipherInfo.newBuilder()
               .setCipherType(encryption.getEncryptionMethod())

@@ -9,12 +9,11 @@ import io.rutile.proto.logbackuppb.RegionIdentity;
 import java.util.List;
 
 /**
- * Log backup's calls to PD and to other stores. Every method blocks, and throws if it gets no response. Thread-safe.
+ * Log backup's calls to PD and to other stores. Every method blocks, and throws if it gets no
+ * response. Thread-safe.
  */
 public interface LogCluster {
-  /**
-   * A new TSO timestamp.
-   */
+  /** A new TSO timestamp. */
   long timestamp();
 
   /**

@@ -16,9 +16,7 @@ import java.util.function.Consumer;
 public record LogEvent(byte[] key, byte[] value) {
   private static final String CODE = "KV:BackupStream:Corrupted";
 
-  /**
-   * Far above the size of a Raft entry, which bounds every change.
-   */
+  /** Far above the size of a Raft entry, which bounds every change. */
   private static final int FIELD_BYTES_MAX = 128 << 20;
 
   int size() {

@@ -39,6 +39,7 @@ final class LogFlush {
 
   /**
    * Groups changes into data files.
+   *
    * @param meta whether they are schema keys, which BR reads by itself
    * @param table 0 for keys of no table
    */
@@ -90,9 +91,7 @@ final class LogFlush {
     writeMetadata();
   }
 
-  /**
-   * Null for RawKV data of API V1, since the log holds only transactions.
-   */
+  /** Null for RawKV data of API V1, since the log holds only transactions. */
   private static @Nullable FileKey fileKey(Region region, LogChange change) {
     byte[] userKey;
     try {

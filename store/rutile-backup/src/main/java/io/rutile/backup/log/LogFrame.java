@@ -22,7 +22,9 @@ import java.util.function.Consumer;
 
 /**
  * Reads one data file: a byte range of an object, compressed, and encrypted if the task has a key.
- * <p>No event is delivered before the whole file has passed its checksums. A small file is held in memory for that; a large one is fetched twice. Used once, by one thread.
+ *
+ * <p>No event is delivered before the whole file has passed its checksums. A small file is held in
+ * memory for that; a large one is fetched twice. Used once, by one thread.
  */
 final class LogFrame {
   private static final String CODE = "KV:BackupStream:Corrupted";
@@ -34,9 +36,7 @@ final class LogFrame {
   private final SealedKeys sealer;
   private byte[] head = {};
 
-  /**
-   * Consumes the decoded bytes, and returns their count.
-   */
+  /** Consumes the decoded bytes, and returns their count. */
   @FunctionalInterface
   private interface Pass {
     long run(InputStream plain) throws IOException;

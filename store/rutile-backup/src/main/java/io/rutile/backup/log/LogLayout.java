@@ -128,7 +128,9 @@ final class LogLayout {
   }
 
   /**
-   * The timestamp up to which the log is complete; 0 if it has no checkpoint yet. The shared file counts only in logs of earlier releases, because TiDB raises it without regard to gaps. Files named after a store never count: earlier releases put that store's own checkpoint there.
+   * The timestamp up to which the log is complete; 0 if it has no checkpoint yet. The shared file
+   * counts only in logs of earlier releases, because TiDB raises it without regard to gaps. Files
+   * named after a store never count: earlier releases put that store's own checkpoint there.
    */
   static long checkpoint(ObjectStorage storage) {
     List<String> names = storage.list(ADVANCER_CHECKPOINTS);

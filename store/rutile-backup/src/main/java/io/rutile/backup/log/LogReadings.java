@@ -12,9 +12,7 @@ import org.jspecify.annotations.Nullable;
 final class LogReadings implements Readings {
   private static final String PREFIX = "tikv_log_backup_";
 
-  /**
-   * TiKV's task status codes.
-   */
+  /** TiKV's task status codes. */
   private static final int RUNNING = 0;
 
   private static final int PAUSED = 1;

@@ -47,9 +47,7 @@ public record LogTask(
     return Math.max(info.getStartTs(), globalCheckpoint);
   }
 
-  /**
-   * The errors that are newer than the checkpoint, or all of them once the task has failed.
-   */
+  /** The errors that are newer than the checkpoint, or all of them once the task has failed. */
   public List<StreamBackupError> currentErrors() {
     long checkpointMillis = TimeStamp.physicalMillis(storageCheckpoint);
     return errors.stream()

@@ -46,9 +46,7 @@ record LogTasks(TaskBoard board) {
     return under(pairs, INFO).values().stream().map(info -> task(pairs, info)).toList();
   }
 
-  /**
-   * The current state of a task; empty once it has been stopped.
-   */
+  /** The current state of a task; empty once it has been stopped. */
   Optional<LogTask> reload(LogTask task) {
     return all().stream().filter(task::isSameTask).findFirst();
   }

@@ -52,7 +52,8 @@ final class ObservedRegions {
   }
 
   /**
-   * Starts observing a region from scratch, from a timestamp up to which the whole cluster is logged.
+   * Starts observing a region from scratch, from a timestamp up to which the whole cluster is
+   * logged.
    */
   void add(Region region, long checkpoint) {
     remove(region.getId());
@@ -67,9 +68,7 @@ final class ObservedRegions {
     }
   }
 
-  /**
-   * A split or merge restarts the region's observation; a change of peers does not.
-   */
+  /** A split or merge restarts the region's observation; a change of peers does not. */
   void update(Region region, long checkpoint) {
     RegionLog log = logs.get(region.getId());
     if (log != null && log.hasRangeOf(region)) {

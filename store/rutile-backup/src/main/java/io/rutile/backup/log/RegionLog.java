@@ -102,9 +102,7 @@ final class RegionLog {
     }
   }
 
-  /**
-   * Starts the pending rescan; null if the region needs a new observation instead.
-   */
+  /** Starts the pending rescan; null if the region needs a new observation instead. */
   synchronized @Nullable Observation beginRescan() {
     if (current == null || !current.scanned || current.running != null) {
       return null;
@@ -161,9 +159,7 @@ final class RegionLog {
     return checkpoint;
   }
 
-  /**
-   * Falls back to the checkpoint until the first resolved ts arrives.
-   */
+  /** Falls back to the checkpoint until the first resolved ts arrives. */
   synchronized long resolvedTs() {
     return Math.max(resolvedTs, checkpoint);
   }
@@ -242,9 +238,7 @@ final class RegionLog {
       onScanNeeded.run();
     }
 
-    /**
-     * The timestamp up to which no scan is outstanding.
-     */
+    /** The timestamp up to which no scan is outstanding. */
     private long completeTs() {
       Rescan outstanding = wanted == null ? running : wanted.plus(running);
       return !scanned ? 0 : outstanding == null ? Long.MAX_VALUE : outstanding.sinceTs();

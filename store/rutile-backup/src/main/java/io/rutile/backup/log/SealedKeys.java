@@ -23,7 +23,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Seals a log's data key with a master key, in the envelope that TiKV and BR use. It caches the keys that a KMS has provided, so that a running task survives an outage and a restore does not call the KMS for every file. Thread-safe.
+ * Seals a log's data key with a master key, in the envelope that TiKV and BR use. It caches the
+ * keys that a KMS has provided, so that a running task survives an outage and a restore does not
+ * call the KMS for every file. Thread-safe.
  */
 public final class SealedKeys {
   private static final Logger LOG = LoggerFactory.getLogger(SealedKeys.class);
@@ -59,7 +61,8 @@ public final class SealedKeys {
   }
 
   /**
-   * Follows rotations of the KMS keys. A key that its KMS now refuses is dropped, because data sealed with it might never be decrypted.
+   * Follows rotations of the KMS keys. A key that its KMS now refuses is dropped, because data
+   * sealed with it might never be decrypted.
    */
   synchronized void refresh() {
     kmsSources.values().removeIf(source -> source.filter(SealedKeys::staysUsable).isEmpty());
@@ -77,9 +80,7 @@ public final class SealedKeys {
     }
   }
 
-  /**
-   * Seals with the first usable master key.
-   */
+  /** Seals with the first usable master key. */
   EncryptedContent seal(ByteString dataKey, List<io.rutile.proto.encryptionpb.MasterKey> named) {
     MasterKey master =
         first(named, source -> Optional.of(source.sealingKey()))
@@ -137,6 +138,7 @@ public final class SealedKeys {
 
   /**
    * The first result that one of the master keys gives; empty if all are usable but none gives one.
+   *
    * @throws StorageException if there is no result and some master key was unusable
    */
   private <T> Optional<T> first(

@@ -9,9 +9,7 @@ import java.util.Set;
  * Refuses tasks whose log could not be restored. Stores check too, since BR does not. Stateless.
  */
 final class TaskChecks {
-  /**
-   * The offline tiers of Azure and S3. The archive class of GCS is readable at once.
-   */
+  /** The offline tiers of Azure and S3. The archive class of GCS is readable at once. */
   private static final Set<String> OFFLINE_CLASSES = Set.of("ARCHIVE", "GLACIER", "DEEP_ARCHIVE");
 
   private TaskChecks() {}

@@ -6,9 +6,7 @@ import io.rutile.base.codec.TimeStamp;
 import java.util.concurrent.atomic.LongAdder;
 import java.util.function.Supplier;
 
-/**
- * The state shared by the jobs of one {@link LogSession}. Thread-safe.
- */
+/** The state shared by the jobs of one {@link LogSession}. Thread-safe. */
 final class TaskContext {
 
   final LogBackup.Parts parts;
@@ -66,7 +64,8 @@ final class TaskContext {
   }
 
   /**
-   * Opens the task's storage. An unmounted volume leaves an empty directory behind, which must not be mistaken for the log.
+   * Opens the task's storage. An unmounted volume leaves an empty directory behind, which must not
+   * be mistaken for the log.
    */
   ObjectStorage openStorage() {
     ObjectStorage storage = parts.storages().open(task.info().getStorage());

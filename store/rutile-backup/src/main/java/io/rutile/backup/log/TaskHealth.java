@@ -14,7 +14,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tracks the problems that keep this store from advancing a task's checkpoint. They become the store's last error in PD, which the status command, BR and the dashboard show. Thread-safe.
+ * Tracks the problems that keep this store from advancing a task's checkpoint. They become the
+ * store's last error in PD, which the status command, BR and the dashboard show. Thread-safe.
  */
 final class TaskHealth {
   private static final Logger LOG = LoggerFactory.getLogger(TaskHealth.class);
@@ -76,9 +77,7 @@ final class TaskHealth {
     }
   }
 
-  /**
-   * Records why the checkpoint lags.
-   */
+  /** Records why the checkpoint lags. */
   void onStall(Job job, String reason) {
     if (set(job, reason, false)) {
       LOG.atInfo()
@@ -89,7 +88,8 @@ final class TaskHealth {
   }
 
   /**
-   * Returns whether the problem is new. Retries fail with different object names, which does not count.
+   * Returns whether the problem is new. Retries fail with different object names, which does not
+   * count.
    */
   private synchronized boolean set(Job job, String message, boolean failure) {
     Problem before = problems.get(job);

@@ -8,7 +8,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Supplier;
 
 /**
- * Runs writes that no stream can deliver. A write starts only once PD has its {@link LogGap}, so that every log backup, incremental backup and watch sees the gap. If that cannot be ensured, it fails with a retryable region error instead. Thread-safe.
+ * Runs writes that no stream can deliver. A write starts only once PD has its {@link LogGap}, so
+ * that every log backup, incremental backup and watch sees the gap. If that cannot be ensured, it
+ * fails with a retryable region error instead. Thread-safe.
  */
 public interface UnloggedWrites {
   /** For a store that belongs to no cluster with log backup. */
@@ -41,9 +43,7 @@ public interface UnloggedWrites {
    */
   <T> CompletionStage<T> run(LogGap.Kind kind, KeyRange range, Supplier<CompletionStage<T>> write);
 
-  /**
-   * Like {@link #run}, on the caller's thread.
-   */
+  /** Like {@link #run}, on the caller's thread. */
   void runBlocking(LogGap.Kind kind, KeyRange range, Runnable write);
 
   /** The cluster's gaps that end after the timestamp, from one read of PD. Does not block. */

@@ -6,9 +6,7 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.proto.backup.BackupResponse;
 import io.rutile.proto.backup.File;
 
-/**
- * Metrics of backup responses, under TiKV's names. Thread-safe.
- */
+/** Metrics of backup responses, under TiKV's names. Thread-safe. */
 public final class BackupMetrics {
   private final Histogram sizes;
   private final CompatCounter errors;

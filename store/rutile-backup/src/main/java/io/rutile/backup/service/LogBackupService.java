@@ -86,9 +86,7 @@ public final class LogBackupService extends LogBackupGrpc.LogBackupImplBase {
     });
   }
 
-  /**
-   * Sends at least one message, which shows the client that the store is logging.
-   */
+  /** Sends at least one message, which shows the client that the store is logging. */
   private static void send(
       LongLivedCall<SubscribeFlushEventResponse> call, List<FlushEvent> events) {
     if (!call.isReady()) {

@@ -24,7 +24,9 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prepares a store for a volume snapshot. Its regions do not change for the length of the client's lease, while the client waits for leaders to apply what was in flight. A broken stream leaves its lease in force, so that the snapshot stays valid. Thread-safe.
+ * Prepares a store for a volume snapshot. Its regions do not change for the length of the client's
+ * lease, while the client waits for leaders to apply what was in flight. A broken stream leaves its
+ * lease in force, so that the snapshot stays valid. Thread-safe.
  */
 public final class VolumeSnapshots {
   private static final Duration LEASE_MAX = Duration.ofHours(6);
@@ -38,9 +40,7 @@ public final class VolumeSnapshots {
     this.streams = streams;
   }
 
-  /**
-   * Two clients would end each other's lease, so a new stream cancels the previous one.
-   */
+  /** Two clients would end each other's lease, so a new stream cancels the previous one. */
   StreamObserver<PrepareSnapshotBackupRequest> prepare(
       StreamObserver<PrepareSnapshotBackupResponse> call) {
     Preparation preparation = new Preparation(call);
@@ -53,9 +53,7 @@ public final class VolumeSnapshots {
     return preparation;
   }
 
-  /**
-   * One client's stream. Its own state is guarded by its monitor.
-   */
+  /** One client's stream. Its own state is guarded by its monitor. */
   private final class Preparation implements StreamObserver<PrepareSnapshotBackupRequest> {
     private final ServerCallStreamObserver<PrepareSnapshotBackupResponse> call;
     private final Runnable ended;
@@ -145,9 +143,7 @@ public final class VolumeSnapshots {
       end(null);
     }
 
-    /**
-     * Drops the responses that are still pending.
-     */
+    /** Drops the responses that are still pending. */
     @Override
     public void onCompleted() {
       end(Status.OK);
@@ -164,9 +160,7 @@ public final class VolumeSnapshots {
         : RegionErrors.serverIsBusy(String.valueOf(cause.getMessage()));
   }
 
-  /**
-   * Reports, for each region that this store leads, whether it has a pending admin command.
-   */
+  /** Reports, for each region that this store leads, whether it has a pending admin command. */
   void reportPendingAdmin(StreamObserver<CheckAdminResponse> observer) {
     ServerCallStreamObserver<CheckAdminResponse> call =
         (ServerCallStreamObserver<CheckAdminResponse>) observer;

@@ -153,7 +153,9 @@ final class AzureConnection {
       network |= layer instanceof IOException || layer instanceof TimeoutException;
     }
     String text = what + ": " + redact(Causes.describe(failure));
-    return network ? StorageException.transientFailure(text, cause) : StorageException.failed(text, cause);
+    return network
+        ? StorageException.transientFailure(text, cause)
+        : StorageException.failed(text, cause);
   }
 
   /** Leaves out the details of the body, which repeat the signed parts of the request. */

@@ -16,6 +16,7 @@ public final class FileCipher {
 
   /**
    * The key length of a method, in bytes; 0 for no encryption.
+   *
    * @throws StorageException if the method is not supported
    */
   public static int keyBytes(EncryptionMethod method) {

@@ -28,7 +28,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A directory that is mounted at the same path on every store. It must already exist, so that a store without the mount does not write its share of a backup to a local disk. An object is written to a temporary file and then renamed.
+ * A directory that is mounted at the same path on every store. It must already exist, so that a
+ * store without the mount does not write its share of a backup to a local disk. An object is
+ * written to a temporary file and then renamed.
  */
 public final class LocalFolder implements ObjectStorage {
   private static final int MARK_BYTES = 8;
@@ -83,9 +85,7 @@ public final class LocalFolder implements ObjectStorage {
     return Objects.requireNonNull(path.getParent());
   }
 
-  /**
-   * Resolves a name in a directory, and rejects one that would escape it.
-   */
+  /** Resolves a name in a directory, and rejects one that would escape it. */
   public static Path inside(Path folder, String name) {
     Path root = folder.toAbsolutePath().normalize();
     try {
@@ -99,9 +99,7 @@ public final class LocalFolder implements ObjectStorage {
     throw StorageException.invalidPath(name);
   }
 
-  /**
-   * A file operation that may fail.
-   */
+  /** A file operation that may fail. */
   @FunctionalInterface
   private interface Work<T> {
     T run(Path object) throws IOException;

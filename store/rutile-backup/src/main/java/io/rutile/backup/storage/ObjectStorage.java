@@ -5,12 +5,11 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * A store of named objects, each written atomically. Names are slash-separated paths. Methods fail only with {@link StorageException}.
+ * A store of named objects, each written atomically. Names are slash-separated paths. Methods fail
+ * only with {@link StorageException}.
  */
 public interface ObjectStorage extends AutoCloseable {
-  /**
-   * Stores a file, possibly by moving it. Replaces any object of that name.
-   */
+  /** Stores a file, possibly by moving it. Replaces any object of that name. */
   void write(String name, Path file);
 
   void write(String name, byte[] content);
@@ -26,16 +25,12 @@ public interface ObjectStorage extends AutoCloseable {
   /** A whole object, for small ones. */
   byte[] read(String name);
 
-  /**
-   * The size of an object in bytes.
-   */
+  /** The size of an object in bytes. */
   long size(String name);
 
   boolean exists(String name);
 
-  /**
-   * The sorted names of all objects with this prefix.
-   */
+  /** The sorted names of all objects with this prefix. */
   List<String> list(String prefix);
 
   /** Removes an object, if it exists. */

@@ -5,7 +5,10 @@ import io.rutile.base.clock.Randoms;
 import java.time.Duration;
 
 /**
- * The retry policy for requests to a cloud service. The backoff doubles, with jitter, while the service responds that it is busy. Without a response it is capped at {@link #networkBackoff}, where the library allows that.
+ * The retry policy for requests to a cloud service. The backoff doubles, with jitter, while the
+ * service responds that it is busy. Without a response it is capped at {@link #networkBackoff},
+ * where the library allows that.
+ *
  * @param stallTimeout how long an upload may make no progress
  */
 public record Retries(

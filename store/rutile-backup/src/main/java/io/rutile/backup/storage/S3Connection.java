@@ -109,6 +109,7 @@ final class S3Connection implements AutoCloseable {
 
   /**
    * Sends a repeatable request.
+   *
    * @param what the prefix of the error message
    */
   <T> T call(String what, Function<S3Client, T> request) {

@@ -16,7 +16,9 @@ import software.amazon.awssdk.services.sts.auth.StsAssumeRoleCredentialsProvider
 import software.amazon.awssdk.utils.SdkAutoCloseable;
 
 /**
- * The credentials for a bucket: the request's keys, else its profile, else the default AWS credential chain on this machine. If the request names a role, they are used to assume it. Thread-safe.
+ * The credentials for a bucket: the request's keys, else its profile, else the default AWS
+ * credential chain on this machine. If the request names a role, they are used to assume it.
+ * Thread-safe.
  */
 final class S3Credentials implements AwsCredentialsProvider, SdkAutoCloseable {
   private static final String SESSION = "rutile";

@@ -71,9 +71,7 @@ final class S3Options {
     return s3;
   }
 
-  /**
-   * Only Amazon's STS is supported, which cannot assume the roles of other clouds.
-   */
+  /** Only Amazon's STS is supported, which cannot assume the roles of other clouds. */
   static void validateRole(S3OrBuilder s3) {
     if (!s3.getRoleArn().isEmpty()
         && Set.of(OSS_PROVIDER, KS3_PROVIDER).contains(s3.getProvider())) {

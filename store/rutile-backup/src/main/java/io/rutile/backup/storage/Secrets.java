@@ -7,9 +7,7 @@ import java.util.regex.Pattern;
 public final class Secrets {
   private static final String MASK = "xxxxxx";
 
-  /**
-   * A JSON Web Token or the signature of an Azure SAS, from any issuer.
-   */
+  /** A JSON Web Token or the signature of an Azure SAS, from any issuer. */
   private static final Pattern TOKEN =
       Pattern.compile("eyJ[\\w-]+\\.[\\w-]+\\.[\\w-]*|(?<=\\bsig=)[\\w%+/=]+");
 

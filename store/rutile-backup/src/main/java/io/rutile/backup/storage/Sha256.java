@@ -3,9 +3,7 @@ package io.rutile.backup.storage;
 import java.security.MessageDigest;
 import java.security.NoSuchAlgorithmException;
 
-/**
- * SHA-256, the checksum of backup files. Stateless.
- */
+/** SHA-256, the checksum of backup files. Stateless. */
 public final class Sha256 {
   private Sha256() {}
 

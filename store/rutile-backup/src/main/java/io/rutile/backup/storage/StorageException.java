@@ -11,7 +11,8 @@ import io.rutile.base.error.RutileException;
 import java.util.Locale;
 
 /**
- * A failure to read or write an object. BR matches on the text: it aborts a backup on {@code NotFound} and {@code PermissionDenied}, and retries on {@code error during dispatch}.
+ * A failure to read or write an object. BR matches on the text: it aborts a backup on {@code
+ * NotFound} and {@code PermissionDenied}, and retries on {@code error during dispatch}.
  */
 public final class StorageException extends RutileException {
   private static final long serialVersionUID = 1;
@@ -37,9 +38,7 @@ public final class StorageException extends RutileException {
     this.notFound = false;
   }
 
-  /**
-   * The human-readable description, without BR's format around it.
-   */
+  /** The human-readable description, without BR's format around it. */
   public String what() {
     return what;
   }
@@ -58,16 +57,12 @@ public final class StorageException extends RutileException {
         ErrorCategory.CALLER, "Io(Custom { kind: PermissionDenied, error: \"%s\" })", what, cause);
   }
 
-  /**
-   * A permanent failure.
-   */
+  /** A permanent failure. */
   static StorageException failed(String what, Throwable cause) {
     return new StorageException(ErrorCategory.CALLER, "Io(\"%s\")", what, cause);
   }
 
-  /**
-   * A transient failure.
-   */
+  /** A transient failure. */
   public static StorageException transientFailure(String what, Throwable cause) {
     return new StorageException(
         ErrorCategory.RETRY_LATER, "Io(\"error during dispatch: %s\")", what, cause);
@@ -93,23 +88,17 @@ public final class StorageException extends RutileException {
     return new StorageException("bad storage backend: " + what);
   }
 
-  /**
-   * A read that failed partway through an object.
-   */
+  /** A read that failed partway through an object. */
   public static StorageException broken(String name, Throwable cause) {
     return transientFailure("failed to get object " + name + ": " + cause.getMessage(), cause);
   }
 
-  /**
-   * An invalid request.
-   */
+  /** An invalid request. */
   public static StorageException refused(String why) {
     return new StorageException(why);
   }
 
-  /**
-   * A name that escapes the storage's root.
-   */
+  /** A name that escapes the storage's root. */
   static StorageException invalidPath(String name) {
     return new StorageException("InvalidSSTPath(\"" + name + "\")");
   }

@@ -5,9 +5,7 @@ import io.rutile.proto.backup.StorageBackend;
 /** Opens the external storage that a request or task names. Simulations supply their own. */
 @FunctionalInterface
 public interface StorageOpener {
-  /**
-   * Local directories and cloud object stores.
-   */
+  /** Local directories and cloud object stores. */
   StorageOpener REAL =
       new StorageOpener() {
         @Override

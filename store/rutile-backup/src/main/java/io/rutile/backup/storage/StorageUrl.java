@@ -154,9 +154,7 @@ public final class StorageUrl {
     return host;
   }
 
-  /**
-   * The prefix with a trailing slash, or empty for the root.
-   */
+  /** The prefix with a trailing slash, or empty for the root. */
   static String folder(String prefix) {
     String trimmed = trimSlashes(prefix);
     return trimmed.isEmpty() ? "" : trimmed + "/";

@@ -4,18 +4,19 @@ import io.rutile.proto.backup.StorageBackend;
 import java.nio.file.Path;
 
 /**
- * Opens the storage backend that a request names. A cloud's library is loaded on first use. Stateless.
+ * Opens the storage backend that a request names. A cloud's library is loaded on first use.
+ * Stateless.
  */
 public final class Storages {
-  /**
-   * S3's minimum part size.
-   */
+  /** S3's minimum part size. */
   public static final long PART_BYTES = 5 << 20;
 
   private Storages() {}
 
   /**
-   * Opens the destination of a new backup, creating a missing directory. Only the command that starts a backup does that: on a store, a missing directory means that the shared disk is not mounted.
+   * Opens the destination of a new backup, creating a missing directory. Only the command that
+   * starts a backup does that: on a store, a missing directory means that the shared disk is not
+   * mounted.
    */
   public static ObjectStorage create(StorageBackend backend) {
     if (backend.hasLocal()) {

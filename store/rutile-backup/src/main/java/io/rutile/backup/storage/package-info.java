@@ -1,5 +1,6 @@
 /**
- * External storage for backups: directories and buckets behind one interface. Thread-safe; every call blocks.
+ * External storage for backups: directories and buckets behind one interface. Thread-safe; every
+ * call blocks.
  */
 @NullMarked
 package io.rutile.backup.storage;

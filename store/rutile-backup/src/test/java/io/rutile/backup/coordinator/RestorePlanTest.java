@@ -25,9 +25,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Validation of a restore's inputs against each other. Timestamps are small numbers.
- */
+/** Validation of a restore's inputs against each other. Timestamps are small numbers. */
 class RestorePlanTest {
   private static final long CLUSTER = 7;
 

@@ -99,9 +99,7 @@ class LogCipherTest {
         .hasMessageContaining("failed to read the master key");
   }
 
-  /**
-   * The key, nonce and texts are a NIST test vector for AES-GCM; the field names are TiKV's.
-   */
+  /** The key, nonce and texts are a NIST test vector for AES-GCM; the field names are TiKV's. */
   @Test
   void keysAreSealedInTikvsFormat() throws IOException {
     MasterKey master = inAFile("c3d99825f2181f4808acd2068eac7441a65bd428f14d2aab43fefc0129091139");
@@ -200,7 +198,8 @@ class LogCipherTest {
 
   private byte[] decrypt(byte[] stored, FileEncryptionInfo encryption, ApplyRequest keys)
       throws IOException {
-    return LogCipher.decrypt(new ByteArrayInputStream(stored), encryption, keys, restorer).readAllBytes();
+    return LogCipher.decrypt(new ByteArrayInputStream(stored), encryption, keys, restorer)
+        .readAllBytes();
   }
 
   private static StreamBackupTaskSecurityConfig under(MasterKey... masters) {

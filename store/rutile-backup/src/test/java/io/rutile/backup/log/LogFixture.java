@@ -56,7 +56,9 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Predicate;
 
 /**
- * One store's log backup, stepped manually on the test's thread. The clock rejects every pause between ticks, so each call of a job runs exactly one tick. The fixture acts as the store's clock, its regions and the rest of its cluster.
+ * One store's log backup, stepped manually on the test's thread. The clock rejects every pause
+ * between ticks, so each call of a job runs exactly one tick. The fixture acts as the store's
+ * clock, its regions and the rest of its cluster.
  */
 final class LogFixture implements Clock, RaftKv, LogCluster {
   static final long STORE = 1;

@@ -36,9 +36,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * Tests the storage backends on a directory and on a local S3 server.
- */
+/** Tests the storage backends on a directory and on a local S3 server. */
 class ObjectStorageTest {
   private static final String TOKEN_SERVICE = "aws.endpointUrlSts";
   private static final String ASSUMED_ROLE_KEYS =
@@ -159,10 +157,9 @@ class ObjectStorageTest {
     }
   }
 
-  /**
-   * Fails the first {@code times} requests with the given status, then succeeds.
-   */
-  private static HttpServer failingServer(int status, int times, AtomicInteger calls) throws Exception {
+  /** Fails the first {@code times} requests with the given status, then succeeds. */
+  private static HttpServer failingServer(int status, int times, AtomicInteger calls)
+      throws Exception {
     return serve(exchange -> {
       exchange.getRequestBody().readAllBytes();
       int answer = calls.getAndIncrement() < times ? status : 200;

@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 abstract class RemoteStorageContract extends StorageContract {
   static final int PAGE_SIZE = 4;
 
-  /**
-   * BR retries a request whose error contains this text.
-   */
+  /** BR retries a request whose error contains this text. */
   static final String RETRYABLE = "error during dispatch";
 
   abstract FaultyProxy proxy();

@@ -22,9 +22,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.TestInfo;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * The behaviour required of every backend. {@link RemoteStorageContract} adds network faults.
- */
+/** The behaviour required of every backend. {@link RemoteStorageContract} adds network faults. */
 abstract class StorageContract {
   /** Three of S3's parts, and three of Azure's blocks. */
   static final int LARGE_BYTES = 2 * (int) Storages.PART_BYTES + 17;

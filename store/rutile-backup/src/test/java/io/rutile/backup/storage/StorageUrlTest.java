@@ -19,9 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * Storage URLs are parsed as BR parses them. Nothing here opens a storage.
- */
+/** Storage URLs are parsed as BR parses them. Nothing here opens a storage. */
 class StorageUrlTest {
   private static S3 s3(String url) {
     return StorageUrl.parse(url, Map.of()).getS3();

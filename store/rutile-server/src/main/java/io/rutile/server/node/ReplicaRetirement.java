@@ -144,7 +144,8 @@ public final class ReplicaRetirement {
             .addKeyValue("replicas", ids.size())
             .addKeyValue("first_regions", ids.stream().limit(10).toList())
             .addKeyValue("all_regions_reported", survey.complete())
-            .log("waiting for PD to remove this store's replicas; each region needs a healthy majority");
+            .log(
+                "waiting for PD to remove this store's replicas; each region needs a healthy majority");
       }
       // PD places nothing on a busy store.
       StoreStats.Builder stats =

@@ -113,7 +113,8 @@ final class SimBucket {
     Fiber.current().sleep(random.nextLong(now == Health.SLOW ? SLOW_NANOS_MAX : LATENCY_NANOS_MAX));
     if (unreachable || now == Health.DOWN || (now == Health.FLAKY && random.nextInt(4) == 0)) {
       probes.hit("storage failed");
-      throw StorageException.transientFailure(name + " timed out", new IOException("simulated outage"));
+      throw StorageException.transientFailure(
+          name + " timed out", new IOException("simulated outage"));
     }
   }
 
