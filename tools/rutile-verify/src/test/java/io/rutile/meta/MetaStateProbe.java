@@ -24,7 +24,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** Lets a fuzz target look into snapshots of PD's state machine. Stateless. */
+/** Gives a fuzz target access to snapshots of PD's state machine. */
 public final class MetaStateProbe {
   private MetaStateProbe() {}
 
@@ -90,10 +90,11 @@ public final class MetaStateProbe {
   }
 
   /**
-   * A machine takes the snapshot over, gives the same one again and goes on from it.
+   * Checks that a state machine restores the snapshot, saves an equal one, and accepts further
+   * writes.
    *
-   * @throws CorruptionException when no machine can have written it
-   * @throws AssertionError when one that is taken over is not what it says
+   * @throws CorruptionException if the snapshot is invalid
+   * @throws AssertionError if the restored state differs from the snapshot
    */
   public static void check(MetaSnapshot snapshot) {
     MetaMachine machine = new MetaMachine(clock(), SnapshotCheck.checked(snapshot));

@@ -7,7 +7,7 @@ import java.nio.file.Path;
 import java.util.HashMap;
 import java.util.Map;
 
-/** Tells a life of {@link MetaSim} in the steps of {@code specs/LeaderLease.tla}. */
+/** Translates a run of {@link MetaSim} into the actions of {@code specs/LeaderLease.tla}. */
 public final class MetaSteps implements MetaSim.Listener {
   private static final int STEPS = 3_000;
   private static final int SEEDS_MAX = 200;
@@ -29,7 +29,7 @@ public final class MetaSteps implements MetaSim.Listener {
     return steps.trace;
   }
 
-  /** The first run in which a leader that ignores its lease gives a stale timestamp. */
+  /** The first run in which a leader that ignores its lease allocates a stale timestamp. */
   public static Trace withoutLeases(Path directory) {
     for (long seed = 1; seed <= SEEDS_MAX; seed++) {
       MetaSteps steps = new MetaSteps();
@@ -48,7 +48,7 @@ public final class MetaSteps implements MetaSim.Listener {
   public void stored(long member, long inTerm, long boundMillis) {
     long now = TimestampOracle.compose(boundMillis, 0);
     if (now <= bound) {
-      return; // a deposed leader hears late that its write was stored
+      return; // a late acknowledgement of a deposed leader's write
     }
     tellGiven();
     bound = now;
@@ -60,7 +60,7 @@ public final class MetaSteps implements MetaSim.Listener {
     trace.step(begins ? "store" : "extend", "member", number(member), "bound", new Time(now));
   }
 
-  /** What one member gives in a row is one step. */
+  /** Consecutive allocations by one member form a single step. */
   @Override
   public void gave(long member, long from, long to) {
     if (member != giver || from <= last) {

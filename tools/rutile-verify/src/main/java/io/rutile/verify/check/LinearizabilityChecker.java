@@ -12,33 +12,32 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether a history is linearizable against a sequential model: whether each call can be
- * given one moment between its call and its answer so that the answers are those of the model in
- * that order.
+ * Checks whether a history is linearizable with respect to a sequential model: whether each
+ * operation can be given a linearization point between its call and its return, so that the model
+ * produces the same outputs in that order.
  *
- * <p>The algorithm is the one of Wing and Gong, with Lowe's cache of visited (set of linearized
- * calls, state) pairs and with P-compositionality as in Horn and Kroening: "Faster linearizability
- * checking via P-compositionality" (2015). The search walks a doubly linked list of call and return
- * events in time order; linearizing a call lifts both of its events out of the list, backtracking
- * puts them in again. The worst case is exponential, so the search has a budget of steps; when it
- * is used up the verdict is {@link Verdict#UNKNOWN}, which tests treat as a failure.
+ * <p>This is Wing and Gong's algorithm, with Lowe's cache of visited (linearized set, state) pairs,
+ * and P-compositionality as in Horn and Kroening, "Faster linearizability checking via
+ * P-compositionality" (2015). The search walks a doubly linked list of call and return events in
+ * time order. Linearizing a call lifts both of its events out of the list, and backtracking
+ * restores them. The worst case is exponential, so the search has a step budget. When that runs
+ * out, the verdict is {@link Verdict#UNKNOWN}, which tests treat as a failure.
  *
- * <p>Stateless and deterministic; safe for use by any thread.
+ * <p>Stateless, deterministic and thread-safe.
  */
 public final class LinearizabilityChecker<S, I, O> {
-  /** The outcome of a check. */
   public enum Verdict {
     LINEARIZABLE,
     NOT_LINEARIZABLE,
-    /** The budget of steps was used up first. */
+    /** The step budget ran out. */
     UNKNOWN
   }
 
   /**
-   * What a check found.
+   * The result of a check.
    *
-   * @param steps calls tried in all parts together
-   * @param culprit the part that is not linearizable or was not decided, empty otherwise
+   * @param steps calls tried, over all partitions
+   * @param culprit the partition that is not linearizable or is undecided; empty otherwise
    */
   public record Result<I, O>(Verdict verdict, long steps, List<Operation<I, O>> culprit) {}
 
@@ -50,7 +49,7 @@ public final class LinearizabilityChecker<S, I, O> {
   private final long maxSteps;
 
   /**
-   * @param maxSteps budget for each part of the history
+   * @param maxSteps the budget for each partition of the history
    */
   public LinearizabilityChecker(SequentialModel<S, I, O> model, long maxSteps) {
     this.model = model;
@@ -70,7 +69,7 @@ public final class LinearizabilityChecker<S, I, O> {
     return new Result<>(Verdict.LINEARIZABLE, steps, List.of());
   }
 
-  /** One event of the list; a call knows its return. The head of the list has no operation. */
+  /** A list node. A call links to its return, and the head has no operation. */
   private static final class Event<I, O> {
     final int id;
     final @Nullable Operation<I, O> operation;
@@ -127,7 +126,7 @@ public final class LinearizabilityChecker<S, I, O> {
         closed += operation.open() ? 0 : 1;
       }
       answered = closed;
-      // At one moment calls come first: such operations overlap.
+      // At equal times calls sort first, so that such operations overlap.
       moments.sort(
           Comparator.<Moment<I, O>>comparingLong(Moment::time)
               .thenComparing(Moment::isReturn)
@@ -167,7 +166,8 @@ public final class LinearizabilityChecker<S, I, O> {
           }
           continue;
         }
-        // A return of a call that is not linearized yet: nothing after it may come before it.
+        // This is the return of a call that is not linearized yet. Unless the call is open, no
+        // later call may precede it, so backtrack.
         if (at != null && operationOf(at).open()) {
           at = at.next;
           continue;

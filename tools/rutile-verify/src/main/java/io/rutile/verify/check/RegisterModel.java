@@ -7,8 +7,8 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * A map of registers with read, write, delete and compare-and-swap: the raw key-value API as one
- * client sees one key. Values are strings; an absent key is {@link Optional#empty()}.
+ * A model of RawKV as a map of registers with read, write, delete and compare-and-swap. Values are
+ * strings; an absent key is {@link Optional#empty()}.
  */
 public final class RegisterModel
     implements SequentialModel<Optional<String>, RegisterModel.Call, RegisterModel.Answer> {
@@ -27,9 +27,9 @@ public final class RegisterModel
   }
 
   /**
-   * An answer.
+   * The response to a call.
    *
-   * @param value what a get read, or what a compare-and-swap found
+   * @param value the value that a get or a compare-and-swap read
    * @param swapped whether a compare-and-swap wrote
    */
   public record Answer(Optional<String> value, boolean swapped) {

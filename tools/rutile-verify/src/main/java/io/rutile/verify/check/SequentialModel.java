@@ -4,7 +4,7 @@ import java.util.List;
 import java.util.Optional;
 
 /**
- * The sequential object that a concurrent history is held against.
+ * The sequential specification that a concurrent history is checked against.
  *
  * @param <S> state; must have value equality
  */
@@ -12,15 +12,14 @@ public interface SequentialModel<S, I, O> {
   S initial();
 
   /**
-   * The state after {@code input} took effect in {@code state}, or nothing when {@code output}
-   * could not have been its answer. For an {@code open} call any answer is possible, and {@code
-   * output} must not be looked at.
+   * Returns the state after applying {@code input}, or empty if it cannot produce {@code output}.
+   * An {@code open} call may have any response, so its {@code output} must be ignored.
    */
   Optional<S> step(S state, I input, O output, boolean open);
 
   /**
-   * Splits a history into parts that are linearizable one by one exactly when the whole is
-   * (P-compositionality), by key as a rule.
+   * Splits a history, usually by key, into partitions that are all linearizable exactly when the
+   * whole is (P-compositionality).
    */
   default List<List<Operation<I, O>>> partition(List<Operation<I, O>> history) {
     return List.of(history);

@@ -9,29 +9,25 @@ import java.util.Optional;
 import java.util.TreeMap;
 
 /**
- * Decides snapshot isolation by replaying a history in the order of its own timestamps, in O(n log
- * n):
+ * Checks snapshot isolation by replaying a history in timestamp order, in O(n log n):
  *
  * <ol>
- *   <li>commit timestamps are greater than start timestamps, and two transactions that wrote one
- *       key never share one;
- *   <li>each read equals the newest version at or below the reader's start timestamp;
- *   <li>nobody committed a write of a key between the moment from which a transaction guards it and
- *       that transaction's commit (first committer wins);
- *   <li>real time: when the commit of A was answered before B began, then B sees it: commit(A) is
- *       not above start(B).
+ *   <li>a commit ts is greater than its start ts, and two writers of a key never share one;
+ *   <li>each read returns the newest version at or below the reader's start ts;
+ *   <li>no other write to a key commits between the timestamp from which a transaction guards the
+ *       key and that transaction's commit (first committer wins);
+ *   <li>if A's commit was acknowledged before B began, then commit(A) is at most start(B).
  * </ol>
  *
- * <p>It trusts the timestamps; a checker of dependency cycles, which does not, is its complement.
- * Write skew is allowed under snapshot isolation and not reported.
+ * <p>It trusts the timestamps, and is complemented by the cycle search of {@link
+ * DependencyChecker}. Snapshot isolation allows write skew, so that is not reported.
  */
 public final class TimestampReplayChecker {
-  /** A broken promise, in words. */
   public record Violation(String rule, String detail) {}
 
   private TimestampReplayChecker() {}
 
-  /** All violations found, the empty list for a correct history. */
+  /** Returns all violations; none for a correct history. */
   public static List<Violation> check(List<Transaction> history) {
     List<Violation> violations = new ArrayList<>();
     Map<String, TreeMap<Long, Transaction>> versions = index(history, violations);
@@ -113,7 +109,7 @@ public final class TimestampReplayChecker {
     }
   }
 
-  /** Sweeps in time, keeping the greatest commit timestamp that was answered so far. */
+  /** Sweeps in time order, tracking the highest commit ts acknowledged so far. */
   private static void checkRealTime(List<Transaction> history, List<Violation> violations) {
     List<Transaction> byBegin = new ArrayList<>(history);
     byBegin.sort(Comparator.comparingLong(Transaction::begunNanos));

@@ -5,22 +5,17 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * One transaction of a history, with outcome known. (A transaction whose commit got no answer is
- * settled before the check by reading its commit record; one that was rolled back is left out, but
- * for the promise that nobody reads what it wrote.)
+ * A transaction with a known outcome. Before the check, an undetermined commit is settled by
+ * reading its commit record. Rolled-back transactions are left out, so a read of their writes is a
+ * violation.
  *
- * @param startTs snapshot it read from
- * @param commitTs version of what it wrote; 0 when it wrote nothing
- * @param reads values it read from its snapshot, before its own writes; absent keys are empty
- * @param writes what it wrote; empty for a delete
- * @param begunNanos when it asked for its start timestamp, on one monotonic clock for the whole
- *     history
- * @param guards the keys that nobody else may have written between the timestamp given and the
- *     commit: what it wrote from its start on, or what it locked, from the version on that it saw
- *     when it did
- * @param begunNanos when it asked for its start timestamp, on one monotonic clock for the whole
- *     history
- * @param endedNanos when its commit was answered; {@link Operation#OPEN} when it never was
+ * @param commitTs 0 if it wrote nothing
+ * @param reads the values read from its snapshot, before its own writes; empty for an absent key
+ * @param writes the values written; empty for a delete
+ * @param guards keys that no other transaction may write between the given timestamp and the
+ *     commit: the start ts for a written key, and the version seen for a locked key
+ * @param begunNanos when it requested its start ts, on one monotonic clock for the whole history
+ * @param endedNanos when its commit was acknowledged, or {@link Operation#OPEN} if it never was
  */
 public record Transaction(
     long startTs,
@@ -30,7 +25,7 @@ public record Transaction(
     Map<String, Long> guards,
     long begunNanos,
     long endedNanos) {
-  /** A transaction that guards what it wrote, from its start on. */
+  /** Creates a transaction that guards its written keys from its start ts. */
   public Transaction(
       long startTs,
       long commitTs,

@@ -1,7 +1,7 @@
 /**
- * Verdicts on histories: linearizability of single keys, snapshot isolation by replay of
- * timestamps, cycles of dependencies, and invariants of workloads. Pure functions of a recorded
- * history; an unknown verdict is a failure.
+ * History checkers for single-key linearizability, snapshot isolation, dependency cycles and
+ * workload invariants. They are pure functions of a recorded history, and an unknown verdict is a
+ * failure.
  */
 @NullMarked
 package io.rutile.verify.check;

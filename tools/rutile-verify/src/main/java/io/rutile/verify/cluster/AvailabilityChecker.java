@@ -21,9 +21,9 @@ import java.util.stream.IntStream;
 import java.util.stream.Stream;
 
 /**
- * Writes to keys across the key space while faults last. A region must serve again if a majority of
- * its voters is sound. It must also if it has served since the last store went down, because then
- * only a membership change can have taken its quorum.
+ * Checks availability by writing across the key space during faults. A region must serve again if a
+ * majority of its voters is healthy. It must also if it has served since the last store went down,
+ * because then only a membership change can have taken its quorum.
  */
 final class AvailabilityChecker {
   static final long OUTAGE_NANOS_MAX = 60 * SimWorld.SECOND;

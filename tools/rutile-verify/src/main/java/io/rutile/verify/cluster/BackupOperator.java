@@ -30,8 +30,8 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * Runs the source cluster's backups with the production tools: starts a log backup, takes full and
- * incremental backups, and in some lives truncates the log, stops it, or lets its hold on GC
+ * Runs the source cluster's backups with the production tools. It starts a log backup, takes full
+ * and incremental backups, and in some runs truncates the log, stops it, or lets its GC hold
  * expire.
  */
 final class BackupOperator {
@@ -44,9 +44,9 @@ final class BackupOperator {
   private static final long RETRY_NANOS = 2 * SimWorld.SECOND;
 
   /**
-   * A complete backup.
+   * A completed backup.
    *
-   * @param sight when it was taken
+   * @param sight its snapshot timestamp and timing
    */
   record Taken(StorageBackend location, Sight sight) {}
 
@@ -131,7 +131,7 @@ final class BackupOperator {
         });
   }
 
-  /** A run that failed on its last write may have completed the backup all the same. */
+  /** A run whose last write failed may still have completed the backup. */
   private long runOrFind(BackupCoordinator coordinator, BackupSpec spec, String folder) {
     byte[] meta = source.bucket.peek(folder + "/backupmeta");
     if (meta == null) {
@@ -144,7 +144,9 @@ final class BackupOperator {
     }
   }
 
-  /** Backs up all transactional keys, unless the cluster refuses or has too much trouble. */
+  /**
+   * Backs up all transactional keys, unless the backup is refused or faults outlast the retries.
+   */
   void backUp(boolean incremental) {
     if (!source.layout.hasTransactions()) {
       return;
@@ -161,7 +163,8 @@ final class BackupOperator {
           });
     } catch (BackupException e) {
       if (e.kind() == BackupException.Kind.GC_SAFE_POINT_EXCEEDED) {
-        // GC has no life time here, so it overtakes a base backup, or one that waits to be resumed.
+        // There is no GC life time here, so GC can pass a base backup, or one that waits to be
+        // resumed.
         require(source.safePoints.announced() > baseTs, "backup refused before GC: " + e);
         judge.refused(Change.GC_PAST_READER, view);
       } else {
@@ -189,7 +192,10 @@ final class BackupOperator {
     }
   }
 
-  /** Empty if there is too much trouble. The caller must have the table for itself. */
+  /**
+   * Backs up one table; empty if faults outlast the retries. The caller must have exclusive use of
+   * the table.
+   */
   Optional<Taken> backUp(Table table) {
     long backupTs = world.placement.timestamp();
     source.garbage.begin(backupTs);
@@ -199,7 +205,7 @@ final class BackupOperator {
     return taken;
   }
 
-  /** Asks for backups that cannot be taken. The cluster must be healthy. */
+  /** Requests backups that must be refused. The cluster must be healthy. */
   void askTooMuch() {
     rawBackups.forEach((table, base) -> {
       requireRefusal(
@@ -232,7 +238,7 @@ final class BackupOperator {
     return new BackupSpec(location, span, raw, at, base.map(Taken::location), files);
   }
 
-  /** Empty if trouble makes it fail for too long. */
+  /** Takes a backup; empty if faults outlast the retries. */
   private Optional<Taken> take(BackupSpec spec) {
     SimClusterClient client = new SimClusterClient(source);
     BackupCoordinator coordinator =
@@ -273,7 +279,9 @@ final class BackupOperator {
     world.probes.hit("log backup stopped");
   }
 
-  /** The end of a storage outage that has outlasted the TTL of the service safe points. */
+  /**
+   * Simulates the end of a storage outage that has outlasted the TTL of the service safe points.
+   */
   private void expireHolds() {
     holdsExpired = true;
     source.garbage.end(heldTs);
@@ -313,7 +321,7 @@ final class BackupOperator {
     return true;
   }
 
-  /** Judges all checkpoints; the history must be complete. */
+  /** Verifies all checkpoints. The history must be complete. */
   void verify(History history) {
     audit.verify(history, startTs);
   }
@@ -322,7 +330,7 @@ final class BackupOperator {
     return chains;
   }
 
-  /** The last one of a raw table. */
+  /** The latest backup of a raw table. */
   Optional<Taken> rawBackup(Table table) {
     return Optional.ofNullable(rawBackups.get(table));
   }
@@ -332,7 +340,7 @@ final class BackupOperator {
     return failedAfterGc;
   }
 
-  /** Up to when the log claims to be complete; 0 for not at all. */
+  /** The log's published checkpoint, or 0 if there is none. */
   long checkpoint() {
     return audit.storedCheckpoint();
   }

@@ -12,9 +12,9 @@ import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
 /**
- * Clients that move money between accounts in transactions of all kinds, and others that add all of
- * it up in one snapshot, of now or of some time ago. An account without money has no row; some rows
- * are long. Every transaction is written down for the replay.
+ * The simulated bank workload. Some clients transfer money with every commit protocol, while others
+ * sum the accounts in a current or an old snapshot. An empty account has no row, and some values
+ * are long. Every transaction is recorded for the replay checker.
  */
 final class BankClients implements SimGarbage.Clients {
   private static final int ACCOUNTS = 6;
@@ -23,7 +23,7 @@ final class BankClients implements SimGarbage.Clients {
 
   private static final List<BankCommit.Kind> KINDS = List.of(BankCommit.Kind.values());
 
-  /** A transaction whose commit got no answer, or whose client died. */
+  /** A transaction whose commit got no response, or whose client crashed. */
   private record Unsettled(
       String primary,
       long startTs,
@@ -31,13 +31,13 @@ final class BankClients implements SimGarbage.Clients {
       Map<String, Optional<String>> writes,
       long begunNanos) {}
 
-  /** Makes a value longer than what its record may hold. */
+  /** Makes a value too long to be inlined in its write record. */
   private static final String PADDING = ":" + "x".repeat(256);
 
-  /** About as long as it takes from a prewrite to its end. */
+  /** Roughly the duration of a prewrite. */
   private static final long GLANCE_NANOS_MAX = 20 * SimWorld.MILLI;
 
-  /** A reader at an old timestamp came before everybody, as far as the replay is concerned. */
+  /** The start time of a historical read, which exempts it from the real-time check. */
   private static final long BEFORE_ALL = 0;
 
   private final SimWorld world;
@@ -46,7 +46,9 @@ final class BankClients implements SimGarbage.Clients {
   private final ArrayDeque<Unsettled> unsettled = new ArrayDeque<>();
   private final List<String> wrong = new ArrayList<>();
 
-  /** The accounts of the move that began to commit last, until somebody looks at them. */
+  /**
+   * The accounts of the latest transfer to begin its commit, until the racing reader takes them.
+   */
   private List<String> committing = List.of();
 
   private int sums;
@@ -70,7 +72,7 @@ final class BankClients implements SimGarbage.Clients {
     return history;
   }
 
-  /** Sums that were not what they should be, in words. */
+  /** Descriptions of the wrong sums. */
   List<String> wrong() {
     return wrong;
   }
@@ -79,7 +81,7 @@ final class BankClients implements SimGarbage.Clients {
     return sums;
   }
 
-  /** Puts money into all accounts; the cluster must be well. */
+  /** Starts a client that creates the accounts. The cluster must be healthy. */
   void startOpening() {
     world.start(
         "bank-open",
@@ -110,7 +112,7 @@ final class BankClients implements SimGarbage.Clients {
             try {
               move(self, random);
             } catch (TxnCalls.GivenUp e) {
-              // Nothing was read in time: nothing is moved.
+              // The reads timed out, so nothing was written.
             }
             self.sleep(random.nextLong(SimWorld.SECOND));
           }
@@ -121,7 +123,7 @@ final class BankClients implements SimGarbage.Clients {
     startReader("bank-sum", random, untilNanos, this::sum);
   }
 
-  /** Adds up at old timestamps that are not below the safe point. */
+  /** Starts a client that sums the accounts at old timestamps, at or above the safe point. */
   void startOldSums(SplittableRandom random, long untilNanos) {
     startReader("bank-old-sum", random, untilNanos, self -> oldSum(self, random));
   }
@@ -134,7 +136,7 @@ final class BankClients implements SimGarbage.Clients {
             try {
               read.run(self);
             } catch (TxnCalls.GivenUp e) {
-              // No answer in time: no sum.
+              // Timed out; skip this sum.
             }
             self.sleep(random.nextLong(2 * SimWorld.SECOND));
           }
@@ -142,8 +144,8 @@ final class BankClients implements SimGarbage.Clients {
   }
 
   /**
-   * Looks at the accounts of a move while it commits: for a moment its locks are in the memory of
-   * leaders only, where reads of followers have to ask for them.
+   * Starts a client that reads the accounts of a transfer during its commit. Its locks are then
+   * briefly only in the leaders' memory, which follower reads must check.
    */
   void startOnlooker(SplittableRandom random, long untilNanos) {
     world.start(
@@ -157,18 +159,18 @@ final class BankClients implements SimGarbage.Clients {
             try {
               read(self, accounts, world.placement.timestamp(), world.now());
             } catch (TxnCalls.GivenUp e) {
-              // No answer in time: nothing was seen.
+              // Timed out; skip this read.
             }
           }
         });
   }
 
-  /** Finds out what became of every transaction, and lets all that is old be collected. */
+  /** Starts settling all undetermined transactions, and then advances the safe point. */
   void startSettling() {
     world.start("bank-settle", self -> garbage.advance(world, self, this));
   }
 
-  /** Adds up once more, also as it was at the safe point. */
+  /** Starts the final sums, at the current time and at the safe point. */
   void startLastSums() {
     world.start(
         "bank-last-sum",
@@ -202,7 +204,7 @@ final class BankClients implements SimGarbage.Clients {
   private void move(Fiber self, SplittableRandom random) {
     int giver = random.nextInt(ACCOUNTS);
     BankCommit.Kind kind = KINDS.get(random.nextInt(KINDS.size()));
-    // Neighbours are more often in one region.
+    // Adjacent accounts are more likely to share a region.
     int distance = kind == BankCommit.Kind.ONE_PHASE ? 1 : 1 + random.nextInt(ACCOUNTS - 1);
     int taker = (giver + distance) % ACCOUNTS;
     long startTs = world.placement.timestamp();
@@ -257,7 +259,7 @@ final class BankClients implements SimGarbage.Clients {
         garbage.begin(startTs);
         unsettled.add(new Unsettled(commit.primary(), startTs, reads, writes, begun));
       }
-      return; // The next one may have more luck; locks left behind are others' to clear away.
+      return; // Other clients resolve the locks that are left behind.
     }
     history.add(new Transaction(startTs, commitTs, reads, writes, begun, world.now()));
     commit.finish(commitTs);
@@ -267,7 +269,7 @@ final class BankClients implements SimGarbage.Clients {
     sumAt(self, world.placement.timestamp(), world.now());
   }
 
-  /** Often as old as can be. */
+  /** Sums at an old timestamp, often the oldest that is readable. */
   private void oldSum(Fiber self, SplittableRandom random) {
     long oldest = Math.max(openedTs, garbage.safePoint());
     if (random.nextBoolean()) {

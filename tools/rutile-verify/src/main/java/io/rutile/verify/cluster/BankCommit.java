@@ -15,9 +15,9 @@ import java.util.SplittableRandom;
 import java.util.function.Consumer;
 
 /**
- * Commits one transaction as clients do: in two phases, async, or in one phase while all keys are
- * in one region. A client takes its time between two requests now and then, so that others read and
- * leaders change meanwhile, and some die. Used once, by one client.
+ * Commits one transaction as a client does: with 2PC, async commit, or 1PC while all keys are in
+ * one region. The client sometimes pauses between requests, so that reads and leader changes
+ * interleave, and sometimes crashes. Used once, by one client.
  */
 final class BankCommit {
   enum Kind {
@@ -27,11 +27,11 @@ final class BankCommit {
   }
 
   /**
-   * What is to be committed.
+   * The transaction to commit.
    *
    * @param writes values by key, empty for a deletion; the first key is the primary
-   * @param untilNanos when the client gives up
-   * @param mortal whether the client may pause and die
+   * @param untilNanos the client's deadline
+   * @param mortal whether the client may pause and crash
    */
   record Plan(
       Kind kind,
@@ -40,7 +40,7 @@ final class BankCommit {
       long untilNanos,
       boolean mortal) {}
 
-  /** The client is gone; others are to find out what became of its transaction. */
+  /** A simulated client crash. Other clients must resolve its transaction. */
   static final class Died extends RuntimeException {
     Died() {
       super("the client died", null, false, false);
@@ -53,10 +53,10 @@ final class BankCommit {
   private static final int PAUSES_ONE_IN = 4;
   private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
 
-  /** Of so many attempts in vain one makes the client believe that its keys were split. */
+  /** One in this many failed attempts makes the client assume that its keys were split. */
   private static final int LEARNS_OF_SPLIT_ONE_IN = 3;
 
-  /** Of so many commits one sets a limit to its timestamp, and so far above its beginning. */
+  /** One in this many commits sets a max_commit_ts, at most {@link #LIMIT_MAX} above its floor. */
   private static final int LIMITED_ONE_IN = 5;
 
   private static final int LIMIT_MAX = 2_000 << 18;
@@ -71,7 +71,7 @@ final class BankCommit {
   private final long untilNanos;
   private final boolean mortal;
 
-  /** Above all that was given out before, so that whoever begins after the commit sees it. */
+  /** A lower bound for the commit ts, above every timestamp allocated before the commit began. */
   private final long floorTs;
 
   private final long maxCommitTs;
@@ -128,10 +128,10 @@ final class BankCommit {
   }
 
   /**
-   * Comes to the point from which the transaction is committed, and returns its timestamp.
+   * Runs the protocol up to its commit point, and returns the commit ts.
    *
-   * @throws TxnCalls.GivenUp when answers do not come in time
-   * @throws TxnCalls.Refused when it cannot commit any more
+   * @throws TxnCalls.GivenUp on a timeout
+   * @throws TxnCalls.Refused if the transaction can no longer commit
    */
   long decide() {
     if (kind == Kind.ONE_PHASE) {
@@ -153,7 +153,7 @@ final class BankCommit {
     return commitPrimary();
   }
 
-  /** The first phase alone; fails as {@link #decide} does. */
+  /** Runs only the prewrite phase. Fails as {@link #decide} does. */
   void prewriteAll() {
     for (String key : order()) {
       pauseOrDie();
@@ -161,7 +161,7 @@ final class BankCommit {
     }
   }
 
-  /** The primary first where its commit decides. */
+  /** The prewrite order. The primary comes first unless the commit is async. */
   private List<String> order() {
     List<String> keys = new ArrayList<>(writes.keySet());
     if (kind == Kind.ASYNC && random.nextBoolean()) {
@@ -184,8 +184,8 @@ final class BankCommit {
   }
 
   /**
-   * Commits by one request, until the keys are seen to be in several regions, or the store prefers
-   * locks; 0 then. An attempt without an answer may have committed.
+   * Tries 1PC. Returns 0 if the keys turn out to span regions, or if the store falls back to locks.
+   * An attempt without a response may have committed.
    */
   private long onePhase() {
     pauseOrDie();
@@ -262,8 +262,8 @@ final class BankCommit {
   }
 
   /**
-   * The moment of decision in two phases. A one-phase commit that was tried before may have
-   * succeeded: repeated prewrites do not tell, the primary does.
+   * Commits the primary in 2PC. An earlier 1PC attempt may have succeeded, which repeated prewrites
+   * do not reveal, so it checks the primary's status first.
    */
   long commitPrimary() {
     pauseOrDie();
@@ -289,9 +289,9 @@ final class BankCommit {
   }
 
   /**
-   * The transaction is committed: tidies up, unless the client dies. No key may refuse.
+   * Commits the remaining keys of a committed transaction, unless the client crashes.
    *
-   * @throws IllegalStateException when one does
+   * @throws IllegalStateException if a key fails to commit
    */
   void finish(long commitTs) {
     if (kind == Kind.ONE_PHASE) {
@@ -308,7 +308,7 @@ final class BankCommit {
         }
       }
     } catch (Died | TxnCalls.GivenUp e) {
-      return; // Whoever meets a lock that is left behind finishes it.
+      return; // Other clients resolve the remaining locks.
     }
   }
 }

@@ -14,9 +14,9 @@ import io.rutile.txn.record.StoredRecords;
 import java.util.Arrays;
 import java.util.List;
 
-/** What must hold of regions: at every moment, and when the trouble is over. */
+/** Checks the invariants of regions, both after every step and at the end of a run. */
 final class ClusterChecker {
-  /** Far more than a run has by what it is asked for. */
+  /** Far more regions than a correct run creates. */
   private static final int REGIONS_EVER_MAX = 500;
 
   private final SimCluster cluster;
@@ -30,7 +30,7 @@ final class ClusterChecker {
     this.garbage = garbage;
   }
 
-  /** At every moment: one lease for a region at most. Leases are looked at when time has moved. */
+  /** Checks that each region has at most one lease holder, whenever time has advanced. */
   void everyStep() {
     if (placement.everReported().size() > REGIONS_EVER_MAX) {
       throw new ClusterViolation("regions split without end");
@@ -54,7 +54,7 @@ final class ClusterChecker {
     }
   }
 
-  /** At the end: regions cover all keys once. */
+  /** Checks that the regions cover the key space without gaps or overlaps. */
   void checkTiling() {
     List<RegionInfo> regions = placement.regions();
     byte[] end = new byte[0];
@@ -70,14 +70,14 @@ final class ClusterChecker {
   }
 
   /**
-   * Whether all replicas of all regions hold the same data, but for what readers at or above the
-   * safe point cannot see; they do once all is applied.
+   * Whether all replicas of each region are equal, ignoring versions that GC may remove. They must
+   * be once all entries are applied.
    */
   boolean replicasEqual() {
     return firstDifference().isEmpty();
   }
 
-  /** Where replicas differ, in words; empty when they do not. */
+  /** Describes the first difference between replicas; empty if there is none. */
   String firstDifference() {
     for (RegionInfo known : placement.regions()) {
       Region region = known.meta();

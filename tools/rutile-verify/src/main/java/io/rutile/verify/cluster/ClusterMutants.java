@@ -15,10 +15,7 @@ import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
-/**
- * Faults in stores, transactions and the placement driver, above the consensus core, that {@link
- * ClusterSim} must notice.
- */
+/** Mutants of the store, the transaction layer and PD that {@link ClusterSim} must detect. */
 public final class ClusterMutants {
   private static final String STORE = "io.rutile.store.";
   private static final ClassDesc VERDICT = ClassDesc.of("io.rutile.txn.mvcc.LockCheck$Verdict");
@@ -184,7 +181,7 @@ public final class ClusterMutants {
         trimmedRegions());
   }
 
-  /** PD answers with pieces of an old region under that region's id and epoch. */
+  /** PD returns fragments of an old region under that region's ID and epoch. */
   static Mutant trimmedRegions() {
     ClassDesc region = ClassDesc.of("io.rutile.pd.core.RegionInfo");
     ClassDesc image = ClassDesc.of("io.rutile.pd.core.RegionImage");
@@ -209,7 +206,7 @@ public final class ClusterMutants {
                         MethodTypeDesc.of(region, region, image, key))));
   }
 
-  /** Faults in the replication of two data centres, that {@link TwoSitesSim} must notice. */
+  /** Mutants of replication between two data centers that {@link TwoSitesSim} must detect. */
   public static List<Mutant> ofTwoSites() {
     return List.of(
         new Mutant(

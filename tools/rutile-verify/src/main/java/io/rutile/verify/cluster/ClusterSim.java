@@ -27,19 +27,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One simulated life of a cluster: four stores, three replicas, raw and transactional clients,
- * trouble for some virtual minutes, then peace, and the judgement.
+ * A deterministic simulation of a cluster with four stores, three replicas, and raw and
+ * transactional clients. It injects faults for a few virtual minutes, lets the cluster recover, and
+ * checks the result.
  *
- * <p>The stores are the production classes of rutile-store and rutile-txn, on crashable engines of
- * memory; the placement driver is that of rutile-pd ({@link SimPlacement}); network, disks and
- * clocks are simulated. With one seed everything happens again the same way, which {@link
- * Outcome#traceHash} shows.
+ * <p>The stores are the production classes of rutile-store and rutile-txn, on crashable in-memory
+ * engines, and PD is that of rutile-pd ({@link SimPlacement}). The network, disks and clocks are
+ * simulated. A seed reproduces its run exactly, as {@link Outcome#traceHash} shows.
  *
- * <p>What must hold: at most one valid lease of a region at any true time; raw keys are
- * linearizable, which includes that nothing acknowledged is lost; transactions keep snapshot
- * isolation by replay of their timestamps, and the sum of all accounts, also at old timestamps as
- * long as they are not below the safe point; afterwards the regions tile the key space, replicas
- * are equal in all that may not be collected, and the cluster takes writes again.
+ * <p>The invariants:
+ *
+ * <ul>
+ *   <li>a region has at most one valid lease at any true time;
+ *   <li>raw keys are linearizable, so no acknowledged write is lost;
+ *   <li>transactions have snapshot isolation, and the sum of all accounts is constant at every
+ *       timestamp from the safe point on;
+ *   <li>after recovery the regions cover the key space, replicas are equal except for garbage, and
+ *       the cluster accepts writes.
+ * </ul>
  */
 public final class ClusterSim {
   private static final Duration CHECK_INTERVAL = Duration.ofSeconds(2);
@@ -54,15 +59,15 @@ public final class ClusterSim {
   private static final double DRIFT_MAX = 0.02;
   private static final long CALM_NANOS = 600 * SimWorld.SECOND;
 
-  /** Long enough for every store to hear of the safe point and to collect. */
+  /** Long enough for every store to learn the safe point and run GC. */
   private static final long COLLECTION_NANOS = 12 * SimWorld.SECOND;
 
   private static final long MAX_STEPS = 5_000_000;
 
   /**
-   * What a run did.
+   * The statistics of a run.
    *
-   * @param traceHash of every message and its moment
+   * @param traceHash a hash of every message and its time
    */
   public record Outcome(
       long seed,
@@ -101,9 +106,9 @@ public final class ClusterSim {
     double drift = random.nextBoolean() ? DRIFT_MAX : 0;
     long storesSeed = random.nextLong();
     RaftstoreConfig config = config(random.nextBoolean(), (int) (seed & 1), (seed & 6) == 6);
-    if (seed % 3 == 0) { // Raft's timers alone, as with a replica on TiKV
+    if (seed % 3 == 0) { // only Raft's timers, as with a replica on TiKV
       config = config.with("raftstore.store-liveness-timeout", "0s");
-    } else if (seed % 3 == 1) { // or frequent faults keep the timeout at its maximum
+    } else if (seed % 3 == 1) { // otherwise frequent faults keep the timeout at its maximum
       config = config.with("raftstore.store-liveness-max-timeout", "0s");
     }
     PdConfig placementConfig = placementConfig(random.nextBoolean());
@@ -132,11 +137,12 @@ public final class ClusterSim {
   }
 
   /**
-   * Replicas are compared all the time, which stops a store whose data differs. With short logs, a
-   * peer that was away for some seconds needs a snapshot when it is back. The log is written by a
-   * thread of its own or by the store loops. In some lives every loop counts as crowded, so that
-   * writes gather. Regions report often, so that the placement driver learns within the time of the
-   * trouble what is wrong.
+   * The stores' configuration. Consistency checks run continuously, and stop a store whose data
+   * differs. Heartbeats are frequent, so that PD reacts within the fault phase.
+   *
+   * @param shortLogs makes a peer need a snapshot after a few seconds of downtime
+   * @param logWriters the number of log writer threads; with 0 the store loops write the log
+   * @param crowded makes every loop count as busy, so that writes are batched
    */
   static RaftstoreConfig config(boolean shortLogs, int logWriters, boolean crowded) {
     RaftstoreConfig config =
@@ -156,8 +162,8 @@ public final class ClusterSim {
   }
 
   /**
-   * The placement driver replaces peers of stores that are away for longer, and, in some lives,
-   * merges regions by itself.
+   * PD's configuration. It replaces the peers of stores that stay down, and optionally merges
+   * regions.
    */
   static PdConfig placementConfig(boolean merges) {
     Map<String, String> schedule = new HashMap<>();
@@ -169,10 +175,10 @@ public final class ClusterSim {
   }
 
   /**
-   * Lives one life.
+   * Runs a seed.
    *
-   * @param troubleSeconds virtual seconds of trouble
-   * @throws ClusterViolation when a promise was broken
+   * @param troubleSeconds the length of the fault phase, in virtual seconds
+   * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int troubleSeconds) {
     return inDirectory(
@@ -181,7 +187,7 @@ public final class ClusterSim {
             new ClusterSim(seed, directory, null, Faults.TROUBLE).live(seed, troubleSeconds));
   }
 
-  /** Lives a life and notes what it tells the specifications. */
+  /** Runs a seed, and records its traces for the TLA+ specifications. */
   public static Outcome run(long seed, int troubleSeconds, ClusterSteps steps) {
     return inDirectory(
         seed,
@@ -189,9 +195,7 @@ public final class ClusterSim {
             new ClusterSim(seed, directory, steps, Faults.TROUBLE).live(seed, troubleSeconds));
   }
 
-  /**
-   * Lives a life in which clocks jump, files are corrupted and disks are put back to old images.
-   */
+  /** Runs a seed with clock jumps, file corruption and disks that revert to old images. */
   public static Outcome runWithAccidents(long seed, int troubleSeconds) {
     return inDirectory(
         seed,
@@ -214,7 +218,7 @@ public final class ClusterSim {
     return steps == null ? SimUpper.Extension.NONE : steps.new Life(index);
   }
 
-  /** Lives a life with a directory of its own, and names the seed of one that fails. */
+  /** Runs a simulation in a temporary directory, and adds the seed to any failure. */
   static <T> T inDirectory(long seed, Function<Path, T> life) {
     Path directory;
     try {
@@ -270,7 +274,7 @@ public final class ClusterSim {
     }
   }
 
-  /** Peace: everybody comes to an end, and the cluster to rest. */
+  /** After the faults, waits for the clients to finish and the cluster to converge. */
   private void settle() {
     if (!trouble.runUntilWhole(world.now() + CALM_NANOS)) {
       throw new ClusterViolation("regions do not become whole: " + trouble.unsettled());

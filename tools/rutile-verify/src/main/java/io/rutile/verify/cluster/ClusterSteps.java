@@ -23,8 +23,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notes what a life of {@link ClusterSim} tells the specifications of merges and of safe
- * timestamps. For the second every store runs the real {@link ResolvedTs}, too.
+ * Records a run of {@link ClusterSim} as traces for the merge and resolved ts specifications. For
+ * the latter, every store also runs the real {@link ResolvedTs}.
  */
 public final class ClusterSteps {
   private static final int KEYS = 6;
@@ -35,7 +35,7 @@ public final class ClusterSteps {
   private final RegionSteps regions = new RegionSteps();
   private final SafeSteps safe = new SafeSteps();
 
-  /** The stores that run, by their ids. */
+  /** The running stores, by ID. */
   private final Map<Long, Life> running = new HashMap<>();
 
   private @Nullable SimCluster cluster;
@@ -49,12 +49,12 @@ public final class ClusterSteps {
     return regions.merges();
   }
 
-  /** The lives of the busiest keys. */
+  /** The traces of the busiest keys. */
   public List<Trace> keys() {
     return safe.busiest(KEYS);
   }
 
-  /** One life of a store. */
+  /** One incarnation of a store. */
   final class Life implements SimUpper.Extension {
     private final int index;
     private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
@@ -105,7 +105,7 @@ public final class ClusterSteps {
     }
   }
 
-  /** Hears what is resolved, as change feeds do, and asks for no rounds of its own. */
+  /** Listens to resolved timestamps as a change feed does, without triggering extra rounds. */
   private final class Listener implements Followers {
     @Override
     public boolean isEmpty() {

@@ -19,24 +19,24 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What befalls the cluster: stores crash, stand still and fill up, disks slow down and hang, links
- * break, the placement driver loses its leader, and somebody asks it to split and merge regions,
- * move replicas and hand leadership over, beside what it does by itself.
+ * Injects random faults into a simulated cluster: store crashes and pauses, full, slow and hung
+ * disks, partitions, and PD leader loss. It also requests splits, merges, replica moves and leader
+ * transfers, in addition to PD's own scheduling.
  */
 final class ClusterTrouble {
   private static final int REPLICAS = 3;
   private static final int MAX_REGIONS = 10;
 
-  /** More than an election timeout, so that others may elect meanwhile. */
+  /** More than an election timeout, so that the others can elect a leader. */
   private static final long ISOLATED_NANOS_MIN = 13 * SimWorld.SECOND;
 
-  /** Until the target has answered, is told to take over and its request for votes comes. */
+  /** Roughly the time from a transfer's start until the target's vote request arrives. */
   private static final long HAND_OVER_NANOS_MAX = 16 * SimWorld.MILLI;
 
-  /** Until a store learns that a link of its broke. */
+  /** The maximum time until a store detects a broken link. */
   private static final long NOTICE_NANOS_MAX = 300 * SimWorld.MILLI;
 
-  /** Until the placement driver has another leader. */
+  /** The maximum time until PD has a new leader. */
   private static final long LEADERLESS_NANOS_MAX = 8 * SimWorld.SECOND;
 
   private static final long SLOW_DISK_NANOS_MAX = 300 * SimWorld.MILLI;
@@ -62,7 +62,7 @@ final class ClusterTrouble {
     this.random = random;
   }
 
-  /** Plays trouble until the time is over, then mends everything. */
+  /** Injects faults until the deadline, then heals everything. */
   void run(long untilNanos) {
     while (world.now() < untilNanos) {
       world.run(Math.min(untilNanos, world.now() + random.nextLong(4 * SimWorld.SECOND)));
@@ -193,8 +193,8 @@ final class ClusterTrouble {
   }
 
   /**
-   * A leader that hears nobody while clients still reach it, for long enough that the others elect
-   * another: it must stop answering reads before that one answers.
+   * Isolates a leader from its peers, but not from clients, until the others can have elected
+   * another. It must stop serving reads before the new leader starts to.
    */
   private void isolateLeader(RegionInfo region) {
     int store = cluster.indexOf(region.leaderStoreId());
@@ -202,7 +202,9 @@ final class ClusterTrouble {
     isolate(store, true);
   }
 
-  /** The same right after it has told another peer to take over, which need not wait for it. */
+  /**
+   * Isolates a leader just after it has begun a transfer, whose target need not wait for its lease.
+   */
   private void isolateWhoHandsOver(RegionInfo at) {
     if (handOver(at)) {
       world.run(world.now() + random.nextLong(HAND_OVER_NANOS_MAX));
@@ -240,7 +242,7 @@ final class ClusterTrouble {
     }
   }
 
-  /** A store may be told at once that its link to another broke, or only miss its messages. */
+  /** A store may detect a broken link promptly, or only miss the other store's messages. */
   private void mayNotice(int store, long other) {
     if (random.nextInt(3) == 0) {
       return;
@@ -283,10 +285,7 @@ final class ClusterTrouble {
     }
   }
 
-  /**
-   * After the trouble: runs until every region has three voters and nothing else; false when that
-   * does not come true in time.
-   */
+  /** Runs until every region has exactly three voters. Returns false on a timeout. */
   boolean runUntilWhole(long untilNanos) {
     while (!whole()) {
       if (world.now() >= untilNanos) {
@@ -302,7 +301,7 @@ final class ClusterTrouble {
     return true;
   }
 
-  /** What keeps the regions from being whole, in words. */
+  /** Describes the regions and the running operators, for a failure message. */
   String unsettled() {
     List<String> regions =
         placement.regions().stream()
@@ -345,9 +344,9 @@ final class ClusterTrouble {
     return !regions.isEmpty() && end.length == 0;
   }
 
-  // What somebody asks of the placement driver.
+  // Admin operations.
 
-  /** Null for the moments in which no leader of any region is known. */
+  /** Null while PD knows no region leader. */
   private @Nullable RegionInfo anyRegion() {
     List<RegionInfo> regions = placement.regions();
     return regions.isEmpty() ? null : regions.get(random.nextInt(regions.size()));
@@ -376,7 +375,7 @@ final class ClusterTrouble {
     }
   }
 
-  /** Joins a region to the one after it. */
+  /** Merges a region into its right neighbor. */
   private void merge(RegionInfo source) {
     RegionInfo target = source.endKey().length == 0 ? null : placement.locate(source.endKey());
     if (target != null) {
@@ -384,7 +383,7 @@ final class ClusterTrouble {
     }
   }
 
-  /** Returns whether the leader was told to. */
+  /** Returns whether the transfer operator was started. */
   private boolean handOver(RegionInfo at) {
     Peer target = at.peers().get(random.nextInt(at.peers().size()));
     if (target.getRole() != PeerRole.Voter || target.getStoreId() == at.leaderStoreId()) {
@@ -393,7 +392,7 @@ final class ClusterTrouble {
     return placement.order(new AdminOperators.TransferLeader(at.id(), target.getStoreId()));
   }
 
-  /** Moves a replica in one joint step, or brings a fourth one in, which has to go again. */
+  /** Moves a replica in one joint change, or adds a fourth one, which PD must remove again. */
   private void move(RegionInfo region) {
     List<Long> free = freeStores(region);
     if (free.isEmpty()) {
@@ -409,7 +408,7 @@ final class ClusterTrouble {
         });
   }
 
-  /** PD demotes a voter before it removes one; only an operator's order removes one at once. */
+  /** PD demotes a voter before removing it; only an admin operator removes one directly. */
   private void removePeer(RegionInfo region) {
     long store = region.peers().get(random.nextInt(region.peers().size())).getStoreId();
     placement.order(new AdminOperators.RemovePeer(region.id(), store));

@@ -1,19 +1,19 @@
 package io.rutile.verify.cluster;
 
-/** A promise of the cluster was broken. */
+/** A violated invariant of a simulated cluster. */
 public final class ClusterViolation extends RuntimeException {
   public ClusterViolation(String message) {
     super(message);
   }
 
-  /** Throws unless a promise was kept. */
+  /** Throws unless the invariant holds. */
   static void require(boolean kept, String otherwise) {
     if (!kept) {
       throw new ClusterViolation(otherwise);
     }
   }
 
-  /** With the seed that shows it. */
+  /** Wraps a failure with the seed that reproduces it. */
   public ClusterViolation(long seed, Throwable cause) {
     super("seed " + seed + ": " + cause.getMessage(), cause);
   }

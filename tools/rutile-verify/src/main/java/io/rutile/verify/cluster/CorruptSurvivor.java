@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * A corrupt file on a store that survives a {@link MajorityLossSim}: of its own records, or of
- * rows, of which at most one is unreadable.
+ * Corrupts a file on a store that survives a {@link MajorityLossSim}. The file holds either the
+ * store's metadata or rows, of which at most one becomes unreadable.
  */
 final class CorruptSurvivor {
   private final SimCluster cluster;
@@ -53,7 +53,7 @@ final class CorruptSurvivor {
             badKey, region.getStartKey().toByteArray(), region.getEndKey().toByteArray());
   }
 
-  /** Corrupts the file, and has the running store notice. */
+  /** Corrupts the file, and makes the running store detect it. */
   void strike() {
     KeyRange block = new KeyRange(DataKeys.of(badKey), Bytes.next(DataKeys.of(badKey)));
     var data = cluster.data(store);
@@ -79,8 +79,9 @@ final class CorruptSurvivor {
   }
 
   /**
-   * A region may be founded on the unreadable row only if no other survivor has a copy. It could
-   * not be replicated, so the file is then made readable. All else is left to the repair.
+   * Recovery may recreate a region from the corrupt copy only if no other survivor has one. That
+   * region could not be replicated, so the file is then made readable. Everything else is left to
+   * the automatic repair.
    */
   void afterRecovery(List<Integer> survivors) {
     boolean alone =

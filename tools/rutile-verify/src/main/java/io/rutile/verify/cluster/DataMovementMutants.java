@@ -17,8 +17,8 @@ import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
 /**
- * Faults in log backup, CDC, flashback and PD that {@link DataMovementSim} must notice. Most of
- * them were in a release.
+ * Mutants of log backup, CDC, flashback and PD that {@link DataMovementSim} must detect. Most of
+ * them were bugs in a release.
  */
 public final class DataMovementMutants {
   private static final String LOG = "io.rutile.backup.log.";
@@ -27,8 +27,11 @@ public final class DataMovementMutants {
   private static final int WRITE_SLOT = 6;
 
   /**
-   * @param symptom part of the violation that the fault must cause
-   * @param seed found it last time. Any change of timing may move that to a later seed
+   * A mutant and its expected symptom.
+   *
+   * @param symptom a substring of the violation that the mutant must cause
+   * @param seed the seed that last detected it. After a change in timing, a later seed may be
+   *     needed
    */
   public record Fault(Mutant mutant, String symptom, long seed) {
     @Override

@@ -15,25 +15,25 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * One simulated life of a cluster in which every way to change data meets every way to see it. The
- * production classes run under the trouble of {@link ClusterSim}, with object storage that is slow
+ * A deterministic simulation that combines every way to change data with every way to read it. The
+ * production classes run under the faults of {@link ClusterSim}, with object storage that is slow
  * or fails, and with memory quotas as small as a few values. Blocking code runs on {@link Fibers}.
  *
- * <p>Writers keep the {@link History}. Readers, feeds, watches and restores report what they see to
- * the {@link Judge}, which holds it to the {@link PairTable}. Beside that:
+ * <p>Writers record the {@link History}. Readers, feeds, watches and restores report what they see
+ * to the {@link Judge}, which checks it against the {@link PairTable}. The other invariants are:
  *
  * <ul>
  *   <li>no log backup checkpoint passes a change that is not durably in the log ({@link LogAudit}),
- *       and after the trouble the checkpoint catches up, past an abandoned lock too, unless the
- *       task was stopped or has failed for a true reason;
- *   <li>change feeds follow the protocol as TiCDC reads it ({@link FeedConsumer});
+ *       and once the faults stop the checkpoint catches up, even past an abandoned lock, unless the
+ *       task was stopped or has failed for a valid reason;
+ *   <li>change feeds follow the protocol as TiCDC interprets it ({@link FeedConsumer});
  *   <li>accounted memory stays within its quota and returns to zero;
- *   <li>PD never gives two ranges for one epoch ({@link EpochRangeChecker}), and a region never has
- *       two leases.
+ *   <li>PD never returns two ranges for one epoch ({@link EpochRangeChecker}), and a region never
+ *       has two leases.
  * </ul>
  */
 public final class DataMovementSim {
-  /** Places that a long run must reach. Without them it would test less than it claims. */
+  /** The probes that a long run must hit. A missed probe means lost coverage. */
   public static final List<String> PROBES =
       List.of(
           "rollback",
@@ -68,7 +68,7 @@ public final class DataMovementSim {
   private static final int WRITERS = 4;
   private static final int SPLITS_MAX = 4;
 
-  /** Trouble comes in bursts, with lulls in which checkpoints, GC and backups make progress. */
+  /** Faults come in bursts, with lulls in which checkpoints, GC and backups make progress. */
   private static final long BURST_NANOS_MAX = 30 * SimWorld.SECOND;
 
   private static final long LULL_NANOS_MAX = 15 * SimWorld.SECOND;
@@ -77,9 +77,9 @@ public final class DataMovementSim {
   private static final long RESTORE_TROUBLE_NANOS = 15 * SimWorld.SECOND;
 
   /**
-   * What a run did.
+   * Statistics of a run without violations.
    *
-   * @param traceHash of every message, feed event and stored object
+   * @param traceHash a hash of every message, feed event and stored object
    */
   public record Outcome(
       long seed,
@@ -129,10 +129,10 @@ public final class DataMovementSim {
   }
 
   /**
-   * Lives one life.
+   * Runs a seed.
    *
-   * @param troubleSeconds virtual seconds of trouble
-   * @throws ClusterViolation when a promise was broken
+   * @param troubleSeconds the length of the fault phase, in virtual seconds
+   * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int troubleSeconds) {
     return ClusterSim.inDirectory(
@@ -252,7 +252,7 @@ public final class DataMovementSim {
         });
   }
 
-  /** Asks for the views that the cluster must refuse. */
+  /** Requests the views that the cluster must refuse. */
   private void askTooMuch(long firstTs) {
     source.run(
         "the last backups",
@@ -285,10 +285,10 @@ public final class DataMovementSim {
     feed.close();
   }
 
-  /** Waits until the log, the feeds and the watches have everything. */
+  /** Waits until the log, the feeds and the watches have caught up. */
   private void catchUp() {
     if (layout.hasTransactions()) {
-      // No client or GC runs any more, so only log backup itself can get past this lock.
+      // Clients and GC have stopped, so log backup itself must resolve this lock.
       source.run(
           "the last client",
           self -> {

@@ -8,8 +8,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Checks that PD never gives two key ranges for one region id and epoch version, over a whole run
- * and across leaders. Clients cache regions by id and epoch.
+ * Checks that PD never returns two key ranges for one region ID and epoch version, over a whole run
+ * and across leaders. Clients cache regions by ID and epoch.
  */
 final class EpochRangeChecker {
   private record Version(long regionId, long version) {}

@@ -32,10 +32,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows all keys as TiCDC does: one stream for each store, one subscription for each region, a
- * new subscription from the last resolved ts after any error, and a hold on GC at its checkpoint.
- * Now and then it stops reading or drops a stream. {@link FeedMatcher} judges the protocol, and the
- * {@link Judge} the content.
+ * Subscribes to all keys as TiCDC does: one stream per store, one subscription per region, a new
+ * subscription from the last resolved ts after any error, and a GC hold at its checkpoint. It
+ * occasionally stalls or drops a stream. {@link FeedMatcher} checks the protocol, and the {@link
+ * Judge} the content.
  */
 final class FeedConsumer {
   private static final long POLL_NANOS_MAX = 400 * SimWorld.MILLI;
@@ -77,7 +77,7 @@ final class FeedConsumer {
   private boolean closed;
 
   /**
-   * @param kind of the keys that it follows
+   * @param kind whether it subscribes to raw or transactional keys
    */
   FeedConsumer(
       MovementCluster cluster, Judge judge, KvAPI kind, long startTs, SplittableRandom random) {
@@ -91,7 +91,7 @@ final class FeedConsumer {
   }
 
   /**
-   * @param troubleUntilNanos from then on it reads promptly
+   * @param troubleUntilNanos the time after which it no longer stalls
    */
   void start(long troubleUntilNanos) {
     cluster.garbage.begin(heldTs);
@@ -121,7 +121,7 @@ final class FeedConsumer {
     cluster.garbage.begin(heldTs);
   }
 
-  /** Subscribes to the regions of a span from its start; what is left is tried again later. */
+  /** Subscribes to the regions of a span in key order. The remainder is retried later. */
   private void subscribe(Span span) {
     RegionInfo region = world.placement.locate(span.start());
     if (region == null || !cluster.isReachable(world.cluster.indexOf(region.leaderStoreId()))) {
@@ -203,7 +203,7 @@ final class FeedConsumer {
     }
   }
 
-  /** Stores are lost now, and nothing more is promised of earlier commits. */
+  /** Called when stores are lost, which voids the guarantees for earlier commits. */
   void onLoss() {
     lossTs = world.placement.timestamp();
   }
@@ -260,7 +260,7 @@ final class FeedConsumer {
         .orElseThrow();
   }
 
-  /** Why a store has ended the feed for good, if one has. */
+  /** The error with which a store ended the feed permanently, if any. */
   Optional<String> refusal() {
     return Optional.ofNullable(refusal);
   }
@@ -287,7 +287,7 @@ final class FeedConsumer {
     streams.values().forEach(stream -> stream.client().close());
   }
 
-  /** Of everything received, in order. */
+  /** A hash of everything received, in order. */
   long traceHash() {
     return received.stream()
         .mapToLong(Delivery::commitTs)

@@ -7,9 +7,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Blocking code in a single-threaded simulation. A fiber has a thread of its own, but runs only
- * while the simulation waits for it, and hands control back when it waits for something itself. So
- * at most one thread runs at any time, and a seed repeats exactly.
+ * Runs blocking code in a single-threaded simulation. A fiber has its own thread, but runs only
+ * while the simulation waits for it, and yields whenever it waits itself. So at most one thread
+ * runs at a time, and runs are reproducible.
  */
 final class Fiber {
   /** What a fiber runs. */
@@ -65,7 +65,7 @@ final class Fiber {
 
   // The simulation's side.
 
-  /** Lets the fiber run if what it waits for has happened; returns whether it ran. */
+  /** Resumes the fiber if its wait is over, and returns whether it ran. */
   boolean run() {
     if (over || (clock.monotonicNanos() < wakeNanos && !awaited.getAsBoolean())) {
       return false;
@@ -100,7 +100,7 @@ final class Fiber {
     }
   }
 
-  /** When the fiber has to run even if nothing happens, by its own clock. */
+  /** The deadline of the fiber's current wait, by its own clock. */
   long wakeNanos() {
     return over ? Long.MAX_VALUE : wakeNanos;
   }

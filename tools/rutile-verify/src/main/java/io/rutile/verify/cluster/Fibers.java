@@ -10,9 +10,8 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The threads of one simulated process. As an {@link Executor} it runs each task on a new {@link
- * Fiber}; as a {@link Clock} it suspends the calling fiber instead of blocking its thread. With
- * these two, blocking production code runs on virtual time, stands still when its process is
- * paused, and dies with it.
+ * Fiber}; as a {@link Clock} it suspends the calling fiber instead of blocking its thread. Blocking
+ * production code thus runs on virtual time, stops while its process is paused, and dies with it.
  */
 final class Fibers implements Executor, Clock {
   private final String name;
@@ -20,7 +19,7 @@ final class Fibers implements Executor, Clock {
   private final List<Fiber> fibers = new ArrayList<>();
 
   /**
-   * @param name of the process
+   * @param name the name of the process
    */
   Fibers(String name, Clock time) {
     this.name = name;

@@ -22,11 +22,11 @@ import java.util.function.BiFunction;
 import java.util.function.Consumer;
 
 /**
- * Writes distinct raw keys and deletes some, without waiting for answers. Some requests take a
- * route that PD gave long ago, to find a replaced region that still serves.
+ * Writes distinct raw keys and deletes some, without waiting for responses. Some requests use a
+ * stale route, to detect a replaced region that still serves.
  */
 final class KeyWriter {
-  /** Ends a key that is written after the key without it was deleted. */
+  /** The suffix of a marker key, which is written after the key without the suffix is deleted. */
   private static final String DELETED = "~";
 
   private final SimWorld world;
@@ -60,7 +60,10 @@ final class KeyWriter {
     }
   }
 
-  /** Requires the owed keys, and that no deleted key is back beside a write that followed it. */
+  /**
+   * Checks that the owed keys are present, and that no deleted key has reappeared next to its
+   * marker.
+   */
   void check(Set<String> owed, Set<String> present) {
     List<String> missing =
         owed.stream().filter(key -> !present.contains(key) && !maybeDeleted.contains(key)).toList();

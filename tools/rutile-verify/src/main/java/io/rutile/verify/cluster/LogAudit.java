@@ -31,17 +31,17 @@ import java.util.Optional;
 import java.util.Set;
 
 /**
- * Judges every checkpoint of a log backup: when it was published, each change up to it must already
+ * Audits every checkpoint of a log backup: when it was published, each change up to it must already
  * have been in a data file that a stored metadata file names. The audit reads the log as BR does,
- * with a decoder of its own, and numbers uploads and checkpoints in the order in which they happen.
+ * with its own decoder, and numbers uploads and checkpoints in order.
  */
 final class LogAudit {
   /**
-   * A promise that the log is complete for a range of encoded keys.
+   * A claim that the log is complete for a range of encoded keys.
    *
    * @param source where BR or TiDB would read it
-   * @param flushes metadata files that were stored by then
-   * @param atTs a timestamp from when it was made
+   * @param flushes the number of metadata files stored by then
+   * @param atTs a timestamp from when it was published
    */
   private record Checkpoint(String source, long ts, KeyRange range, int flushes, long atTs) {}
 
@@ -70,7 +70,10 @@ final class LogAudit {
     this.folder = prefix + "/";
   }
 
-  /** An object has become durable. BR takes the largest checkpoint file for the whole cluster's. */
+  /**
+   * Called when an object becomes durable. BR treats the largest checkpoint file as the cluster's
+   * checkpoint.
+   */
   void onStored(String name, byte[] content) {
     if (name.startsWith(folder + "v1/backupmeta/")) {
       index(content);
@@ -81,14 +84,14 @@ final class LogAudit {
     }
   }
 
-  /** A key has been written to PD. BR takes the largest storage checkpoint of any store. */
+  /** Called when a key is written to PD. BR uses the largest storage checkpoint of any store. */
   void onPublished(String key, ByteString value) {
     if (key.contains("/storage-checkpoint/") || key.endsWith("/central_global")) {
       onCheckpoint(key, value.asReadOnlyByteBuffer().getLong(), ALL_KEYS);
     }
   }
 
-  /** A store has told advancers, such as TiDB's, how far a region is logged. */
+  /** Called when a store reports a region's checkpoint to advancers, such as TiDB's. */
   void onFlush(FlushEvent event) {
     KeyRange range =
         new KeyRange(event.getStartKey().toByteArray(), event.getEndKey().toByteArray());
@@ -154,9 +157,9 @@ final class LogAudit {
   }
 
   /**
-   * Judges the log against the complete history.
+   * Checks the log against the complete history.
    *
-   * @param startTs of the task
+   * @param startTs the task's start ts
    */
   void verify(History history, long startTs) {
     require(missing.isEmpty(), "the log named data files before they were stored: " + missing);
@@ -168,7 +171,7 @@ final class LogAudit {
     for (Version version : history.commits(startTs, Long.MAX_VALUE)) {
       int needed = flushOf(version);
       byte[] key = KeyCodec.encode(Latin1.bytes(version.key()));
-      // What has been erased cannot be logged any more. A restore must then be refused.
+      // An erased version can no longer be logged. A restore must then be refused.
       long erasedTs = history.eraserOf(version).map(Version::fromTs).orElse(Long.MAX_VALUE);
       for (Checkpoint checkpoint : checkpoints) {
         if (checkpoint.ts() >= version.fromTs()
@@ -187,7 +190,9 @@ final class LogAudit {
     }
   }
 
-  /** The flush from which on the log has a version and its value; the largest int for never. */
+  /**
+   * The first flush after which the log has a version and its value, or {@code Integer.MAX_VALUE}.
+   */
   private int flushOf(Version version) {
     Logged record = writes.get(new Entry(version.key(), version.fromTs()));
     if (record == null) {

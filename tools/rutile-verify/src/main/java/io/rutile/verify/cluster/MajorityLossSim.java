@@ -41,18 +41,18 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A cluster of three to five stores loses some of them for good, at a random instant of a split,
- * merge or move and while others are down or lagging. PD keeps scheduling for a while. Then an
- * operator runs unsafe recovery, again if PD's leader changes, while survivors crash. Snapshots may
- * arrive a minute late, and one survivor may have a corrupt file or an almost full disk.
+ * Simulates the permanent loss of some of three to five stores, at a random point of a split, merge
+ * or move, while others are down or lagging. PD keeps scheduling for a while. Then an operator runs
+ * unsafe recovery, again if PD's leader changes, while survivors crash. Snapshots may arrive a
+ * minute late, and one survivor may have a corrupt file or an almost full disk.
  *
  * <p>Afterwards the cluster must have every key that a survivor's readable peer had at the loss,
  * and every write acknowledged since. If only one store was lost, it must have all acknowledged
- * writes. No deleted key may be back beside a write that followed its deletion. With new stores,
- * all regions must become whole and all remnants go.
+ * writes. No deleted key may reappear next to a write that followed its deletion. With new stores,
+ * all regions must be fully replicated and all remnants deleted.
  */
 public final class MajorityLossSim {
-  /** Places that take some dozens of runs to reach. */
+  /** Probes that take a few dozen runs to hit. */
   public static final List<String> PROBES =
       List.of(
           "lost during a merge",
@@ -116,7 +116,7 @@ public final class MajorityLossSim {
   }
 
   /**
-   * @throws ClusterViolation when a promise was broken
+   * @throws ClusterViolation if an invariant is violated
    */
   public static Probes run(long seed) {
     return ClusterSim.inDirectory(seed, directory -> new MajorityLossSim(seed, directory).live());
@@ -141,7 +141,7 @@ public final class MajorityLossSim {
     }
   }
 
-  /** Reshapes regions while one store at a time is away, and ends in the middle of a change. */
+  /** Reshapes regions while one store at a time is down, and stops in the middle of a change. */
   private void churn() {
     int away = random.nextInt(cluster.size());
     int lateFrom = random.nextInt(16);
@@ -173,7 +173,9 @@ public final class MajorityLossSim {
     pause(1L << random.nextInt(22, 32));
   }
 
-  /** Runs until a store has applied a PrepareMerge, if one comes about. */
+  /**
+   * Requests merges, and runs until a store has applied a PrepareMerge or five seconds have passed.
+   */
   private void beginMerges() {
     List<RegionInfo> regions = world.placement.regions();
     for (int i = 1; i < regions.size(); i++) {

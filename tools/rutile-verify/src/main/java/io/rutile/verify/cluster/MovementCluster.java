@@ -25,7 +25,7 @@ import org.jspecify.annotations.Nullable;
 
 /** A simulated cluster whose stores also run CDC, log backup, backup and import. */
 final class MovementCluster implements AutoCloseable {
-  /** Far more than a cluster needs to recover once the trouble is over. */
+  /** Far longer than a cluster needs to recover once the faults stop. */
   static final long CALM_NANOS = 600 * SimWorld.SECOND;
 
   private static final double DRIFT_MAX = 0.02;
@@ -106,7 +106,7 @@ final class MovementCluster implements AutoCloseable {
     });
   }
 
-  /** The latest life of a store, which may have ended. */
+  /** The latest incarnation of a store, which may have stopped. */
   MovementStore store(int index) {
     return stores[index];
   }
@@ -119,7 +119,7 @@ final class MovementCluster implements AutoCloseable {
     return world.cluster.isUp(index) && !world.cluster.isPaused(index);
   }
 
-  /** The listener hears the region checkpoints that any store announces. */
+  /** Sets the listener for the region checkpoints that stores announce. */
   void onFlush(Consumer<FlushEvent> listener) {
     onFlush = listener;
   }
@@ -135,7 +135,7 @@ final class MovementCluster implements AutoCloseable {
     }
   }
 
-  /** Runs a client until it ends, which it must do in time. */
+  /** Runs a client to completion, and fails on a timeout. */
   void run(String name, Fiber.Body client) {
     AtomicBoolean done = new AtomicBoolean();
     world.start(
@@ -158,7 +158,7 @@ final class MovementCluster implements AutoCloseable {
   }
 
   /**
-   * Walks over the regions of a table, and repeats each step until it reports success.
+   * Runs a step on each region of a table, retrying until it returns true.
    *
    * @param step may throw {@link SimRpc.Unavailable}
    */
@@ -166,7 +166,7 @@ final class MovementCluster implements AutoCloseable {
     forEachRegion(table, Long.MAX_VALUE, step);
   }
 
-  /** The same, but gives up at a deadline. */
+  /** Like {@link #forEachRegion(Table, Predicate)}, but gives up at a deadline. */
   void forEachRegion(Table table, long untilNanos, Predicate<Slice> step) {
     byte[] from = table.range().start();
     while (Bytes.compare(from, table.range().end()) < 0 && world.now() < untilNanos) {
@@ -208,7 +208,7 @@ final class MovementCluster implements AutoCloseable {
     return call(storeId, store -> store.fibers().join(request.apply(store)));
   }
 
-  /** The same for a handler that blocks. */
+  /** Like {@link #callStore}, for a blocking handler. */
   <A> A call(long storeId, Function<MovementStore, A> handler) {
     return rpc.call(SimRpc.CLIENT, storeId, CALL_NANOS, handler);
   }

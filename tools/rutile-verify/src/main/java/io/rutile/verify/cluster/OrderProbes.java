@@ -6,7 +6,7 @@ import io.rutile.proto.pdpb.ChangePeer;
 import io.rutile.proto.pdpb.RegionHeartbeatResponse;
 import java.util.List;
 
-/** Counts the kinds of orders that the placement driver gives. */
+/** Counts PD's scheduling commands by kind. */
 final class OrderProbes {
   private OrderProbes() {}
 

@@ -44,7 +44,7 @@ final class OverlappingFaults {
     world.probes.declare(PROBES).declare(SimRebuild.PROBES);
   }
 
-  /** Injects faults until the time is over, then starts all stores and awaits the repairs. */
+  /** Injects faults until the deadline, then starts all stores and awaits the repairs. */
   void run(long untilNanos) {
     availability.start(untilNanos);
     while (world.now() < untilNanos) {

@@ -8,8 +8,8 @@ import java.util.Set;
 import java.util.TreeMap;
 
 /**
- * Counts how often a simulation came to places that it should come to, so that a test cannot stop
- * testing something unnoticed. Places are declared beforehand.
+ * Coverage counters for events that a simulation should reach, so that a test cannot silently stop
+ * exercising them. Probes must be declared in advance.
  */
 public final class Probes {
   private static final String[] DECLARED = {
@@ -70,7 +70,7 @@ public final class Probes {
     Arrays.stream(DECLARED).forEach(name -> hits.put(name, 0L));
   }
 
-  /** Declares further places, of a simulation that has more than stores and transactions. */
+  /** Declares additional probes, for a specific simulation. */
   Probes declare(List<String> names) {
     names.forEach(name -> hits.put(name, 0L));
     return this;

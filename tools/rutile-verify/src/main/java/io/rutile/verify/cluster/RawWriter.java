@@ -40,7 +40,7 @@ final class RawWriter {
 
   private static final int KEYS_MAX = 3;
 
-  /** What is to be written. */
+  /** A planned write. */
   private record Write(Change change, SortedMap<String, Optional<String>> values, long ttl) {
     List<String> keysIn(Slice slice) {
       return slice.keys().stream().filter(values::containsKey).toList();
@@ -142,7 +142,7 @@ final class RawWriter {
     return succeeds(slice, raw -> raw.put(request));
   }
 
-  /** Guesses that the key is absent, and otherwise takes the value that it is told. */
+  /** First expects the key to be absent, then retries with the previous value from the response. */
   private boolean swap(Slice slice, Write write) {
     String key = write.keysIn(slice).getFirst();
     RawCASRequest.Builder request =

@@ -22,17 +22,18 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Notes how regions change on every store, and tells each merge that was prepared in the steps of
+ * Records region changes on every store, and translates each prepared merge into the actions of
  * {@code specs/RegionMerge.tla}.
  *
- * <p>A region's log orders its epochs, so the images that stores show tell what stands in it.
+ * <p>A region's log orders its epochs, so its entries can be inferred from the epochs that stores
+ * apply.
  */
 final class RegionSteps {
   /**
-   * A store has a region in a new shape.
+   * A change of a region on one store.
    *
-   * @param removed the peer is gone
-   * @param target the region that this one waits to be merged into, null when it does not
+   * @param removed whether the peer was destroyed
+   * @param target the target of the region's pending merge, or null
    */
   private record Event(long store, Region region, boolean removed, @Nullable Region target) {}
 
@@ -40,7 +41,7 @@ final class RegionSteps {
 
   private final List<Event> events = new ArrayList<>();
 
-  /** What one store tells. */
+  /** The observer for one store. */
   RegionObserver observer(Supplier<@Nullable KvEngine> engine, Supplier<Long> store) {
     return new RegionObserver() {
       @Override
@@ -87,13 +88,13 @@ final class RegionSteps {
     return merges;
   }
 
-  /** Both parts of an epoch only grow. */
+  /** A total order of a region's epochs, since both components only increase. */
   private static long order(Region region) {
     RegionEpoch epoch = region.getRegionEpoch();
     return epoch.getVersion() + epoch.getConfVer();
   }
 
-  /** One merge, from the moment in which the first store has prepared it. */
+  /** One merge, from the time when the first store has prepared it. */
   private final class Merge {
     private final Region source;
     private final Region target;

@@ -21,11 +21,11 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** Clients that read, write and swap raw keys, and write down what they were told. */
+/** Simulated clients that read, write and compare-and-swap raw keys, and record their history. */
 final class RegisterClients {
   static final int KEYS = 6;
 
-  /** Of so many calls of a client one is about its own key. */
+  /** One in this many calls of a client uses its own key. */
   private static final int OWN_ONE_IN = 3;
 
   private static final long CALL_NANOS = 30 * SimWorld.SECOND;
@@ -42,8 +42,8 @@ final class RegisterClients {
   }
 
   /**
-   * A key that one client alone writes, so that a write which was acknowledged late, and lost, is
-   * missed: of several writes at the same time one may as well have been overwritten.
+   * A key with a single writer, so that a lost write is detected. With concurrent writers, it could
+   * pass for an overwritten one.
    */
   private static String ownKey(int client) {
     return (char) ('b' + 4 * client) + "-own";
@@ -53,7 +53,7 @@ final class RegisterClients {
     return history;
   }
 
-  /** A client that calls until the time is over. */
+  /** Starts a client that runs until the deadline. */
   void start(int id, SplittableRandom random, long untilNanos) {
     world.start(
         "register-" + id,

@@ -13,14 +13,14 @@ final class Responses {
     return response.hasField(response.getDescriptorForType().findFieldByName("region_error"));
   }
 
-  /** False for a write that has to be repeated. Any other error is a violation. */
+  /** Returns false if the write must be retried. Any error but a region error is a violation. */
   static boolean succeeded(Message response) {
     boolean retry = hasRegionError(response);
     require(retry || errorText(response).isEmpty(), "a write failed: " + response);
     return !retry;
   }
 
-  /** Empty if the response has no error, or none that is text. */
+  /** The response's string error field, or empty if there is none. */
   static String errorText(Message response) {
     FieldDescriptor field = response.getDescriptorForType().findFieldByName("error");
     return field != null && response.getField(field) instanceof String text ? text : "";

@@ -26,9 +26,9 @@ import java.util.OptionalLong;
 import java.util.SplittableRandom;
 
 /**
- * A recovery by the production coordinator into a new simulated cluster, which is then read at the
- * time of each backup and at points within the log. A refusal must have a reason that the
- * simulation knows to be true, and must leave the cluster fit for the next attempt.
+ * Restores into a new simulated cluster with the production coordinator, then reads it at the
+ * timestamp of each backup and at points within the log. A refusal must have a reason that the
+ * simulation can confirm, and must leave the cluster usable for the next attempt.
  */
 final class RestoreCheck {
   private static final int ATTEMPTS = 4;
@@ -63,7 +63,7 @@ final class RestoreCheck {
   }
 
   /**
-   * @param troubleNanos how long the target and the storage have trouble; may be 0
+   * @param troubleNanos how long faults are injected into the target and the storage; may be 0
    */
   void run(long troubleNanos) {
     SimWorld world = target.world;
@@ -89,7 +89,7 @@ final class RestoreCheck {
     target.awaitMemoryReleased();
   }
 
-  /** Restores backups into a cluster, whatever trouble it has; returns the restore point. */
+  /** Restores backups into a cluster, retrying through faults. Returns the restore point. */
   static long restore(
       MovementCluster cluster, List<Taken> backups, OptionalLong point, SplittableRandom random) {
     CipherInfo plain = CipherInfo.getDefaultInstance();
@@ -107,7 +107,7 @@ final class RestoreCheck {
         .restoreTs();
   }
 
-  /** The cluster takes only one restore, so those that may be refused come first. */
+  /** A cluster can be restored only once, so the attempts that may be refused come first. */
   private void restoreAnyPoint() {
     boolean crossDrops = random.nextBoolean(); // which succeeds
     for (Chain chain : backups.chains()) {
@@ -149,7 +149,10 @@ final class RestoreCheck {
         .anyMatch(version -> version.doneTs() > afterTs && version.fromTs() <= upToTs);
   }
 
-  /** The checkpoint, just beyond it, or right at or before a commit, often the last. */
+  /**
+   * Picks the checkpoint, a timestamp just beyond it, or one at or just before a commit, often the
+   * last.
+   */
   private long restorePoint(Chain chain) {
     long checkpoint = Math.max(chain.backupTs(), backups.checkpoint());
     List<Version> commits = history.commits(chain.backupTs(), checkpoint);
@@ -161,7 +164,7 @@ final class RestoreCheck {
     };
   }
 
-  /** Returns false if that is refused. */
+  /** Returns false if the restore is refused. */
   private boolean restoreWithLog(Chain chain, long restoreTs) {
     if (restoreTs <= chain.backupTs()) {
       return false;

@@ -21,17 +21,17 @@ import java.util.TreeMap;
 import java.util.TreeSet;
 
 /**
- * Notes every commit and every safe timestamp that a leader announces, and tells the life of single
- * keys in the steps of {@code specs/ResolvedTs.tla}.
+ * Records every commit and every resolved ts that a leader announces, and translates each key's
+ * history into the actions of {@code specs/ResolvedTs.tla}.
  */
 final class SafeSteps {
   private final Map<byte[], Trace> traces = new TreeMap<>(Bytes.ORDER);
   private final Map<byte[], Set<Long>> commits = new TreeMap<>(Bytes.ORDER);
 
-  /** The greatest safe timestamp that was announced for a key since its last commit. */
+  /** The highest resolved ts announced for each key since its last commit. */
   private final Map<byte[], Long> announced = new TreeMap<>(Bytes.ORDER);
 
-  /** What a store tells. */
+  /** The observer for a store. */
   RegionObserver observer() {
     return new RegionObserver() {
       @Override
@@ -41,7 +41,7 @@ final class SafeSteps {
     };
   }
 
-  /** Replicas apply the same record one after the other: the first is when it is committed. */
+  /** Every replica applies the same record; the first one to do so marks the commit. */
   private void applied(Modify modify) {
     if (!(modify instanceof Modify.Put put) || put.cf() != Cf.WRITE) {
       return;
@@ -60,7 +60,7 @@ final class SafeSteps {
     }
   }
 
-  /** The leader of a region announces what is safe. */
+  /** Records a resolved ts that a region's leader announces. */
   void announced(Region region, long safeTs) {
     byte[] start = region.getStartKey().toByteArray();
     byte[] end = region.getEndKey().toByteArray();
@@ -71,7 +71,7 @@ final class SafeSteps {
     }
   }
 
-  /** The keys to which most happened. */
+  /** The longest traces. */
   List<Trace> busiest(int count) {
     List<Trace> all = new ArrayList<>(traces.values());
     all.sort(Comparator.comparingInt(Trace::size).reversed());

@@ -20,13 +20,13 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Operators' accidents, between stretches of {@link ClusterTrouble}: the wall clock of a store or
- * of PD jumps, a store's disks are put back to an earlier image, and {@linkplain SimCorruption
+ * Injects operational accidents between periods of {@link ClusterTrouble}: the wall clock of a
+ * store or of PD jumps, a store's disks revert to an earlier image, and {@linkplain SimCorruption
  * files are corrupted}.
  *
- * <p>Each store checks and counts its {@link DiskGeneration} as a real one does, against the keys
- * of the simulated PD, whose answers get lost. An old image must never start, and a store's own
- * disk must never be refused.
+ * <p>Each store checks and advances its {@link DiskGeneration} as a real one does, against the
+ * simulated PD, whose responses are sometimes lost. An old image must never start, and a store's
+ * own disk must never be rejected.
  */
 final class SimAccidents {
   private static final long STRETCH_NANOS = 10 * SimWorld.SECOND;
@@ -56,7 +56,7 @@ final class SimAccidents {
     }
   }
 
-  /** Plays trouble and accidents until the time is over. */
+  /** Injects faults and accidents until the deadline. */
   void run(SimWorld world, ClusterTrouble trouble, long untilNanos) {
     SimCluster cluster = world.cluster;
     while (world.now() < untilNanos) {
@@ -68,7 +68,7 @@ final class SimAccidents {
         corruption.corruptFile(cluster);
       }
       trouble.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
-      // The disk may be one count ahead of PD, and a fresher image is not promised to be noticed.
+      // The disk may be one generation ahead of PD, so a more recent image may go undetected.
       if (disks.get(store).generation > generation + 1) {
         rollBack(cluster, store, image, generation);
       }
@@ -106,7 +106,7 @@ final class SimAccidents {
     cluster.start(store);
   }
 
-  /** For each start of a store, before its peers are loaded. */
+  /** Called at each start of a store, before its peers are loaded. */
   SimUpper.Extension onStart(int index, SimPlacement placement) {
     Disk disk = disks.get(index);
     Life checked = disk.storeId == 0 ? null : new Life(disk, placement);

@@ -20,9 +20,9 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Object storage in memory, for fibers. Every request takes time. During an outage requests are
- * slow or fail, for one store or for everybody, and a write that fails may still have been stored.
- * A backend's local path is a prefix in the bucket.
+ * In-memory object storage, for fibers. Every request takes time. During an outage, requests from
+ * one store or from all callers are slow or fail, and a failed write may still have been stored. A
+ * backend's local path is a prefix in the bucket.
  */
 final class SimBucket {
   /** The caller index of a client that is not a store. */
@@ -68,7 +68,7 @@ final class SimBucket {
             : StorageOpener.REAL.open(backend);
   }
 
-  /** The listener sees each object, by its full name, at the moment when it becomes durable. */
+  /** The listener receives each object, with its full name, when it becomes durable. */
   void onStored(BiConsumer<String, byte[]> listener) {
     onStored = listener;
   }
@@ -78,12 +78,12 @@ final class SimBucket {
     return objects.get(name);
   }
 
-  /** Of the name of every object that was stored, in order. */
+  /** A hash of the names of all stored objects, in order. */
   long traceHash() {
     return traceHash;
   }
 
-  /** Starts and ends outages until the time is over. */
+  /** Injects outages until the deadline. */
   void startTrouble(SimWorld world, long untilNanos) {
     world.start(
         "bucket-trouble",
@@ -97,14 +97,14 @@ final class SimBucket {
         });
   }
 
-  /** Fails every request for so long, whatever else goes on; blocks meanwhile. */
+  /** Fails every request for this long, and blocks meanwhile. */
   void failFor(long nanos) {
     unreachable = true;
     Fiber.current().sleep(nanos);
     unreachable = false;
   }
 
-  /** One way of a request: to the bucket, or back. */
+  /** Simulates one direction of a request. */
   private void travel(int caller, String name) {
     Health now = affected == EVERYBODY || affected == caller ? health : Health.HEALTHY;
     if (now == Health.SLOW) {

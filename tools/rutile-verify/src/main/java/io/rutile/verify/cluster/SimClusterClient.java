@@ -37,8 +37,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * How the backup and restore coordinators reach a simulated cluster. Their hints to PD's schedulers
- * are ignored, so regions keep moving: a restore has to be right regardless.
+ * The backup and restore coordinators' client for a simulated cluster. Their hints to PD's
+ * schedulers are ignored, so regions keep moving, and a restore must be correct regardless.
  */
 record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   /** Long enough for a slow storage. */
@@ -57,7 +57,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
         ProgressListener.NONE);
   }
 
-  /** Runs a tool again whenever it fails because of trouble, as its error message advises. */
+  /** Reruns a tool whenever it fails with a transient error, as its error message advises. */
   static <T> T persistently(Supplier<T> tool) {
     while (true) {
       try {

@@ -8,9 +8,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * Corrupts SST files of one store, so that every region keeps a sound majority. A file spans a
- * random key range, whatever the regions are, and its bad block some of that. Reads, the
- * consistency check or a scrub find it; the production healer and PD's checkers repair it.
+ * Corrupts SST files on a single store, so that every region keeps a healthy majority. A file spans
+ * a random key range, regardless of regions, and its bad block spans part of that. Reads, the
+ * consistency check or a scrub detect it; the production healer and PD's checkers repair it.
  */
 final class SimCorruption {
   private final int store;
@@ -47,7 +47,7 @@ final class SimCorruption {
         DataKeys.of(new byte[] {(byte) first}), DataKeys.of(new byte[] {(byte) (last + 1)}));
   }
 
-  /** After the trouble, a scrub must lead to the repair of all that is left. */
+  /** After the faults, a scrub must lead to the repair of all remaining corruption. */
   void awaitRepair(SimWorld world, long untilNanos) {
     SimCluster cluster = world.cluster;
     cluster.store(store).scrubber().request();

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 final class SimFeeds implements Feeds {
   private static final long PAUSE_NANOS = 200 * SimWorld.MILLI;
 
-  /** A store has ended a watch for good. */
+  /** A store has ended a watch permanently. */
   static final class Refusal extends RuntimeException {
     Refusal(String message) {
       super(message, null, false, false);
@@ -68,7 +68,7 @@ final class SimFeeds implements Feeds {
     return due;
   }
 
-  /** Passes on what the stores have sent. */
+  /** Runs due timers, and delivers the events that the stores have sent. */
   void poll() {
     while (!timers.isEmpty() && timers.element().atNanos() <= world.now()) {
       timers.remove().task().run();

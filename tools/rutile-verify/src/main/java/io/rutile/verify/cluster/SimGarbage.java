@@ -8,10 +8,10 @@ import java.util.SplittableRandom;
 import java.util.TreeMap;
 
 /**
- * The safe point of a simulated cluster: who still works with older timestamps holds it back, and
- * every lock at or below it is resolved before it moves. Each store asks for it when its own time
- * has come, so that they know different ones, and collects as the seed decides: by compactions, by
- * sweeps, or some stores this way and some that, or nobody.
+ * Drives GC in a simulated cluster. Timestamps in use hold back the safe point, and every lock at
+ * or below it is resolved before it advances. Stores poll it independently, so their safe points
+ * differ. The seed chooses whether they collect with the compaction filter, with sweeps, with a
+ * mix, or not at all.
  */
 final class SimGarbage {
   private static final long CALLS_NANOS = 60 * SimWorld.SECOND;
@@ -27,23 +27,23 @@ final class SimGarbage {
     List<String> keys();
 
     /**
-     * Finds out the outcome of each transaction whose client did not learn it.
+     * Determines the outcome of every undetermined transaction.
      *
-     * @throws TxnCalls.GivenUp when a region does not answer
+     * @throws TxnCalls.GivenUp if a region does not respond
      */
     void settle(Fiber self);
   }
 
-  /** Where safe points are kept, and where services hold them back. */
+  /** Stores the safe point, and lets services hold it back. */
   interface Registry {
     Registry NONE = new Registry() {};
 
-    /** How far GC may go now, if it wants to go so far. */
+    /** The highest permitted safe point, up to {@code wanted}. */
     default long limit(long wanted) {
       return wanted;
     }
 
-    /** Makes a safe point known; returns whether that succeeded. */
+    /** Publishes a safe point, and returns whether that succeeded. */
     default boolean publish(long safePoint) {
       return true;
     }
@@ -94,7 +94,7 @@ final class SimGarbage {
     return way != Way.NOT_AT_ALL;
   }
 
-  /** How a store collects. */
+  /** The GC settings of a store. */
   GcSettings settings(int store) {
     boolean filter = way == Way.COMPACTIONS || (way == Way.MIXED && store % 2 == 0);
     return new GcSettings(BATCH_KEYS, 3, 0, filter, 1.1, false, false, AT_ONCE, pollInterval);
@@ -109,12 +109,12 @@ final class SimGarbage {
     return SafePoints.ofCluster(oldestOpen() - 1);
   }
 
-  /** Reads at or above it must find everything; 0 while nothing may be collected. */
+  /** The current safe point; 0 until GC first advances it. */
   long safePoint() {
     return safePoint;
   }
 
-  /** Somebody works with this timestamp, until {@link #end}. */
+  /** Holds the safe point below this timestamp until {@link #end}. */
   void begin(long timestamp) {
     open.merge(timestamp, 1, Integer::sum);
   }
@@ -131,7 +131,7 @@ final class SimGarbage {
     }
   }
 
-  /** Moves the safe point now and then. */
+  /** Starts a client that advances the safe point periodically. */
   void startKeeper(SimWorld world, Clients clients, SplittableRandom random, long untilNanos) {
     if (!isCollected()) {
       return;
@@ -144,17 +144,17 @@ final class SimGarbage {
             try {
               advance(world, self, clients);
             } catch (TxnCalls.GivenUp e) {
-              // It stays where it is for now.
+              // Retried in the next round.
             }
           }
         });
   }
 
   /**
-   * Moves the safe point up to everybody who still works with a timestamp. Transactions whose end
-   * is not known are brought to one first.
+   * Settles undetermined transactions, then advances the safe point to just below the oldest
+   * timestamp in use.
    *
-   * @throws TxnCalls.GivenUp when a region does not answer
+   * @throws TxnCalls.GivenUp if a region does not respond
    */
   void advance(SimWorld world, Fiber self, Clients clients) {
     clients.settle(self);

@@ -33,9 +33,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One store's way to the simulated placement driver, for one life of the store: the calls of PD's
- * services without a wire between. What a store asks when it starts waits for a leader; everything
- * else fails while there is none.
+ * A store incarnation's connection to the simulated PD, which calls PD's services directly. Startup
+ * calls wait for a PD leader; all others fail while there is none.
  */
 final class SimGateway implements PdGateway, OrderSink {
   private final SimPlacement placement;
@@ -48,7 +47,7 @@ final class SimGateway implements PdGateway, OrderSink {
     this.clusterId = clusterId;
   }
 
-  /** There is a leader again. */
+  /** Called when PD has a leader again. */
   void reconnected() {
     if (onReconnected != null) {
       onReconnected.run();

@@ -11,7 +11,9 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** What is made while a cluster itself is still being made: its driver and its upper layers. */
+/**
+ * Creates a simulated cluster's PD and upper layers, while the cluster itself is being constructed.
+ */
 final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
   private final PdConfig config;
   private final Path directory;
@@ -51,7 +53,7 @@ final class SimLayers implements SimCluster.Uppers, Function<Clock, SimDriver> {
     return Objects.requireNonNull(placement);
   }
 
-  /** One for each store, the present one of its lives. */
+  /** The current incarnation of each store's upper layer. */
   SimUpper[] uppers() {
     return uppers;
   }

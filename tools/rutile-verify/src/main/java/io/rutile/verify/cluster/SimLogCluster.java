@@ -10,9 +10,9 @@ import io.rutile.proto.logbackuppb.RegionIdentity;
 import java.util.List;
 
 /**
- * How log backup reaches a simulated cluster.
+ * Log backup's client for a simulated cluster.
  *
- * @param caller the id of a store, or {@link SimRpc#CLIENT}
+ * @param caller the ID of a store, or {@link SimRpc#CLIENT}
  */
 record SimLogCluster(MovementCluster cluster, long caller) implements LogCluster {
   private static final long CALL_NANOS = 10 * SimWorld.SECOND;

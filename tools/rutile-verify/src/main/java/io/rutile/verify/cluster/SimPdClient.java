@@ -38,7 +38,7 @@ final class SimPdClient implements TaskBoard {
   private BiConsumer<String, ByteString> onPut = (key, value) -> {};
 
   /**
-   * @param driver not asked before the first call, since stores are given this client as they start
+   * @param driver resolved at the first call, since stores receive this client as they start
    */
   SimPdClient(Supplier<SimPlacement> driver, SplittableRandom random) {
     this.driver = driver;
@@ -106,7 +106,7 @@ final class SimPdClient implements TaskBoard {
             .toList());
   }
 
-  /** The listener sees each put at the moment when it is applied. */
+  /** The listener receives each put when it is applied. */
   void onPut(BiConsumer<String, ByteString> listener) {
     onPut = listener;
   }

@@ -10,9 +10,9 @@ import java.util.List;
 import java.util.SplittableRandom;
 
 /**
- * The region maps of three simulated PD members, kept in step by the production {@link RegionFeed}
- * and {@link RegionReplica}. One follower keeps up; the other hears from the leader only now and
- * then. The next leader is one of those two, the old leader, or a new member with an empty disk.
+ * The region maps of three simulated PD members, synchronized by the production {@link RegionFeed}
+ * and {@link RegionReplica}. One follower keeps up, and the other lags. The next leader is one of
+ * those two, the old leader, or a new member with an empty disk.
  */
 final class SimPdMembers {
   /** The lagging follower gets a page in one of this many rounds. */

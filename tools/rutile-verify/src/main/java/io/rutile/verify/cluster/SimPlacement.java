@@ -40,25 +40,24 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The placement driver of a simulated cluster: the production classes of a leading PD member, from
- * the calls of its services down to the map, checkers, schedulers, operators, ids, timestamps and
- * settings, turned on virtual time. Only PD's own replication is not simulated here: its store has
- * one member, in memory.
+ * The PD of a simulated cluster. It runs the production classes of a PD leader on virtual time:
+ * services, region map, checkers, schedulers, operators, ID allocator, TSO and configuration. Only
+ * PD's own replication is left out; its store has one member, in memory.
  *
- * <p>Its leader can be lost. Timestamps then continue in the next term, and after an outage a new
- * session starts from the stored state and from the region map of the member that {@link
- * SimPdMembers} elects. Every map that PD publishes passes the {@link EpochRangeChecker}.
+ * <p>On a leader loss, timestamps continue in the next term. After an outage, a new session starts
+ * from the stored state and from the region map of the member that {@link SimPdMembers} elects.
+ * Every map that PD publishes goes through the {@link EpochRangeChecker}.
  */
 final class SimPlacement implements SimDriver {
   private static final long CLUSTER_ID = 7;
   private static final long TSO_WINDOW_MILLIS = 5_000;
 
-  /** How often PD's loop gets a turn when nobody asks for anything. */
+  /** How often PD's loop runs when there are no requests. */
   private static final long TURN_NANOS = 100 * SimWorld.MILLI;
 
   private static final long HOUSEKEEPING_NANOS = SimWorld.SECOND;
 
-  /** Nobody else has threads in a simulation. */
+  /** Runs background work inline, since a simulation has one thread. */
   private static final LeaderThreads INLINE =
       new LeaderThreads() {
         @Override
@@ -140,9 +139,9 @@ final class SimPlacement implements SimDriver {
         environment, term, CLUSTER_ID, new MetaKv(store).inTerm(term), oracle, config);
   }
 
-  // What the simulation does to it.
+  // Faults and admin operations.
 
-  /** The leader is gone; another one serves regions and stores after so long. */
+  /** Drops the leader. A new one starts serving after the outage. */
   void loseLeader(long outageNanos) {
     LeaderSession lost = session;
     if (lost == null || !lost.isBootstrapped()) {
@@ -158,7 +157,7 @@ final class SimPlacement implements SimDriver {
     nextLeaderNanos = clock.monotonicNanos() + outageNanos;
   }
 
-  /** From now on PD's wall clock is wrong by so much. */
+  /** Skews PD's wall clock. */
   void setClockOffset(long millis) {
     clockOffsetMillis = millis;
   }
@@ -172,7 +171,7 @@ final class SimPlacement implements SimDriver {
     return clock;
   }
 
-  /** The leader, which is there at once when somebody cannot go on without. */
+  /** Returns the leader's session, electing a leader immediately if there is none. */
   LeaderSession lead() {
     LeaderSession now = session;
     if (now == null) {
@@ -188,7 +187,7 @@ final class SimPlacement implements SimDriver {
     return session != null;
   }
 
-  /** The leader, for calls that a store repeats later. */
+  /** Returns the leader's session, or throws if there is no leader. */
   LeaderSession leading() {
     LeaderSession now = session;
     if (now == null) {
@@ -197,7 +196,7 @@ final class SimPlacement implements SimDriver {
     return now;
   }
 
-  /** Asks for something as an administrator does; whether it is under way now. */
+  /** Starts an admin operator, and returns whether PD accepted it. */
   boolean order(AdminOperators.Order order) {
     LeaderSession now = session;
     return now != null
@@ -215,9 +214,9 @@ final class SimPlacement implements SimDriver {
     }
   }
 
-  // What the simulation asks it.
+  // Queries.
 
-  /** A timestamp above all before. */
+  /** Allocates a timestamp. */
   long timestamp() {
     oracle.update();
     long given = oracle.allocate(1);
@@ -228,7 +227,7 @@ final class SimPlacement implements SimDriver {
     return given;
   }
 
-  /** What it has regions do at present, in words. */
+  /** Describes the running operators. */
   List<String> underWay() {
     return lead()
         .cluster()
@@ -252,7 +251,7 @@ final class SimPlacement implements SimDriver {
     return known;
   }
 
-  /** What GetRegion tells a client about {@code key}; null when it names no region or no leader. */
+  /** What GetRegion returns for {@code key}; null if there is no region or no leader. */
   @Nullable RegionInfo locate(byte[] key) {
     RegionInfo region = image().regions().find(key);
     return region == null || region.leaderHint().getId() == 0
@@ -265,7 +264,7 @@ final class SimPlacement implements SimDriver {
     return now != null && now.isBootstrapped() ? now.cluster().image() : lastImage;
   }
 
-  // Its life.
+  // Driven by the cluster.
 
   @Override
   public PdGateway gateway() {
@@ -301,7 +300,9 @@ final class SimPlacement implements SimDriver {
     return session == null ? nextLeaderNanos : nextTurnNanos;
   }
 
-  /** Takes a report in and gives the orders that it calls for; lost while nobody leads. */
+  /**
+   * Handles a region heartbeat, and sends the resulting commands. Dropped while there is no leader.
+   */
   void report(RegionHeartbeatRequest report, OrderSink sink) {
     LeaderSession now = session;
     if (now == null || !now.isBootstrapped()) {
@@ -313,7 +314,7 @@ final class SimPlacement implements SimDriver {
     settle(now);
   }
 
-  /** Tells the loop something; lost while nobody leads. */
+  /** Sends a command to PD's loop. Dropped while there is no leader. */
   void tell(ClusterCommand command) {
     LeaderSession now = session;
     if (now != null && now.isBootstrapped()) {
@@ -322,7 +323,7 @@ final class SimPlacement implements SimDriver {
     }
   }
 
-  /** Lets the loop do what it was told. */
+  /** Runs one iteration of PD's loop, and checks the resulting region map. */
   void settle(LeaderSession leading) {
     if (leading.isBootstrapped()) {
       RegionImage before = leading.cluster().image().regions();
@@ -334,7 +335,7 @@ final class SimPlacement implements SimDriver {
     }
   }
 
-  /** Passes an order on and notes what kind it is. */
+  /** Forwards a scheduling command to a store, and counts it. */
   void send(RegionHeartbeatResponse order, Consumer<RegionHeartbeatResponse> store) {
     OrderProbes.note(order, probes);
     store.accept(order);

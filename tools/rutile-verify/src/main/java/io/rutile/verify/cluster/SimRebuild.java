@@ -26,7 +26,7 @@ final class SimRebuild implements ReplicaRetirement.Pd {
   private boolean done;
 
   /**
-   * @param index of a store that is down
+   * @param index the index of a store that is down
    */
   SimRebuild(SimWorld world, int index) {
     this.world = world;

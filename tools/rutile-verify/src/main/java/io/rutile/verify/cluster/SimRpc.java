@@ -84,9 +84,9 @@ final class SimRpc {
   }
 
   /**
-   * The same without fibers, which is cheaper, for a handler that does not block.
+   * Like {@link #call}, but cheaper because it needs no fibers. The handler must not block.
    *
-   * @param timers of the caller; they complete the stage
+   * @param timers the caller's timers, which complete the stage
    */
   <A> CompletionStage<A> send(
       long from, long to, Timers timers, long timeoutNanos, Function<MovementStore, A> handler) {
@@ -116,7 +116,7 @@ final class SimRpc {
 
   private void deliver(long from, long to, Consumer<MovementStore> request) {
     MovementStore life = stores.apply(cluster.indexOf(to));
-    // A life that has ended gets no more turns, so what is handed to it is lost.
+    // A stopped incarnation never runs again, so a request to it is lost.
     cluster.network().fly(from, to, () -> request.accept(life), () -> {});
   }
 }

@@ -3,7 +3,10 @@ package io.rutile.verify.cluster;
 import io.rutile.pd.gc.GcScope;
 import io.rutile.pd.gc.GcStates;
 
-/** Moves the safe points in PD's {@link GcStates} as TiDB's GC worker does, so that holds count. */
+/**
+ * Advances the safe points in PD's {@link GcStates} as TiDB's GC worker does, so that service safe
+ * points take effect.
+ */
 final class SimSafePoints implements SimGarbage.Registry {
   private final SimPlacement placement;
   private boolean holdsExpired;
@@ -13,7 +16,7 @@ final class SimSafePoints implements SimGarbage.Registry {
     this.placement = placement;
   }
 
-  /** From now on every service safe point has expired by the time that GC looks at it. */
+  /** From now on, every service safe point has expired by the time that GC checks it. */
   void expireHolds() {
     holdsExpired = true;
   }

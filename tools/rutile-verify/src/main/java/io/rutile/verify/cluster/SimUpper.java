@@ -40,11 +40,11 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transaction layer on one simulated store: production classes whose pools and timers are
- * turned by the simulation.
+ * The transaction layer of one simulated store: production classes whose pools and timers the
+ * simulation drives.
  */
 final class SimUpper implements SimCluster.Upper {
-  /** Further components of a store, for one life of it. */
+  /** Additional components for one incarnation of a store. */
   interface Extension {
     Extension NONE = new Extension() {};
 
@@ -226,7 +226,7 @@ final class SimUpper implements SimCluster.Upper {
         });
   }
 
-  /** Some files at a time: each record is in one of several. */
+  /** Schedules partial compactions, each of a random subset of the records. */
   private void compactLater(CompactingEngine engine) {
     after(
         random.nextLong(COMPACTION_NANOS_MAX),

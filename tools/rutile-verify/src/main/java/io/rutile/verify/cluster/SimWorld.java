@@ -20,30 +20,30 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cluster with its clients: moves time, and carries the clients' calls to the leaders that PD
- * names. A call may find its store down, get lost, or lose its answer. Some clients know less than
- * PD: they ask another peer of the region, such as one that led before, or by what they learnt of
- * the region a while ago; only so is it seen what a deposed leader says to whom still believes it.
+ * A simulated cluster and its clients. It advances time, and routes client calls to the leaders
+ * that PD reports. A call may find its store down, be lost, or lose its response. Some calls
+ * deliberately go to another peer, or use stale region metadata, which exposes what a deposed
+ * leader would return.
  */
 final class SimWorld {
   static final long MILLI = 1_000_000L;
   static final long SECOND = 1_000 * MILLI;
 
-  /** After this long without an answer a client gives up one attempt. */
+  /** The timeout of one attempt. */
   private static final long ATTEMPT_NANOS = 4 * SECOND;
 
-  /** The same for clients that wait until a leader that was cut off is back. */
+  /** A longer timeout, which outlasts a leader's isolation. */
   private static final long PATIENT_ATTEMPT_NANOS = 40 * SECOND;
 
-  /** Of so many attempts one is patient. */
+  /** One in this many attempts uses the longer timeout. */
   private static final int PATIENT_ONE_IN = 4;
 
-  /** Of so many reads, or writes, one asks another peer than the leader. */
+  /** One in this many reads, or writes, goes to a random peer. */
   private static final int ASTRAY_READ_ONE_IN = 3;
 
   private static final int ASTRAY_WRITE_ONE_IN = 20;
 
-  /** Of so many attempts one goes by what was known of the region before. */
+  /** One in this many attempts uses stale region metadata. */
   private static final int OUTDATED_ONE_IN = 8;
 
   private static final int REMEMBERED = 32;
@@ -51,10 +51,10 @@ final class SimWorld {
   private static final long MAX_DELAY_NANOS = 5 * MILLI;
 
   /**
-   * How a call ended.
+   * The outcome of a call.
    *
-   * @param answer null when there is none
-   * @param mayHaveHappened whether a call without an answer may have taken effect, now or later
+   * @param answer the response, or null if there was none
+   * @param mayHaveHappened whether a call without a response may have taken effect, now or later
    */
   record Outcome<A>(@Nullable A answer, boolean mayHaveHappened) {}
 
@@ -119,7 +119,7 @@ final class SimWorld {
     }
   }
 
-  /** Runs until every client has come to its end; false when they do not in time. */
+  /** Runs until every client has finished. Returns false on a timeout. */
   boolean runToEnd(long untilNanos) {
     while (now() < untilNanos && !clients.isEmpty()) {
       stepOnce(untilNanos);
@@ -142,16 +142,16 @@ final class SimWorld {
     Arrays.stream(uppers).forEach(SimUpper::abandon);
   }
 
-  /** Whether that happens which happens once in so many times. */
+  /** Returns true with a probability of one in {@code oneIn}. */
   boolean chance(int oneIn) {
     return random.nextInt(oneIn) == 0;
   }
 
   /**
-   * Calls the leader of a key's region until an answer without region error comes or the time is
-   * over. A call that may have taken effect is not repeated unless {@code repeatable}.
+   * Calls the leader of a key's region until it gets a response without a region error, or until
+   * the deadline. A call that may have taken effect is retried only if {@code repeatable}.
    *
-   * @param key as regions know it
+   * @param key in the encoding of region bounds
    */
   <A> Outcome<A> call(
       Fiber self,
@@ -175,7 +175,7 @@ final class SimWorld {
     return new Outcome<>(null, mayHave);
   }
 
-  /** One attempt at such a call, and some time to wait after one in vain; null then. */
+  /** Makes one attempt. On failure, backs off and returns null. */
   <A> @Nullable A callOnce(
       Fiber self,
       byte[] key,
@@ -240,7 +240,7 @@ final class SimWorld {
         .build();
   }
 
-  /** What PD says of the key's region, or said some time ago; null when it knows none. */
+  /** The key's region, from PD or from a stale cache; null if unknown. */
   private @Nullable RegionInfo locate(byte[] key) {
     RegionInfo now = placement.locate(key);
     if (now != null && now != remembered.peekLast()) {

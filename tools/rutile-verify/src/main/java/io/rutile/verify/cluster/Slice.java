@@ -5,7 +5,7 @@ import io.rutile.proto.kvrpcpb.Context;
 import java.util.List;
 
 /**
- * The part of a table that lies in one region, as PD knows it.
+ * The part of a table within one region, according to PD.
  *
  * @param context addresses the leader
  * @param start a user key, like {@code end}

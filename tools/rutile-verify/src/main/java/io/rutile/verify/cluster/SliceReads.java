@@ -62,7 +62,7 @@ record SliceReads(
     }
   }
 
-  /** TiDB's cache of query results, by its rules. */
+  /** A model of TiDB's coprocessor cache. */
   static final class QueryCache {
     private record Key(long regionId, List<KeyRange> ranges) {}
 
@@ -116,7 +116,7 @@ record SliceReads(
     return call(store -> store.raw().batchGet(request.build())).getPairsList();
   }
 
-  /** Page by page, forward or backward. */
+  /** Scans in pages, forward or backward. */
   Map<String, String> scan() {
     boolean reverse = random.nextBoolean();
     int limit = 2 + random.nextInt(LIMIT_MAX);
@@ -154,7 +154,7 @@ record SliceReads(
     return response.getPairsList();
   }
 
-  /** A table scan in pages, each of which says how far it has come. */
+  /** Runs a paged table scan. Each page reports the range that it covered. */
   Map<String, String> pagedQuery() {
     ByteString datums = ByteString.EMPTY;
     Request.Builder request = tableScan().setPagingSize(1 + random.nextInt(LIMIT_MAX));

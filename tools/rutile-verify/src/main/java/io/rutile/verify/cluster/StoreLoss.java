@@ -17,8 +17,8 @@ import java.util.SplittableRandom;
 import java.util.TreeSet;
 
 /**
- * Loses all but one or two stores for good, and runs unsafe recovery. Each key may then be back at
- * any earlier value, or gone. The first read says which, and every other view must agree with it.
+ * Permanently loses all but one or two stores, and runs unsafe recovery. Each key may then have any
+ * earlier value, or none. The first read determines which, and every other view must agree with it.
  */
 final class StoreLoss {
   private static final long TIMEOUT_SECONDS = 300;
@@ -35,7 +35,7 @@ final class StoreLoss {
   }
 
   /**
-   * The history must be complete.
+   * Loses the stores and recovers. The history must be complete.
    *
    * @param survivor a store that may be down, and so lack the latest writes
    */
@@ -73,7 +73,7 @@ final class StoreLoss {
     }
   }
 
-  /** Reads what is left into the history. No lock may be left. */
+  /** Records the surviving values in the history. No lock may be left. */
   void record(TableReader reader) {
     for (Table table : cluster.layout.tables()) {
       long readTs = world.placement.timestamp();

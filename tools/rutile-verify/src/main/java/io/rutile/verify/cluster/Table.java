@@ -63,7 +63,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
     return keys.stream().filter(key -> Bytes.inRange(Latin1.bytes(key), start, end)).toList();
   }
 
-  /** A delete, a short value or a long one. */
+  /** Returns a random delete, short value or long value. */
   static Optional<String> anyValue(SplittableRandom random, String key) {
     return anyValue(random, key, random.nextBoolean());
   }
@@ -85,7 +85,7 @@ record Table(String prefix, boolean raw, List<String> keys) {
     return COLUMN_ID + Latin1.text(datum);
   }
 
-  /** The rows, by key, that a query has returned as these datums. */
+  /** Decodes the datums that a query returned into rows by key. */
   static Map<String, String> rowsOf(ByteString datums) {
     Map<String, String> rows = new TreeMap<>();
     ByteReader reader = new ByteReader(datums.toByteArray());

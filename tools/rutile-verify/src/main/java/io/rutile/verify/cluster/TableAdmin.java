@@ -13,8 +13,8 @@ import java.util.TreeMap;
 import java.util.function.Consumer;
 
 /**
- * Changes whole tables while the cluster serves: flashbacks and, in some lives, imports, range
- * deletions and restores. After each change it looks at the table in every way.
+ * Changes whole tables while the cluster serves: flashbacks and, in some runs, imports, range
+ * deletions and restores. After each change it reads the table in every way.
  */
 final class TableAdmin {
   private static final long INTERVAL_NANOS_MAX = 20 * SimWorld.SECOND;
@@ -57,7 +57,7 @@ final class TableAdmin {
         });
   }
 
-  /** Every replica must have caught up. */
+  /** Destroys a random table's range. Every replica must have caught up. */
   void destroyTable() {
     change(table -> new TableDeletions(cluster, history).destroyRange(table));
   }
@@ -74,7 +74,7 @@ final class TableAdmin {
         });
   }
 
-  /** An incremental backup, which may be refused, and a full one, as the manual advises. */
+  /** Takes an incremental backup, which may be refused, and a full one, as the manual advises. */
   private void backUp() {
     backups.backUp(true);
     backups.backUp(false);

@@ -10,9 +10,12 @@ import java.util.Map;
 import java.util.Optional;
 import java.util.TreeMap;
 
-/** Removes all versions of a table below transactions. The caller must have it for itself. */
+/**
+ * Deletes all versions of a table, bypassing transactions. The caller must have exclusive use of
+ * the table.
+ */
 record TableDeletions(MovementCluster cluster, History history) {
-  /** Through Raft, region by region. */
+  /** Deletes through Raft, region by region. */
   void deleteRange(Table table) {
     long fromTs = cluster.world.placement.timestamp();
     cluster.forEachRegion(
@@ -30,7 +33,7 @@ record TableDeletions(MovementCluster cluster, History history) {
     record(Change.DELETE_RANGE, table, fromTs);
   }
 
-  /** Store by store. A replica that lags would apply older writes afterwards, so none may. */
+  /** Deletes store by store. No replica may lag, or it would apply older writes afterwards. */
   void destroyRange(Table table) {
     SimCluster stores = cluster.world.cluster;
     stores.allowDifferentReplicas();

@@ -19,7 +19,7 @@ import java.util.TreeMap;
 
 /**
  * Flashes a table back as TiDB does: prepares all its regions, takes a commit ts, then rewrites
- * them. Each request is repeated until it succeeds, whatever befalls the cluster meanwhile.
+ * them. Each request is retried through faults until it succeeds.
  */
 final class TableFlashback {
   private static final long PAUSE_NANOS_MAX = 2 * SimWorld.SECOND;
@@ -34,7 +34,7 @@ final class TableFlashback {
     this.history = history;
   }
 
-  /** The caller must have the table for itself. */
+  /** The caller must have exclusive use of the table. */
   void run(Table table, SplittableRandom random) {
     long version = anyVersion(table, random);
     cluster.garbage.begin(version);
@@ -50,7 +50,10 @@ final class TableFlashback {
     world.probes.hit("flashback");
   }
 
-  /** A time that the table still has: since the safe point, and since its last range deletion. */
+  /**
+   * Picks a flashback version: not before the safe point, nor before the table's last range
+   * deletion.
+   */
   private long anyVersion(Table table, SplittableRandom random) {
     List<Long> times = new ArrayList<>();
     for (Version version :
@@ -93,7 +96,8 @@ final class TableFlashback {
     FlashbackToVersionResponse response =
         cluster.callLeader(slice, store -> store.txn().flashbackToVersion(request));
     require(response.getError().isEmpty(), "flashback cannot finish: " + response.getError());
-    // "Not prepared" follows an attempt whose response was lost. The history tells if it did not.
+    // "Not prepared" follows an attempt whose response was lost. Any other cause shows up in the
+    // history check.
     return !response.hasRegionError() || response.getRegionError().hasFlashbackNotPrepared();
   }
 }

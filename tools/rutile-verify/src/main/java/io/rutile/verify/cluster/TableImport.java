@@ -33,7 +33,7 @@ final class TableImport {
 
   private TableImport() {}
 
-  /** The caller must have the table for itself. */
+  /** The caller must have exclusive use of the table. */
   static void run(MovementCluster cluster, History history, Table table, SplittableRandom random) {
     long commitTs = cluster.world.placement.timestamp();
     cluster.garbage.begin(commitTs);

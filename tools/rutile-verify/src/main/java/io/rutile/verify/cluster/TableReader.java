@@ -19,7 +19,7 @@ import java.util.TreeMap;
 import java.util.function.Function;
 import java.util.stream.Stream;
 
-/** A client that reads tables in every way, and reports what it sees to the {@link Judge}. */
+/** A client that reads tables in every way, and reports the results to the {@link Judge}. */
 final class TableReader {
   private static final List<View> RPCS =
       List.of(View.GET, View.SCAN, View.QUERY, View.CACHED_QUERY, View.CHECKSUM);
@@ -69,7 +69,7 @@ final class TableReader {
     VIEWS.forEach(view -> read(view, table, readTs));
   }
 
-  /** Gives the next query a cached result to offer. */
+  /** Fills the query cache, so that the next query can hit it. */
   void fillCache(Table table) {
     read(View.CACHED_QUERY, table, world.placement.timestamp());
   }
@@ -84,7 +84,10 @@ final class TableReader {
         new Sight(View.SCAN, readTs, doneTs, fromMillis, world.wallMillis()), table.keys(), rows);
   }
 
-  /** Now, or at or just before a change. Only with {@code gc.retention} may GC have passed it. */
+  /**
+   * Picks the current timestamp, or one at or just before a change. It is below the safe point only
+   * with {@code gc.retention}.
+   */
   private long anyTimestamp(Table table) {
     long now = world.placement.timestamp();
     SimGarbage garbage = cluster.garbage;
@@ -97,7 +100,7 @@ final class TableReader {
         : Math.min(now, Draws.oneOf(random, changes) - random.nextInt(2));
   }
 
-  /** Gives up on regions that do not answer in time. */
+  /** Reads a table, skipping regions that time out. */
   private void read(View view, Table table, long readTs) {
     if (table.raw() && (view == View.QUERY || view == View.CACHED_QUERY)) {
       queryRawKeys(view, table, readTs);
@@ -207,7 +210,7 @@ final class TableReader {
         });
   }
 
-  /** The rows of a table that nobody writes to. The cluster must be healthy. */
+  /** Reads a table that has no concurrent writers. The cluster must be healthy. */
   Map<String, String> rows(Table table, long readTs) {
     Map<String, String> rows = new TreeMap<>();
     cluster.forEachRegion(

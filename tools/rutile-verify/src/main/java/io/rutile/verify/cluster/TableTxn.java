@@ -25,8 +25,8 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction on a {@link Table}, in any of the ways that clients have. It may write a key
- * twice, and its client may die at any step. Used once, by one client.
+ * One transaction on a {@link Table}, using any commit protocol. It may write a key twice, and its
+ * client may die at any step. Used once, by one client.
  */
 final class TableTxn {
   static final List<Change> WAYS =
@@ -67,7 +67,7 @@ final class TableTxn {
   private long forUpdateTs;
 
   /**
-   * @param keys to choose from
+   * @param keys the keys to choose from
    */
   TableTxn(
       MovementCluster cluster,
@@ -108,9 +108,8 @@ final class TableTxn {
   }
 
   /**
-   * Runs until the transaction is committed, and returns its commit ts.
-   *
-   * @throws TxnCalls.GivenUp or {@link TxnCalls.Refused} or {@link BankCommit.Died} otherwise
+   * Runs until the transaction is committed, and returns its commit ts. Otherwise throws {@link
+   * TxnCalls.GivenUp}, {@link TxnCalls.Refused} or {@link BankCommit.Died}.
    */
   long decide() {
     return switch (way) {
@@ -140,7 +139,7 @@ final class TableTxn {
     };
   }
 
-  /** The first of two phases; fails as {@link #decide} does. */
+  /** Prewrites all keys; fails as {@link #decide} does. */
   void prewrite() {
     committer(BankCommit.Kind.TWO_PHASES).prewriteAll();
   }
@@ -282,7 +281,8 @@ final class TableTxn {
   }
 
   /**
-   * A pipelined transaction also promises a later commit ts, which lets the resolved ts advance.
+   * Sends a heartbeat. A pipelined transaction also raises its min commit ts, which lets the
+   * resolved ts advance.
    */
   private void keepAlive() {
     long minCommitTs = way == Change.PIPELINED ? world.placement.timestamp() : 0;

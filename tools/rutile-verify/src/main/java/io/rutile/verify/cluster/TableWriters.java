@@ -10,9 +10,9 @@ import java.util.SplittableRandom;
 import java.util.function.Predicate;
 
 /**
- * The transactions of {@link DataMovementSim}. They commit, roll back, or die and leave their locks
- * behind. Each commit goes into the {@link History}; one whose outcome is unknown goes there once
- * its primary key has told.
+ * The transactional clients of {@link DataMovementSim}. They commit, roll back, or die and leave
+ * locks behind. Each commit is recorded in the {@link History}; an undetermined one is recorded
+ * once its primary key has been checked.
  */
 final class TableWriters implements SimGarbage.Clients {
   private static final long CALL_NANOS = 15 * SimWorld.SECOND;
@@ -93,7 +93,7 @@ final class TableWriters implements SimGarbage.Clients {
       world.probes.hit("rollback");
       return true;
     } catch (TxnCalls.GivenUp | TxnCalls.Refused | BankCommit.Died e) {
-      return false; // Whoever meets its locks resolves them.
+      return false; // Other clients resolve its locks.
     }
   }
 
@@ -122,7 +122,7 @@ final class TableWriters implements SimGarbage.Clients {
   }
 
   /**
-   * Runs work that needs a table for itself. By then the table's history is complete, and no
+   * Runs work with exclusive use of a table. By then the table's history is complete, and no
    * committed transaction has a lock left in it.
    */
   void exclusively(Table table, Runnable work) {

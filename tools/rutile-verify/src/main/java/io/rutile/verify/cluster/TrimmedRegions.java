@@ -9,8 +9,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A planted fault: PD trims the region from before a split to the keys that have not been reported
- * yet, but keeps its id and epoch.
+ * Support for a mutant in which PD trims a pre-split region to the keys that have not been reported
+ * yet, but keeps its ID and epoch.
  */
 public final class TrimmedRegions {
   private TrimmedRegions() {}

@@ -26,14 +26,13 @@ import java.util.TreeSet;
 import java.util.function.BooleanSupplier;
 
 /**
- * Two data centres in the mode dr-auto-sync, of which the first is lost at some moment. The stores
- * and PD are the production classes, as in {@link ClusterSim}; before, stores crash, links break,
- * leaders move, and the second data centre fails for so long that the first goes on alone.
+ * Simulates two data centers in dr-auto-sync mode, and the loss of the primary one. The stores and
+ * PD are the production classes, as in {@link ClusterSim}. Before the loss, stores crash, links
+ * break, leaders move, and the DR site fails for long enough that the primary continues alone.
  *
- * <p>Then the second one is brought back by PD's recovery of regions without a majority. In it must
- * be every write that was acknowledged while PD said <i>sync</i> or <i>async_wait</i>, and all
- * before. Unless it was lost while the second one caught up, or after that was broken off, nothing
- * may be there without what the same client wrote before it, in whichever region.
+ * <p>The DR site is then restored by unsafe recovery. It must have every write that was
+ * acknowledged in or before the <i>sync</i> or <i>async_wait</i> state. It must also have a prefix
+ * of each client's writes, across regions, unless its last catch-up was unfinished or interrupted.
  */
 public final class TwoSitesSim {
   private static final String LABEL = "zone";
@@ -42,16 +41,16 @@ public final class TwoSitesSim {
   private static final int PATIENCE_SECONDS = 25;
   private static final long CALM_NANOS = 600 * SimWorld.SECOND;
 
-  /** PD changes no state before it has led for so long. */
+  /** PD changes no state until it has been the leader for this long. */
   private static final long SETTLE_NANOS = 60 * SimWorld.SECOND;
 
   private static final long CUT_NANOS_MAX = 6 * SimWorld.SECOND;
 
   /**
-   * What a run did.
+   * The statistics of a run.
    *
    * @param seen the states that PD went through
-   * @param end the one in which the first data centre was lost
+   * @param end the state in which the primary data center was lost
    */
   public record Outcome(
       long seed, Set<DRAutoSyncState> seen, DRAutoSyncState end, int writes, int promised) {}
@@ -61,7 +60,7 @@ public final class TwoSitesSim {
   private final SimPlacement placement;
   private final SimWorld world;
 
-  /** The first stores are in the first data centre. */
+  /** The number of stores in the primary data center, which have the lowest indexes. */
   private final int east;
 
   /** By client, in order. */
@@ -71,7 +70,7 @@ public final class TwoSitesSim {
   private final Set<DRAutoSyncState> seen = EnumSet.noneOf(DRAutoSyncState.class);
   private DRAutoSyncState state = DRAutoSyncState.SYNC;
 
-  /** Whether the second data centre has not begun to catch up without coming to an end. */
+  /** False from the start of a catch-up until one completes. */
   private boolean caughtUp = true;
 
   private TwoSitesSim(long seed, Path directory) {
@@ -131,10 +130,10 @@ public final class TwoSitesSim {
   }
 
   /**
-   * Lives one life.
+   * Runs a seed.
    *
-   * @param troubleSeconds virtual seconds of trouble at most
-   * @throws ClusterViolation when a promise was broken
+   * @param troubleSeconds the maximum length of the fault phase, in virtual seconds
+   * @throws ClusterViolation if an invariant is violated
    */
   public static Outcome run(long seed, int troubleSeconds) {
     return ClusterSim.inDirectory(
@@ -195,7 +194,7 @@ public final class TwoSitesSim {
         .splitRegion(region.id(), region.epoch(), List.of(MIDDLE));
   }
 
-  /** What PD says, after each step of the simulation. */
+  /** Tracks PD's replication state after each step of the simulation. */
   private void watch() {
     DRAutoSyncState now =
         placement.lead().cluster().replicationMode().status().getDrAutoSync().getState();
@@ -208,7 +207,7 @@ public final class TwoSitesSim {
     seen.add(now);
   }
 
-  /** Writes to both regions by turns, each key once. */
+  /** Starts a client that alternates between both regions, and writes each key once. */
   private void startWriter(int id) {
     List<String> mine = new ArrayList<>();
     acknowledged.add(mine);
@@ -251,7 +250,7 @@ public final class TwoSitesSim {
         != null;
   }
 
-  // Trouble.
+  // Faults.
 
   private void play(int kind) {
     int store = random.nextInt(cluster.size());
@@ -303,7 +302,7 @@ public final class TwoSitesSim {
     }
   }
 
-  /** Often the second data centre hears nothing in the last seconds. */
+  /** Loses the primary data center, often after cutting it off for its last seconds. */
   private void loseEast() {
     if (random.nextBoolean()) {
       cutSites();
@@ -320,7 +319,7 @@ public final class TwoSitesSim {
     startAll(east);
   }
 
-  // The end.
+  // Recovery and checks.
 
   private void recoverWest() {
     Set<Long> lost = new TreeSet<>();

@@ -37,12 +37,12 @@ import java.util.function.BiFunction;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** The steps of a commit and of the resolution of locks, each to one region. */
+/** The RPCs with which a simulated client commits transactions and resolves locks. */
 final class TxnCalls {
   private static final long LOCK_WAIT_NANOS = 500 * SimWorld.MILLI;
   private static final int NEWEST_ONE_IN = 12;
 
-  /** The client gave up: nothing is known of the step. */
+  /** The client timed out, and does not know the outcome. */
   static final class GivenUp extends RuntimeException {
     GivenUp() {
       super("no answer in time", null, false, false);
@@ -64,7 +64,7 @@ final class TxnCalls {
     this.self = self;
   }
 
-  /** Reads a key, often at any replica, and now and then its newest version before. */
+  /** Reads a key, often by replica read, and sometimes after a read at the maximum timestamp. */
   Optional<String> get(String key, long timestamp, long untilNanos) {
     if (world.chance(NEWEST_ONE_IN)) {
       read(key, TimeStamp.MAX, true, untilNanos);
@@ -103,7 +103,7 @@ final class TxnCalls {
         a -> a.hasRegionError() ? a.getRegionError() : null);
   }
 
-  /** Whether PD knows all of these keys in one region. */
+  /** Whether all of these keys are in one region, according to PD. */
   boolean inOneRegion(Collection<String> keys) {
     Set<Long> regions = new HashSet<>();
     for (String key : keys) {
@@ -116,7 +116,9 @@ final class TxnCalls {
     return regions.size() == 1;
   }
 
-  /** Prewrites keys of one region until an answer comes; it may tell of errors of keys. */
+  /**
+   * Prewrites keys of one region, retrying until there is a response, which may have key errors.
+   */
   PrewriteResponse prewrite(PrewriteRequest request, long untilNanos) {
     return ask(
         Latin1.text(request.getMutations(0).getKey()),
@@ -126,9 +128,9 @@ final class TxnCalls {
   }
 
   /**
-   * The same once; null after some time when no answer came.
+   * Makes one prewrite attempt. On failure, backs off and returns null.
    *
-   * @throws GivenUp when the time is over
+   * @throws GivenUp after the deadline
    */
   @Nullable PrewriteResponse tryPrewrite(PrewriteRequest request, long untilNanos) {
     if (world.now() >= untilNanos) {
@@ -142,7 +144,7 @@ final class TxnCalls {
         a -> a.hasRegionError() ? a.getRegionError() : null);
   }
 
-  /** Commits one key; the error with which it refuses, null when it is committed. */
+  /** Commits one key, and returns its error, or null on success. */
   @Nullable KeyError commit(String key, long startTs, long commitTs, long untilNanos) {
     CommitResponse response =
         ask(
@@ -179,7 +181,7 @@ final class TxnCalls {
     }
   }
 
-  /** When a transaction was committed, by its primary; 0 while it is not. Changes nothing. */
+  /** A transaction's commit ts according to its primary, or 0. Has no side effects. */
   long commitOf(String primary, long startTs, long untilNanos) {
     CheckTxnStatusResponse status = check(checkOf(primary, startTs), untilNanos);
     return status.hasError() ? 0 : status.getCommitVersion();
@@ -211,7 +213,7 @@ final class TxnCalls {
     }
   }
 
-  /** What became of a transaction, which is rolled back when it has not committed: 0 then. */
+  /** Returns a transaction's commit ts, or rolls it back and returns 0. */
   long settle(String primary, long startTs, long untilNanos) {
     while (true) {
       CheckTxnStatusResponse status = status(primary, startTs, TimeStamp.MAX, false, untilNanos);
@@ -251,7 +253,9 @@ final class TxnCalls {
     return response;
   }
 
-  /** Waits for a lock, or resolves it if its transaction has ended or expired; true then. */
+  /**
+   * Resolves a lock and returns true if its transaction has ended or expired; otherwise backs off.
+   */
   boolean resolve(LockInfo lock, long untilNanos) {
     if (world.now() >= untilNanos) {
       throw new GivenUp();
@@ -322,9 +326,8 @@ final class TxnCalls {
   }
 
   /**
-   * Ends an async commit whose client is gone: it is committed when all its locks are there. A key
-   * that has none gets none any more. When a lock shows that the client had changed to two phases,
-   * the primary decides after all.
+   * Resolves an abandoned async commit, which is committed if all its locks exist. A key without a
+   * lock is rolled back. If a lock shows a fallback to 2PC, the primary decides instead.
    */
   private void decideBySecondaries(LockInfo primary, long untilNanos) {
     long startTs = primary.getLockVersion();
@@ -364,12 +367,11 @@ final class TxnCalls {
   }
 
   /**
-   * Commits the lock, or rolls it back for 0.
+   * Commits the lock, or rolls it back if {@code commitTs} is 0.
    *
-   * <p>A client that was slow may know of a lock that is long gone. When the commit of one of the
-   * transaction's keys was a deletion and has been collected as garbage since, it concludes wrongly
-   * what became of the transaction, or finds neither lock nor commit. It is refused and reads
-   * again.
+   * <p>A slow client may hold a lock that is long gone. If one of the transaction's keys was a
+   * deletion that GC has since removed, the client infers the wrong outcome, or finds neither lock
+   * nor commit. Its request then fails, and it reads again.
    */
   private void finish(LockInfo lock, long commitTs, long untilNanos) {
     world.probes.hit(commitTs > 0 ? "lock resolved by commit" : "lock resolved by rollback");
@@ -399,9 +401,9 @@ final class TxnCalls {
   }
 
   /**
-   * Asks the leader of a key's region until it answers.
+   * Calls the leader of a key's region until it responds.
    *
-   * @throws GivenUp when the time is over before
+   * @throws GivenUp at the deadline
    */
   <A> A ask(
       String key,

@@ -1,11 +1,13 @@
 /**
- * A whole cluster in one thread on virtual time: the production classes of stores, transactions and
- * the placement driver on simulated disks, clocks and networks, clients that load it, trouble that
- * befalls it, and the promises that must hold. Everything follows from the seed of a run.
+ * Deterministic simulations of a whole cluster, in one thread and on virtual time. The production
+ * classes of stores, transactions and PD run on simulated disks, clocks and networks, under client
+ * load and injected faults, while checkers verify the invariants. The seed determines the whole
+ * run.
  *
  * <p>{@link io.rutile.verify.cluster.ClusterSim} checks replication and transactions, {@link
  * io.rutile.verify.cluster.TwoSitesSim} replication between two data centers, and {@link
- * io.rutile.verify.cluster.DataMovementSim} every way to change data with every way to see it.
+ * io.rutile.verify.cluster.DataMovementSim} every combination of a way to change data and a way to
+ * read it.
  */
 @NullMarked
 package io.rutile.verify.cluster;

@@ -37,7 +37,7 @@ public enum Change {
   public enum Kind {
     /** Takes effect at one commit ts. */
     COMMIT,
-    /** Of raw keys. Takes effect between its request and its response. */
+    /** Changes raw keys, at some point between its request and its response. */
     RAW,
     /** Bypasses transactions, and takes effect region by region. */
     BULK,

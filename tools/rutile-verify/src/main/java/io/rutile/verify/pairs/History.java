@@ -17,9 +17,10 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The model: every change of every key, as the client that made it knows it. A client that lost the
- * response to its commit asks the primary key for the commit ts. Values are never read from the
- * cluster, except that a read chooses among a key's earlier values after unsafe recovery.
+ * The reference model: every change of every key, as recorded by the client that made it. A client
+ * that lost the response to its commit gets the commit ts from the primary key. Values are never
+ * read from the cluster, except that a read chooses among a key's earlier values after unsafe
+ * recovery.
  *
  * <p>The changes of one key must not overlap in time, unless all of them are commits.
  */
@@ -55,7 +56,7 @@ public final class History {
     gcRuns.add(new GcRun(safePoint, atTs));
   }
 
-  /** By their first timestamp. */
+  /** The versions of a key, by {@link Version#fromTs}. */
   public NavigableMap<Long, Version> versions(String key) {
     return keys.getOrDefault(key, Collections.emptyNavigableMap());
   }
@@ -101,7 +102,7 @@ public final class History {
         .findFirst();
   }
 
-  /** The values that a look may find. There are several only beside a raw or bulk change. */
+  /** The values that a read may return. There are several only around a raw or bulk change. */
   Set<Optional<String>> possibleValues(String key, Sight sight) {
     Set<Optional<String>> values = new LinkedHashSet<>();
     for (Version version : versions(key).descendingMap().values()) {

@@ -29,7 +29,7 @@ public final class Judge {
     this.history = history;
   }
 
-  /** Judges the reports so far. The history must be complete. */
+  /** Checks the pending reports. The history must be complete. */
   public void judge() {
     while (!reports.isEmpty()) {
       reports.remove().run();
@@ -40,7 +40,7 @@ public final class Judge {
     return counts;
   }
 
-  /** A look at these keys found exactly these rows. */
+  /** Reports that a read of these keys returned exactly these rows. */
   public void sawRows(Sight sight, List<String> keys, Map<String, String> rows) {
     require(keys.containsAll(rows.keySet()), () -> sight + " found keys that it did not ask for");
     reports.add(
@@ -89,7 +89,9 @@ public final class Judge {
         .ifPresent(bulk -> counts.note(bulk.change(), sight.view(), Verdict.DIFFERS, evidence));
   }
 
-  /** A client begins a bulk change before a store hears of it. Until then, nothing is refused. */
+  /**
+   * A bulk change begins before its first request reaches a store. Until then, nothing is refused.
+   */
   private boolean isBeforeArrival(Version bulk, Sight sight, Optional<String> found) {
     return (sight.view() == View.INCREMENTAL_BACKUP || sight.view() == View.LOG_RESTORE)
         && bulk.fromTs() <= sight.readTs()
@@ -105,7 +107,7 @@ public final class Judge {
         sight.view(), key, version == null ? 0 : version.fromTs(), sight.readTs(), sight.doneTs());
   }
 
-  /** Counts the changes that a view has rightly not shown. */
+  /** Counts the changes that a view correctly omitted. */
   private void noteUnchanged(View view, String key, long afterTs, long upToTs, long doneTs) {
     if (history.hasSharedLock(key, afterTs, upToTs)) {
       counts.note(Change.SHARED_LOCK, view, Verdict.CHECKED, key);
@@ -115,7 +117,7 @@ public final class Judge {
     }
   }
 
-  /** The rows among these keys had this checksum. */
+  /** Reports the checksum of the rows among these keys. */
   public void sawChecksum(Sight sight, List<String> keys, Checksum found) {
     reports.add(() -> {
       Set<Checksum> possible = Set.of(Checksum.EMPTY);
@@ -175,9 +177,9 @@ public final class Judge {
   }
 
   /**
-   * A feed says what a change replaced.
+   * Reports the old value that a feed sent with a change.
    *
-   * @param receivedTs a timestamp from after it said so
+   * @param receivedTs a timestamp from after it was received
    */
   public void sawOldValue(Delivery change, Optional<String> oldValue, long receivedTs) {
     Sight before = new Sight(View.CHANGEFEED, change.commitTs() - 1, receivedTs);
@@ -228,7 +230,7 @@ public final class Judge {
         positions.contains(feed.size()), () -> "the raw feed has more than was written: " + feed);
   }
 
-  /** A view was refused, and the caller has made sure that this change is a true reason. */
+  /** Reports a refused view. The caller has verified that this change is a valid reason. */
   public void refused(Change reason, View view) {
     counts.note(reason, view, Verdict.REFUSED, "it was refused");
   }

@@ -39,10 +39,10 @@ import java.util.stream.Stream;
 /**
  * The rule for every pair of a way to change data and a way to see it. The {@link Judge} enforces
  * it, and {@code docs/reference/pairs.md} is generated from it. Each pair must be in exactly one
- * rule, so a new {@link Change} or {@link View} fails until somebody has decided about its pairs.
+ * rule, so a new {@link Change} or {@link View} fails until its pairs have rules.
  */
 public final class PairTable {
-  /** There is no fourth. Agreeing with the model is right under every verdict. */
+  /** The allowed outcomes for a pair. Agreeing with the model is correct under every verdict. */
   public enum Verdict {
     /** The view shows the change as the {@link History} has it. */
     CHECKED,
@@ -155,7 +155,7 @@ public final class PairTable {
     return Objects.requireNonNull(VERDICTS.get(pair));
   }
 
-  /** Row by row. */
+  /** All pairs, row by row. */
   public static List<Pair> pairs() {
     return Stream.of(Change.values())
         .flatMap(change -> Stream.of(View.values()).map(view -> new Pair(change, view)))

@@ -14,7 +14,7 @@ public record Version(
     String key, Change change, long fromTs, long doneTs, Optional<String> value, Expiry expiry) {
   private static final int SHOWN_CHARACTERS = 24;
 
-  /** Between which wall times, in milliseconds, a value expires. */
+  /** The bounds on a value's expiry, in wall-clock milliseconds. */
   public record Expiry(long earliest, long latest) {
     public static final Expiry NEVER = new Expiry(Long.MAX_VALUE, Long.MAX_VALUE);
   }

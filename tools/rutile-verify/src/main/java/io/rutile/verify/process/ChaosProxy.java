@@ -15,10 +15,12 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.function.IntFunction;
 
 /**
- * Stands before one server and passes on what others send to it, as far as {@link Links} let it. It
- * tells by the port of a connection which process opened it. Threads of its own: one that accepts,
- * two for each connection. They are platform threads, because finding a process blocks in {@code
- * /proc}, which would stall every link that shares its carrier thread.
+ * A TCP proxy in front of one server, which injects the faults set in {@link Links}. It identifies
+ * the connecting process by its source port.
+ *
+ * <p>It runs one accept thread and two threads per connection. They are platform threads, because
+ * finding a process blocks in {@code /proc}, which would stall every link that shares its carrier
+ * thread.
  */
 public final class ChaosProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
@@ -33,9 +35,9 @@ public final class ChaosProxy implements AutoCloseable {
   private final Set<Connection> connections = ConcurrentHashMap.newKeySet();
 
   /**
-   * @param port where to listen
-   * @param server name of the server in {@code links}
-   * @param ownerOfPort name of the process that opened the connection from this local port
+   * @param port the port to listen on
+   * @param server the server's name in {@code links}
+   * @param ownerOfPort returns the name of the process that connected from a local port
    */
   public ChaosProxy(
       int port, String server, int serverPort, Links links, IntFunction<String> ownerOfPort) {
@@ -77,7 +79,7 @@ public final class ChaosProxy implements AutoCloseable {
   private void open(Socket client) {
     Socket target = new Socket();
     try {
-      // First of all: who comes to a server that is not there costs no look at its process.
+      // Connect first, to skip the costly process lookup when the server is down.
       target.connect(
           new InetSocketAddress(InetAddress.getLoopbackAddress(), serverPort), CONNECT_MILLIS);
       client.setTcpNoDelay(true);
@@ -103,13 +105,13 @@ public final class ChaosProxy implements AutoCloseable {
   private static void close(Socket client, Socket target) {
     try (client;
         target) {
-      // Closing is all.
+      // Only closes both sockets.
     } catch (IOException e) {
       throw new UncheckedIOException(e);
     }
   }
 
-  /** Ends connections whose link was cut, idle ones too. */
+  /** Closes the connections on cut links, including idle ones. */
   private void cutConnections() {
     for (Connection connection : connections) {
       if (links.state(connection.from, server) == Links.State.CUT) {
@@ -152,7 +154,7 @@ public final class ChaosProxy implements AutoCloseable {
           read = in.read(chunk);
         }
       } catch (IOException e) {
-        // One end is gone: so will be the other.
+        // One end has closed; the other is closed below.
       } finally {
         close();
       }

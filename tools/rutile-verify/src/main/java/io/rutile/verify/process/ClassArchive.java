@@ -12,20 +12,19 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * The distribution's classes, loaded and verified once a build, in a file that the JVMs of all
- * servers under test map: a start takes half the processor time with it. Safe for use by any
- * thread, and by several processes.
+ * A CDS archive of the distribution's classes, created once per build and mapped by every server
+ * under test. It halves the CPU time of startup. Safe for concurrent threads and processes.
  *
- * <p>It leaves out the profiles of hot code that {@code bin/train-start} writes for users: a load
- * that finds these takes longer than the tests gain.
+ * <p>It omits the method profiles that {@code bin/train-start} writes for users, because the
+ * training load takes longer than the tests would save.
  */
 final class ClassArchive {
   private ClassArchive() {}
 
-  /** The options with which a JVM uses the archive of {@code distribution}. */
+  /** Returns the JVM options that select the archive of {@code distribution}. */
   static synchronized String options(Path distribution) {
     if (Files.exists(distribution.resolve("lib/start.aot"))) {
-      return ""; // The launcher uses that one, and Java takes only one.
+      return ""; // The launcher uses the AOT cache, and the JVM accepts only one archive.
     }
     Path archive = distribution.resolveSibling("classes.jsa");
     try (FileChannel channel =
@@ -36,7 +35,8 @@ final class ClassArchive {
       if (isOlder(archive, distribution.resolve("lib"))) {
         // The lock lasts until the channel is closed.
         if (channel.tryLock() == null) {
-          return ""; // Another JVM is writing it, which takes longer than a start without it.
+          return ""; // Another JVM is writing the archive. Starting without it is faster than
+                     // waiting.
         }
         make(archive);
       }
@@ -51,7 +51,7 @@ final class ClassArchive {
     return Path.of("").toAbsolutePath().relativize(file);
   }
 
-  /** Whether a jar is newer than the archive, or there is none. */
+  /** Whether the archive is missing or older than a jar. */
   private static boolean isOlder(Path archive, Path jars) {
     long made = archive.toFile().lastModified();
     File[] files = jars.toFile().listFiles();
@@ -66,7 +66,7 @@ final class ClassArchive {
     return false;
   }
 
-  /** Java writes the archive when a server that has served ends. */
+  /** Runs a playground, whose JVM writes the archive at exit. */
   private static void make(Path archive) throws IOException {
     Path written = archive.resolveSibling("classes.new");
     Map<String, String> options =

@@ -79,10 +79,9 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   /**
-   * Starts a cluster as above.
+   * Like {@link #start(Path, int, int)}, with extra store configuration.
    *
-   * @param storeConfig further keys of {@code [raftstore]}, then further sections, of the stores'
-   *     configuration file
+   * @param storeConfig TOML to append: keys of {@code [raftstore]}, then other sections
    */
   public static ClusterProcesses start(Path directory, int stores, int pds, String storeConfig) {
     return new ClusterProcesses(directory, CONFIG + storeConfig, "", JVM, true).launch(stores, pds);
@@ -163,18 +162,18 @@ public final class ClusterProcesses implements AutoCloseable {
     server.start(arguments);
   }
 
-  // What a test does to it.
+  // Fault injection.
 
   public void kill(int store) {
     stores.get(store).kill();
   }
 
-  /** Ends a store in good order (SIGTERM). */
+  /** Stops a store gracefully (SIGTERM). */
   public void stop(int store) {
     stores.get(store).stop();
   }
 
-  /** Starts a store that ended, on the same data and ports; does not wait. */
+  /** Restarts a store with the same data and ports, without waiting for it. */
   public void restart(int store) {
     ServerProcess server = stores.get(store);
     restart(server, server.storeCommand(directory.resolve("tikv.toml"), pdEndpoints()));
@@ -201,7 +200,7 @@ public final class ClusterProcesses implements AutoCloseable {
   }
 
   /**
-   * @param flags besides the usual ones
+   * @param flags additional command-line flags
    */
   public void restartPd(int member, String... flags) {
     ServerProcess server = pds.get(member);
@@ -213,7 +212,7 @@ public final class ClusterProcesses implements AutoCloseable {
     links.set(stores.get(from).name, stores.get(to).name, state);
   }
 
-  /** The link from a store to PD's first member. */
+  /** Sets the state of the link from a store to the first PD member. */
   public void linkToPd(int from, Links.State state) {
     links.set(stores.get(from).name, PD, state);
   }
@@ -222,7 +221,7 @@ public final class ClusterProcesses implements AutoCloseable {
     links.heal();
   }
 
-  // What a test sees of it.
+  // Inspection.
 
   public ServerProcess pd(int member) {
     return pds.get(member);
@@ -241,12 +240,12 @@ public final class ClusterProcesses implements AutoCloseable {
     return stores.get(store).isAlive();
   }
 
-  /** A PD member's data directory. Its log and its output lie beside it, as .log and .out. */
+  /** A PD member's data directory. Its log and output are next to it, as .log and .out. */
   public Path pdDirectory(int member) {
     return directory.resolve(pds.get(member).name);
   }
 
-  /** Of the first member. */
+  /** The endpoint of the first PD member. */
   public String pdEndpoint() {
     return pdEndpoints().getFirst();
   }
@@ -255,7 +254,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return pds.stream().map(ServerProcess::address).toList();
   }
 
-  /** The index of the PD member that leads, as another tells that lives. */
+  /** Waits for a live PD leader, and returns its index. */
   public int pdLeader() {
     int[] found = {-1};
     await(
@@ -281,7 +280,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  /** The address under which others know a store. */
+  /** A store's advertised address. */
   public String address(int store) {
     return stores.get(store).address();
   }
@@ -290,12 +289,12 @@ public final class ClusterProcesses implements AutoCloseable {
     return stores.get(store).httpAddress();
   }
 
-  /** Of PD's first member. */
+  /** The log of the first PD member. */
   public Path pdLog() {
     return directory.resolve(PD + ".log");
   }
 
-  /** A store's own page about a region, on one line; why there is none otherwise. */
+  /** A store's status page for a region, on one line, or the error if the request fails. */
   public String regionPage(int store, long regionId) {
     try {
       return http.fetch("GET", stores.get(store).httpAddress(), "/region/" + regionId)
@@ -306,7 +305,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  /** The answer of a store's status port; empty if there is none. */
+  /** The response body from a store's status port, or empty if the request fails. */
   public String statusPage(int store, String method, String path) {
     try {
       return http.fetch(method, stores.get(store).httpAddress(), path).body();
@@ -315,7 +314,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  /** Of a store, as PD writes it: Up, Offline, Tombstone, Disconnected, Down. */
+  /** A store's state according to PD: Up, Offline, Tombstone, Disconnected or Down. */
   public String stateInPd(long storeId) {
     String page = http.get(pdEndpoint(), "/pd/api/v1/store/" + storeId);
     Matcher state = Pattern.compile("\"state_name\"\\s*:\\s*\"(\\w+)\"").matcher(page);
@@ -325,7 +324,7 @@ public final class ClusterProcesses implements AutoCloseable {
     return state.group(1);
   }
 
-  /** Waits until PD and all stores that run serve. */
+  /** Waits until PD and all running stores are serving. */
   public void awaitServing() {
     await(
         "PD serves", () -> pdEndpoints().stream().anyMatch(pd -> answers(pd, "/pd/api/v1/leader")));
@@ -336,7 +335,7 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  /** Waits until a PD member takes part: it knows who leads. */
+  /** Waits until a PD member reports a leader. */
   public void awaitPd(int member) {
     await(
         pds.get(member).name + " takes part",
@@ -363,12 +362,10 @@ public final class ClusterProcesses implements AutoCloseable {
     }
   }
 
-  /** Waits until a condition holds. */
   public void await(String what, BooleanSupplier condition) {
     await(what, START_MAX, condition);
   }
 
-  /** Waits until a condition holds, at most so long. */
   public void await(String what, Duration patience, BooleanSupplier condition) {
     long deadline = System.nanoTime() + patience.toNanos();
     while (!condition.getAsBoolean()) {

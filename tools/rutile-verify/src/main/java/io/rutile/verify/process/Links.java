@@ -6,17 +6,17 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * What the links between processes let through, by who opened a connection and to whom. A link has
- * one direction: the connections that {@code from} opened to {@code to}, which is the direction of
- * Raft messages, since each store sends them on streams of its own. Safe for use by any thread.
+ * The fault state of the links between processes. Thread-safe.
+ *
+ * <p>A link is directed: it covers the connections that {@code from} opened to {@code to}. That is
+ * also the direction of Raft messages, since each store sends on its own streams.
  */
 public final class Links {
-  /** What happens on a link. */
   public enum State {
     PASS,
     /** Connections break, and new ones are closed at once. */
     CUT,
-    /** Bytes wait, both ways, and nobody is told. */
+    /** Traffic is held in both directions, without an error. */
     STALL
   }
 
@@ -35,7 +35,7 @@ public final class Links {
     listeners.add(listener);
   }
 
-  /** Everything on the link arrives later by this much. */
+  /** Adds latency to a link. */
   public void delay(String from, String to, long millis) {
     delays.put(new Link(from, to), millis);
   }

@@ -8,12 +8,12 @@ import java.net.http.HttpRequest;
 import java.net.http.HttpResponse;
 import java.time.Duration;
 
-/** HTTP on this machine, for tests of real servers. Safe for use by any thread. */
+/** An HTTP client for local servers under test. Thread-safe. */
 public final class Loopback implements AutoCloseable {
   private final HttpClient http =
       HttpClient.newBuilder().connectTimeout(Duration.ofSeconds(10)).build();
 
-  /** Sends a request without a body; the answer may have any status. */
+  /** Sends a request without a body. The response may have any status. */
   public HttpResponse<String> fetch(String method, String endpoint, String path)
       throws IOException {
     HttpRequest request =
@@ -29,7 +29,7 @@ public final class Loopback implements AutoCloseable {
     }
   }
 
-  /** The body of a GET answered with 200. */
+  /** Returns the body of a GET response, which must have status 200. */
   public String get(String endpoint, String path) {
     try {
       HttpResponse<String> response = fetch("GET", endpoint, path);

@@ -15,12 +15,12 @@ import java.util.function.BooleanSupplier;
 import java.util.regex.Pattern;
 
 /**
- * A {@code rutile playground} that keeps its ports and its data directory over restarts, so that a
- * test can kill it and go on. Used by one test thread.
+ * A {@code rutile playground} process that keeps its ports and data directory across restarts.
+ * Owned by: the test thread.
  */
 public final class Playground implements AutoCloseable {
 
-  /** Nothing waits so long unless something hangs, however busy the machine is. */
+  /** Long enough that only a hang reaches it, however busy the machine is. */
   private static final Duration START_MAX = Duration.ofMinutes(5);
 
   private static final Pattern UP = Pattern.compile("\"state_name\"\\s*:\\s*\"Up\"");
@@ -36,7 +36,7 @@ public final class Playground implements AutoCloseable {
   private RutileProcess process;
 
   /**
-   * @param launcher starts a process with that log and these arguments
+   * @param launcher starts a process, given its log file and arguments
    */
   private Playground(
       Path directory,
@@ -61,7 +61,7 @@ public final class Playground implements AutoCloseable {
     return served(new Playground(directory, stores, List.of(options), RutileProcess::start));
   }
 
-  /** As above, with one store and nothing in its environment but what it is given. */
+  /** Starts a playground with one store, without the default JVM options of tests. */
   static Playground start(Path directory, Map<String, String> environment) {
     return served(
         new Playground(
@@ -93,7 +93,7 @@ public final class Playground implements AutoCloseable {
     return process;
   }
 
-  /** Starts it again on the same data after it ended. */
+  /** Restarts the playground on the same data, after it has exited. */
   public void restart() {
     process = launch();
     awaitServing();
@@ -104,12 +104,11 @@ public final class Playground implements AutoCloseable {
     return ProcessHandle.of(process.pid()).stream().flatMap(ProcessHandle::children).toList();
   }
 
-  /** Has every store's process print what its threads do, as {@code kill -QUIT} does. */
+  /** Makes every store print a thread dump (SIGQUIT). */
   public void dumpThreads() {
     stores().forEach(store -> RutileProcess.signal(store.pid(), "QUIT"));
   }
 
-  /** Waits until a condition holds. */
   public void await(String what, BooleanSupplier condition) {
     long deadline = System.nanoTime() + START_MAX.toNanos();
     while (!condition.getAsBoolean()) {

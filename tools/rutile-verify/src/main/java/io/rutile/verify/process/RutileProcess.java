@@ -13,7 +13,7 @@ import java.util.Map;
 import java.util.stream.Collectors;
 
 /**
- * One {@code rutile} command that runs as a process of its own, its output in a file. Used by one
+ * A {@code rutile} command running as a child process, with its output in a file. Owned by: the
  * test thread.
  *
  * <p>It runs the {@link Distribution} through the launcher, as users do.
@@ -36,7 +36,7 @@ public final class RutileProcess implements AutoCloseable {
     return start(log, arguments, Map.of(JAVA_OPTIONS, compiler()));
   }
 
-  /** As above, with more environment variables, and with the compilers that they choose. */
+  /** Starts a process with extra environment variables, which also select its JIT compilers. */
   public static RutileProcess start(
       Path log, List<String> arguments, Map<String, String> environment) {
     Map<String, String> all = new HashMap<>(environment);
@@ -44,12 +44,12 @@ public final class RutileProcess implements AutoCloseable {
     return launch(log, arguments, all);
   }
 
-  /** Starts a process with nothing but what it is given. */
+  /** Starts a process without adding any JVM options. */
   static RutileProcess launch(Path log, List<String> arguments, Map<String, String> environment) {
     return launch(launcher(), log, arguments, environment);
   }
 
-  /** The same with the launcher of another distribution. */
+  /** Starts a process with the given launcher, which may belong to another distribution. */
   public static RutileProcess launch(
       Path launcher, Path log, List<String> arguments, Map<String, String> environment) {
     List<String> command = new ArrayList<>();
@@ -68,8 +68,8 @@ public final class RutileProcess implements AutoCloseable {
   }
 
   /**
-   * A server compiles its code as the test's JVM does. In CI's brief nightly run it lives for
-   * seconds, in which C2 would take much of its CPU.
+   * The JIT options of a server, which follow those of the test's JVM. In CI's brief nightly run a
+   * server lives for seconds, so C2 would take much of its CPU time.
    */
   static String compiler() {
     if (Long.getLong("rutile.night.seconds", 1) == 0) {
@@ -102,7 +102,7 @@ public final class RutileProcess implements AutoCloseable {
     return process.exitValue();
   }
 
-  /** All that the process has printed so far, and earlier ones with the same log. */
+  /** The output so far, including that of earlier processes with the same log. */
   public String output() {
     try {
       return Files.readString(log);
@@ -111,14 +111,14 @@ public final class RutileProcess implements AutoCloseable {
     }
   }
 
-  /** Ends the process as {@code kill -9} does, and its children with it. */
+  /** Kills the process and its children (SIGKILL). */
   public void kill() {
     process.descendants().forEach(ProcessHandle::destroyForcibly);
     process.destroyForcibly();
     await();
   }
 
-  /** Asks the process to stop, as Ctrl-C does, and waits for it. */
+  /** Stops the process gracefully, and waits for it to exit. */
   public void stop() {
     stop(STOP_TIMEOUT);
   }
@@ -128,7 +128,7 @@ public final class RutileProcess implements AutoCloseable {
     await(timeout);
   }
 
-  /** Stops the process in its tracks (SIGSTOP); {@link #resume()} lets it go on. */
+  /** Suspends the process (SIGSTOP) until {@link #resume()}. */
   public void pause() {
     signal("STOP");
   }
@@ -144,7 +144,7 @@ public final class RutileProcess implements AutoCloseable {
     }
   }
 
-  /** Waits for the end of the process. */
+  /** Waits for the process to exit. */
   public void await() {
     await(STOP_TIMEOUT);
   }

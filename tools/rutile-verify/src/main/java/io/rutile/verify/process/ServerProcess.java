@@ -28,7 +28,7 @@ public class ServerProcess {
   /** A store's status port, or a PD member's peer port. */
   public final int secondPort = FreePorts.next();
 
-  /** In front of {@link #port}, and then of a PD member's peer port. */
+  /** The proxies for {@link #port} and, for a PD member, its peer port. */
   public final List<ChaosProxy> proxies = new ArrayList<>();
 
   /** The launcher of another release; empty for this build. */
@@ -45,7 +45,7 @@ public class ServerProcess {
   private boolean closed;
 
   /**
-   * @param output receives what its processes print, which includes the log unless a flag moves it
+   * @param output receives stdout and stderr, including the log unless a flag redirects it
    */
   public ServerProcess(String name, boolean isPd, Path data, Path output, ServerJvm jvm) {
     this.name = name;
@@ -65,7 +65,7 @@ public class ServerProcess {
     proxies.add(new ChaosProxy(advertisedPort, name, port, links, ownerOf));
   }
 
-  /** The same for a PD member's peer port. */
+  /** Like {@link #addProxy}, for a PD member's peer port. */
   public void addPeerProxy(Links links, IntFunction<String> ownerOf) {
     advertisedPeerPort = FreePorts.next();
     proxies.add(new ChaosProxy(advertisedPeerPort, name, secondPort, links, ownerOf));
@@ -79,7 +79,7 @@ public class ServerProcess {
   }
 
   /**
-   * The command of a PD member, which joins the founders unless it is one of them.
+   * The command line of a PD member, which joins the initial members unless it is one of them.
    *
    * @param url turns a port into a URL
    */
@@ -130,7 +130,7 @@ public class ServerProcess {
     return data;
   }
 
-  /** The address under which others know it. */
+  /** The advertised address. */
   public String address() {
     return "127.0.0.1:" + advertisedPort;
   }
@@ -177,7 +177,9 @@ public class ServerProcess {
     endedNanos = System.nanoTime();
   }
 
-  /** Kills it for good. A shutdown hook may call this while the test thread still runs. */
+  /**
+   * Kills the server permanently. A shutdown hook may call this while the test thread still runs.
+   */
   public synchronized void close() {
     closed = true;
     kill();

@@ -1,6 +1,6 @@
 /**
- * Real server processes on loopback, started, killed and restarted by tests. Ports are free ones of
- * the moment; data lives in a directory of the test.
+ * Real server processes on loopback, which tests start, kill and restart. They use free ports and
+ * keep their data in the test's directory.
  */
 @NullMarked
 package io.rutile.verify.process;

@@ -14,7 +14,7 @@ import java.lang.constant.ConstantDescs;
 import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
-/** Faults in the consensus core that {@link RaftSim} must notice. */
+/** Mutants of the Raft core that {@link RaftSim} must detect. */
 public final class RaftMutants {
   private static final String CORE = "io.rutile.raft.core.";
   private static final ClassDesc MAJORITY = ClassDesc.of("io.rutile.raft.quorum.Majority");
@@ -151,7 +151,7 @@ public final class RaftMutants {
     });
   }
 
-  /** The state that was synced is not remembered, so that a crash brings an older one back. */
+  /** Forgets the synced hard state, so that a crash restores an older one. */
   private static CodeTransform lossy() {
     return dropAssignment("syncedHardState");
   }

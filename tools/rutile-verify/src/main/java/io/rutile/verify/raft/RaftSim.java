@@ -16,16 +16,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One group of real consensus cores on virtual time, for one seed. First trouble of all kinds, as
- * the seed's {@link SimOptions} say; then calm, in which the group must come back to life; then it
- * must agree. {@link SimChecker} watches all along.
+ * A deterministic simulation of one Raft group on virtual time. It first injects the faults that
+ * the seed's {@link SimOptions} enable. Then the faults stop, and the group must elect a leader and
+ * converge. {@link SimChecker} checks the invariants throughout.
  */
 public final class RaftSim {
   /**
-   * What a run did, if it broke no promise.
+   * Statistics of a run without violations.
    *
-   * @param traceHash over everything that happened; equal for equal seeds
-   * @param electionTicks from the beginning of the calm to a leader
+   * @param traceHash a hash of all events; equal for equal seeds
+   * @param electionTicks ticks from the end of the faults until there was a leader
    */
   public record Result(
       long seed,
@@ -71,7 +71,7 @@ public final class RaftSim {
     }
     for (long id = 1; id <= options.voters() + options.spares(); id++) {
       SimDisk disk = id <= options.voters() ? SimDisk.founding(members.build()) : new SimDisk();
-      // Clocks differ by up to 8 percent, which leases must bear.
+      // Clock rates differ by up to 8 percent, which leases must tolerate.
       int interval = SimOptions.TICK * (96 + random.nextInt(9)) / 100;
       nodes.add(new SimNode(id, disk, interval, options, source.split()));
     }
@@ -82,8 +82,8 @@ public final class RaftSim {
   /**
    * Runs a seed.
    *
-   * @param troubleTicks how much virtual time the trouble lasts
-   * @throws SimViolation when a promise was broken
+   * @param faultTicks the length of the fault phase
+   * @throws SimViolation if an invariant is violated
    */
   public static Result run(long seed, int troubleTicks) {
     RaftSim sim = new RaftSim(seed);
@@ -141,7 +141,7 @@ public final class RaftSim {
     traceHash = Long.rotateLeft(traceHash ^ what ^ clock.now(), 23) * 0xBF58476D1CE4E5B9L;
   }
 
-  /** Ends all trouble and waits for a leader. */
+  /** Stops all faults and waits for a leader. */
   private long calmDown() {
     calm = true;
     trouble.end();
@@ -165,7 +165,7 @@ public final class RaftSim {
     return (clock.now() - start) / SimOptions.TICK;
   }
 
-  /** The leader of the latest term, if it knows that it is. */
+  /** The leader with the highest term among those that have committed an entry in their term. */
   @Nullable SimNode leader() {
     SimNode best = null;
     for (SimNode node : nodes) {
@@ -178,7 +178,7 @@ public final class RaftSim {
     return best;
   }
 
-  /** Everything committed must reach every member's state machine. */
+  /** Waits until every member has applied all committed entries. */
   private void agree() {
     runUntil(clock.now() + (long) CALM_WORK_TICKS * SimOptions.TICK);
     clientsGone = true;
@@ -207,7 +207,7 @@ public final class RaftSim {
     return true;
   }
 
-  // ---- what nodes do ----
+  // ---- nodes ----
 
   private void tick(SimNode node) {
     clock.after(node.tickInterval, () -> tick(node));
@@ -236,14 +236,14 @@ public final class RaftSim {
       clock.after(node.pausedUntil - clock.now(), () -> onNode(node, life, work));
       return;
     }
-    // Ticks that a pause kept from the node come first: leases count on that.
+    // Deliver the ticks missed during a pause first, because leases depend on them.
     for (; node.missedTicks > 0; node.missedTicks--) {
       node.raft().tick();
     }
     work.run();
   }
 
-  /** Takes what the node has ready, at once or a little later. */
+  /** Handles the node's Readys, either now or after a short delay. */
   void pump(SimNode node) {
     checker.onStep(node);
     node.keepLease(clock.now());
@@ -304,7 +304,7 @@ public final class RaftSim {
     if (node.isWriting()) {
       scheduleWrite(node);
     }
-    // The report to the node may come later than the promises leave.
+    // The node may be notified of the write after its persisted messages have been sent.
     int life = node.life;
     if (written.snapshot() == null && random.nextInt(4) == 0) {
       clock.after(random.nextInt(200), () -> onNode(node, life, () -> reportWritten(node, number)));
@@ -395,7 +395,7 @@ public final class RaftSim {
     }
   }
 
-  /** Whoever leads is told, after a pause if it is in one; others do not care. */
+  /** Reports to every node, once it is no longer paused. Only a leader acts on the report. */
   private void reportSnapshot(long peer, boolean ok) {
     for (SimNode node : nodes) {
       onNode(node, node.life, () -> node.raft().reportSnapshot(peer, ok));

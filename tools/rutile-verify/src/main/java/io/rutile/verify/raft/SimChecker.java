@@ -17,8 +17,8 @@ import java.util.Objects;
 import java.util.TreeMap;
 
 /**
- * Holds a run against what Raft promises (figure 3 of the paper, and what leases and read indexes
- * add). It sees all nodes and disks at once, which no node can.
+ * Checks Raft's safety properties (figure 3 of the paper), and those of leases and ReadIndex. It
+ * has a global view of all nodes and disks.
  */
 final class SimChecker {
   private record Position(long term, long index) {}
@@ -29,7 +29,9 @@ final class SimChecker {
 
   /** The terms of a node's log in memory, from the entry before its first one. */
   private record TermLog(long start, List<Long> terms) {
-    /** Sets the term at an index and forgets what follows; returns the term before it. */
+    /**
+     * Sets the term at an index, truncates later entries, and returns the previous entry's term.
+     */
     long put(long index, long term) {
       int slot = (int) (index - start);
       terms.subList(slot, terms.size()).clear();
@@ -38,7 +40,7 @@ final class SimChecker {
     }
   }
 
-  /** Entries back from the newest committed one that a new leader is checked for. */
+  /** How many of the latest committed entries a new leader is checked for. */
   private static final int COMPLETENESS_WINDOW = 300;
 
   private final List<SimNode> nodes;
@@ -76,7 +78,7 @@ final class SimChecker {
     return leaderOfTerm.size();
   }
 
-  /** A node has started on what its disk holds. */
+  /** Called when a node starts from its disk. */
   void onStart(SimNode node) {
     List<Long> terms = new ArrayList<>();
     long start = node.disk.firstIndex() - 1;
@@ -91,7 +93,7 @@ final class SimChecker {
     return Objects.requireNonNull(logs.get(id));
   }
 
-  /** To be called whenever a node has done anything. */
+  /** Must be called after every step of a node. */
   void onStep(SimNode node) {
     RaftNode raft = node.raft();
     if (raft.isLeader()) {
@@ -183,7 +185,7 @@ final class SimChecker {
     return voters.isEmpty() || 2 * holders > voters.size();
   }
 
-  /** A node has handed over new entries, commitments and read states. */
+  /** Checks the new entries, committed entries and read states of a Ready. */
   void onReady(SimNode node, Ready ready) {
     if (ready.snapshot() != null) {
       SnapshotMetadata meta = ready.snapshot().getMetadata();
@@ -207,7 +209,7 @@ final class SimChecker {
     }
   }
 
-  /** Only a leader applies what its disk lacks, and never a conf change. */
+  /** Only a leader may apply an entry before persisting it, and never a conf change. */
   private static void checkApplicable(SimNode node, Entry entry) {
     require(
         node.disk.holds(entry.getIndex(), entry.getTerm())
@@ -217,7 +219,10 @@ final class SimChecker {
         entry.getIndex());
   }
 
-  /** Entries of one term and index are equal and follow equal entries, hence logs match below. */
+  /**
+   * Log Matching, by induction: entries with the same term and index are equal, and so are their
+   * predecessors' terms.
+   */
   private void checkLogMatching(SimNode node, Entry entry) {
     long previousTerm = logOf(node.id).put(entry.getIndex(), entry.getTerm());
     Contents mine = new Contents(previousTerm, entry.getData(), entry.getEntryTypeValue());
@@ -230,7 +235,7 @@ final class SimChecker {
         entry.getIndex());
   }
 
-  /** A node asks for a read; its answer must not be older than what is committed now. */
+  /** Records the current commit index as the lowest valid read index for this request. */
   void onReadRequested(ByteString context) {
     readFloors.put(context, highestCommit);
   }
@@ -239,7 +244,7 @@ final class SimChecker {
     checkRead(node, read.requestContext(), read.index());
   }
 
-  /** A node answers a read at {@code index}. */
+  /** Checks a read that is served at {@code index}. */
   void checkRead(SimNode node, ByteString context, long index) {
     Long floor = readFloors.get(context);
     require(
@@ -251,7 +256,7 @@ final class SimChecker {
     reads++;
   }
 
-  /** A message leaves a node: its promises must agree with all it ever gave. */
+  /** Checks that an outgoing vote agrees with the sender's earlier votes. */
   void onSent(Message message) {
     switch (message.getMsgType()) {
       case MsgRequestVote -> checkVote(message, message.getFrom());
@@ -273,7 +278,7 @@ final class SimChecker {
         message.getTerm());
   }
 
-  /** State machines at one index are equal. */
+  /** Checks that state machines at the same index are equal. */
   void onApplied(SimNode node) {
     Long known = machineHashes.putIfAbsent(node.machine().index(), node.machine().hash());
     require(
@@ -283,7 +288,7 @@ final class SimChecker {
         node.machine().index());
   }
 
-  /** While one leader is in its lease there is no later one. */
+  /** Checks that no leader holds a lease while a later term has a leader. */
   void checkLeases(long now) {
     long latestTerm = 0;
     for (SimNode node : nodes) {

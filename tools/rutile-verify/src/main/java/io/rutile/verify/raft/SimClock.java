@@ -4,7 +4,7 @@ import java.util.Comparator;
 import java.util.PriorityQueue;
 import org.jspecify.annotations.Nullable;
 
-/** Virtual time: things happen in the order of their times, and at one time in the order given. */
+/** A virtual clock and event queue. Events run in time order, and in FIFO order at equal times. */
 final class SimClock {
   private record Event(long time, long number, Runnable action) {}
 
@@ -23,9 +23,9 @@ final class SimClock {
   }
 
   /**
-   * Lets the next thing happen, if it is due by {@code deadline}.
+   * Runs the next event if it is due by {@code deadline}.
    *
-   * @return false when nothing is
+   * @return false if no event is due
    */
   boolean step(long deadline) {
     @Nullable Event next = events.peek();

@@ -19,8 +19,8 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * A node's disk: the log and hard state as written, and the state machine as last flushed. What was
- * written without need to sync may be gone after a crash.
+ * A node's simulated disk: the log, the hard state, and the last flushed state machine. A crash may
+ * lose unsynced writes.
  */
 final class SimDisk implements RaftStorage {
   /**
@@ -45,14 +45,14 @@ final class SimDisk implements RaftStorage {
   private final Set<Long> fetching = new HashSet<>();
   private final Set<Long> fetched = new HashSet<>();
 
-  /** An empty disk: whoever starts on it needs a snapshot. */
+  /** Creates an empty disk, whose node needs a snapshot. */
   SimDisk() {
     this.machine = new Machine(0, 0, 0, ConfState.getDefaultInstance());
   }
 
   /**
-   * The disk of a founding member. Its log begins at a later index, as TiKV's do, since the members
-   * that everybody starts with are in no entry: others must get them with a snapshot.
+   * Creates the disk of an initial member. As in TiKV, its log starts at a later index: no entry
+   * holds the initial configuration, so new members must get it from a snapshot.
    */
   static SimDisk founding(ConfState members) {
     SimDisk disk = new SimDisk();
@@ -65,7 +65,7 @@ final class SimDisk implements RaftStorage {
     return disk;
   }
 
-  /** The write of a Ready has reached the disk. */
+  /** Persists a Ready. */
   void write(Ready ready) {
     Snapshot snapshot = ready.snapshot();
     if (snapshot != null) {
@@ -90,7 +90,7 @@ final class SimDisk implements RaftStorage {
     truncatedTerm = machine.term();
   }
 
-  /** At a start: a log that ends before the state machine resumes behind it. */
+  /** At startup, resets a log that ends before the state machine's index. */
   void recover() {
     if (machine.index() > lastIndex()) {
       restartLog();
@@ -130,7 +130,7 @@ final class SimDisk implements RaftStorage {
     return hardState;
   }
 
-  /** Power loss: unsynced bits of the hard state may be gone. */
+  /** Simulates a power loss, which may lose the unsynced hard state. */
   void crash(boolean loseUnsynced) {
     if (loseUnsynced) {
       hardState = syncedHardState;
@@ -147,7 +147,7 @@ final class SimDisk implements RaftStorage {
     }
   }
 
-  /** Whether a newer state machine should be flushed, for a snapshot that was asked for. */
+  /** Returns and clears the flag that a snapshot request needs a newer flush. */
   boolean takeSnapshotWanted() {
     boolean wanted = snapshotWanted;
     snapshotWanted = false;
@@ -182,7 +182,7 @@ final class SimDisk implements RaftStorage {
     return false;
   }
 
-  /** Whether the entry is safe here: in the log, or in the state machine already. */
+  /** Whether the entry is durable here, in the log or in the state machine. */
   boolean holds(long index, long entryTerm) {
     return index <= truncatedIndex || (index <= lastIndex() && term(index) == entryTerm);
   }

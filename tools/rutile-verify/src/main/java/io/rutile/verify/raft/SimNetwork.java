@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Consumer;
 import java.util.random.RandomGenerator;
 
-/** Links that delay, reorder, lose and repeat messages, and can be cut one way. */
+/** A network that delays, reorders, drops and duplicates messages, with one-way partitions. */
 final class SimNetwork {
   private static final int CALM_DELAY_MAX = 200;
 
@@ -34,7 +34,7 @@ final class SimNetwork {
     this.lost = lost;
   }
 
-  /** From now on nothing is lost, and delays are short. */
+  /** Stops the faults: from now on nothing is lost, and delays are short. */
   void calm() {
     calm = true;
     cut.clear();
@@ -55,7 +55,7 @@ final class SimNetwork {
       return;
     }
     clock.after(delay(), () -> receiver.accept(message));
-    // A snapshot goes over a stream of its own, which delivers once or fails.
+    // A snapshot has its own stream, which delivers once or fails.
     boolean mayRepeat = message.getMsgType() != MessageType.MsgSnapshot && !calm;
     if (mayRepeat && random.nextInt(100) < options.duplicatePercent()) {
       clock.after(delay(), () -> receiver.accept(message));

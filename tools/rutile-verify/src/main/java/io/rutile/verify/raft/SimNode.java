@@ -16,7 +16,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
-/** A node: its disk, which lasts, and everything else, which a crash takes away. */
+/** A simulated Raft node. Only its disk survives a crash. */
 final class SimNode {
   final long id;
   final SimDisk disk;
@@ -24,7 +24,7 @@ final class SimNode {
   private final SimOptions options;
   private final RandomGenerator random;
 
-  /** Grows with each crash, so that events for an earlier life are recognized. */
+  /** Incremented by each crash, so that events for an earlier incarnation are ignored. */
   int life;
 
   long pausedUntil;
@@ -36,7 +36,7 @@ final class SimNode {
   private SimDisk.Machine machine;
   private LeaderLease lease = new LeaderLease(0, 0);
 
-  /** Own proposals of the lease's term that are not known to be committed. */
+  /** This node's proposals in the lease's term that are not known to be committed. */
   private final ArrayDeque<Proposal> proposals = new ArrayDeque<>();
 
   private record Proposal(long index, long localTime) {}
@@ -90,7 +90,7 @@ final class SimNode {
     raft = new RaftNode(config.build(), disk);
   }
 
-  /** Loses memory, a suffix of the writes on their way, and perhaps what was not synced. */
+  /** Loses all memory, a suffix of the in-flight writes, and possibly unsynced state. */
   void crash() {
     int reached = random.nextInt(writing.size() + 1);
     for (int i = 0; i < reached; i++) {
@@ -116,7 +116,7 @@ final class SimNode {
     return ready;
   }
 
-  /** What this node's clock says, which runs as fast as its ticks come. */
+  /** The node's local time, which drifts with its tick interval. */
   private long localTime(long now) {
     return now * SimOptions.TICK / tickInterval;
   }
@@ -126,7 +126,7 @@ final class SimNode {
     proposals.add(new Proposal(index, localTime(now)));
   }
 
-  /** The lease learns what the node has learnt, as in a server. */
+  /** Updates the lease from the Raft state, as a store does. */
   void keepLease(long now) {
     RaftNode node = raft();
     if (!node.isLeader()) {
@@ -146,7 +146,7 @@ final class SimNode {
     }
   }
 
-  /** Whether a server would read here without asking the others. */
+  /** Whether a store would serve a lease read here. */
   boolean inLease(long now) {
     return options.lease()
         && isUp()
@@ -164,7 +164,7 @@ final class SimNode {
     return writing.getFirst();
   }
 
-  /** The oldest write reaches the disk; its promises may leave. */
+  /** Persists the oldest Ready, and returns the messages that were waiting for it. */
   List<Message> finishWrite() {
     Ready ready = writing.remove();
     disk.write(ready);

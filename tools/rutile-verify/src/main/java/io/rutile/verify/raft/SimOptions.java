@@ -3,23 +3,19 @@ package io.rutile.verify.raft;
 import java.util.random.RandomGenerator;
 
 /**
- * What kind of world a seed lives in. Each seed switches whole classes of trouble on and off, since
- * some bugs show only where others do not get in the way.
+ * The parameters of one run, drawn from its seed. Each seed enables or disables whole classes of
+ * faults, since some bugs are masked by other faults.
  *
- * @param voters members at the start
- * @param spares further nodes that conf changes may bring in
- * @param dropPercent of messages lost
- * @param duplicatePercent of messages that arrive twice
- * @param networkDelayMax in microseconds of virtual time; a tick is {@link #TICK}
- * @param diskDelayMax of one write
+ * @param voters the number of initial members
+ * @param spares extra nodes that conf changes may add
+ * @param dropPercent the share of messages that are lost
+ * @param duplicatePercent the share of messages that arrive twice
+ * @param networkDelayMax in virtual microseconds; a tick is {@link #TICK}
+ * @param diskDelayMax the maximum latency of a write
  * @param applyAhead entries that a leader may apply beyond its durable log
- * @param crashes whether nodes crash and lose what is not synced
- * @param partitions whether links are cut
- * @param pauses whether nodes stand still
- * @param confChanges whether members change
- * @param transfers whether leadership is handed over
+ * @param crashes whether nodes crash and lose unsynced writes
  * @param compaction whether logs are compacted, so that snapshots are needed
- * @param smallLimits whether the limits of messages, bytes and inflight appends are tiny
+ * @param smallLimits whether the limits on messages, bytes and in-flight appends are tiny
  */
 record SimOptions(
     int voters,

@@ -11,7 +11,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.random.RandomGenerator;
 
-/** What goes wrong, and what operators do meanwhile. */
+/** Injects random faults and admin operations into a {@link RaftSim}. */
 final class SimTrouble {
   private static final int DOWN_TICKS_MAX = 60;
   private static final int SOON_BACK_TICKS = 2;
@@ -113,7 +113,7 @@ final class SimTrouble {
         });
   }
 
-  /** All but one node blink, and one of them stands for election as soon as it is back. */
+  /** Quickly restarts all nodes but one, then makes a random node campaign. */
   private void blink() {
     long spared = anyNode().id;
     for (SimNode node : sim.nodes) {
@@ -154,7 +154,7 @@ final class SimTrouble {
     sim.trace(12, node.id);
   }
 
-  /** The log of a node, mostly the leader, takes no writes for a while, and the node may crash. */
+  /** Stalls the log writes of a node, usually the leader, and may crash it during the stall. */
   private void hangDisk() {
     SimNode leader = sim.leader();
     SimNode node = leader == null || random.nextInt(4) == 0 ? anyNode() : leader;

@@ -1,6 +1,6 @@
 package io.rutile.verify.raft;
 
-/** A run broke a promise of Raft. The message says which, and the seed that repeats it. */
+/** A violated Raft invariant. The message names it and the seed that reproduces it. */
 public final class SimViolation extends AssertionError {
   private static final long serialVersionUID = 1L;
 

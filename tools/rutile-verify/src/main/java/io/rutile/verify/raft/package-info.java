@@ -1,8 +1,9 @@
 /**
- * {@link io.rutile.verify.raft.RaftSim}: groups of real consensus cores on virtual time, with a
- * network and disks that fail, watched by a checker that sees everything.
+ * {@link io.rutile.verify.raft.RaftSim} runs the real Raft core on virtual time, with a faulty
+ * network and disks, under a global invariant checker.
  *
- * <p>One thread, no clock, all randomness from one seed: a seed's run repeats exactly.
+ * <p>It uses one thread and no real clock, and draws all randomness from one seed, so every run is
+ * reproducible.
  */
 @NullMarked
 package io.rutile.verify.raft;

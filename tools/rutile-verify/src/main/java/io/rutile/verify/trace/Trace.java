@@ -9,14 +9,13 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * The steps of one run, in order, as values of TLA+. A step is a record with a field {@code op}
- * that says what happened.
+ * The steps of one run, as TLA+ values. A step is a record whose {@code op} field names the action.
  *
- * <p>TLC counts in 32 bits, and the specifications only compare timestamps. So a {@link Time} is
- * written as its rank among all timestamps of the run.
+ * <p>TLC's integers have 32 bits, and the specifications only compare timestamps, so a {@link Time}
+ * is written as its rank among all timestamps of the run.
  */
 public final class Trace {
-  /** A timestamp or another large number of which only the order counts; 0 stays 0. */
+  /** A timestamp or other large number of which only the order matters; 0 stays 0. */
   public record Time(long value) {}
 
   private final List<Map<String, Object>> steps = new ArrayList<>();
@@ -24,8 +23,8 @@ public final class Trace {
   /**
    * Adds a step.
    *
-   * @param fields names and values in turn: numbers, texts, booleans, {@link Time}s, and
-   *     collections of those, which become sets
+   * @param fields alternating names and values. A value is a number, string, boolean or {@link
+   *     Time}, or a collection of those, which becomes a set
    */
   public void step(String op, Object... fields) {
     Map<String, Object> step = new LinkedHashMap<>();
@@ -40,7 +39,7 @@ public final class Trace {
     return steps.size();
   }
 
-  /** The whole run as a sequence of records, one a line. */
+  /** The whole run as a sequence of records, one per line. */
   public String toTla() {
     Map<Long, Integer> ranks = ranks();
     return steps.stream()
@@ -48,7 +47,7 @@ public final class Trace {
         .collect(Collectors.joining(",\n  ", "<<\n  ", " >>"));
   }
 
-  /** One step in TLA+, counted from 1, for a person. */
+  /** Formats the step with the given 1-based number, for a failure message. */
   public String describe(int number) {
     return text(steps.get(number - 1), ranks());
   }

@@ -1,8 +1,9 @@
 /**
- * What simulators write down for TLC: the steps of production classes, to be held against the
- * specifications in {@code specs/}.
+ * Execution traces of production classes, which TLC validates against the specifications in {@code
+ * specs/}.
  *
- * <p>Planted faults load the simulators anew and share this package, so it knows no class of them.
+ * <p>Mutation tests reload the simulators but share this package, so it must not refer to their
+ * classes.
  */
 @NullMarked
 package io.rutile.verify.trace;

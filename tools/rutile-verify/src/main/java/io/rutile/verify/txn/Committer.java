@@ -20,7 +20,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** Commits the changes of a transaction: in two phases, async, or in one phase. */
+/** Commits a simulated transaction with 2PC, async commit or 1PC. */
 final class Committer {
   private enum Kind {
     TWO_PHASES,
@@ -35,7 +35,7 @@ final class Committer {
   private Kind kind;
   private final long maxCommitTs;
 
-  /** Above whatever was given out before, so that everybody who begins after the commit sees it. */
+  /** A lower bound for the commit ts, above every timestamp allocated before the commit began. */
   private final long floorTs;
 
   private long minCommitTs;
@@ -62,7 +62,8 @@ final class Committer {
     }
     boolean checks = txn.changes.stream().anyMatch(change -> change.op() == Op.CheckNotExists);
     if (checks && groups.size() > 1) {
-      // A check leaves no lock: whoever resolves an async commit would not know that it failed.
+      // An existence check leaves no lock, so an async commit resolver could not tell that it
+      // failed.
       kind = Kind.TWO_PHASES;
     }
     Kind asked = kind;
@@ -89,7 +90,7 @@ final class Committer {
             });
   }
 
-  /** The locks are there: commits the primary and then the rest. */
+  /** Commits a transaction whose locks are already flushed: the primary, then the secondaries. */
   CompletableFuture<Void> commitFlushed() {
     txn.intend();
     List<List<ByteString>> groups =
@@ -103,7 +104,7 @@ final class Committer {
     sim.steps.told(txn.startTs, commitTs);
   }
 
-  // ---- the first phase ----
+  // ---- prewrite ----
 
   private CompletableFuture<Void> prewrite(List<ByteString> keys, int tries) {
     return txn.mayOversleep()
@@ -128,12 +129,15 @@ final class Committer {
         });
   }
 
-  /** Another lock is in the way. It may go, and a late copy of the prewrite then commit. */
+  /**
+   * Whether another lock blocks the prewrite. Once it is gone, a delayed duplicate of the prewrite
+   * could still commit.
+   */
   private static boolean mayPass(KeyError error) {
     return error.hasLocked() || error.getAbort().contains("TsMismatch");
   }
 
-  /** Nobody else can have made a key shared that the transaction has for itself. */
+  /** A key that this transaction has locked exclusively must not have become shared. */
   private void checkMode(KeyError error) {
     if (error.getAbort().contains("shared mode") && txn.keepsLocks()) {
       sim.history.violation(txn.startTs + " has lost a key to sharers: " + error);
@@ -204,7 +208,7 @@ final class Committer {
             .setValue(ByteString.copyFromUtf8(change.value().orElse(""))));
   }
 
-  // ---- the second phase ----
+  // ---- commit ----
 
   private CompletableFuture<Long> commitPrimary(long commitTs, int tries) {
     return commit(List.of(ByteString.copyFromUtf8(txn.primary)), commitTs)
@@ -262,14 +266,14 @@ final class Committer {
             change -> change.op() != Op.CheckNotExists && change.key().equals(key.toStringUtf8()));
   }
 
-  // ---- the other end ----
+  // ---- rollback ----
 
-  /** Makes sure that nothing of the transaction is ever committed. */
+  /** Rolls the transaction back, so that it can never commit. */
   CompletableFuture<Void> rollBack() {
     return rollBackAfter(List.of());
   }
 
-  /** The same after {@code refused} keys could not be prewritten. */
+  /** Rolls back after the prewrite of the {@code refused} keys has failed. */
   private CompletableFuture<Void> rollBackAfter(List<ByteString> refused) {
     sim.steps.quits(txn.startTs, refused);
     List<List<ByteString>> groups =

@@ -16,11 +16,11 @@ import java.util.TreeSet;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Collects garbage below the oldest timestamp that anybody still works with: first it has every
- * lock up to that safe point resolved, then it removes what no reader above can see.
+ * Simulates MVCC GC. It picks a safe point below the oldest timestamp in use, resolves all locks up
+ * to it, and then removes the versions that no later reader can see.
  */
 final class GarbageCollector {
-  /** Stands for no transaction: such a request keeps no garbage. */
+  /** The start ts of a request that belongs to no transaction, and so does not hold back GC. */
   private static final long NOBODY = Long.MAX_VALUE;
 
   private static final int SCANS_MAX = 6;
@@ -37,7 +37,7 @@ final class GarbageCollector {
     return running;
   }
 
-  /** Records that were removed so far. */
+  /** The number of records removed so far. */
   long removed() {
     return removed;
   }

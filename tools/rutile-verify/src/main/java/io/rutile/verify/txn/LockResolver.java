@@ -19,20 +19,21 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** Finds out what became of a lock's transaction and ends it there, as clients do. */
+/** Checks the status of a lock's transaction and resolves the lock, as a client does. */
 final class LockResolver {
-  /** What a lock in the way turned out to be. */
+  /** The status of the transaction that holds a blocking lock. */
   sealed interface Fate {
-    /** Still alive. */
     record Alive() implements Fate {}
 
-    /** Going to commit above the caller, or not at all: a reader may pass it by. */
+    /**
+     * It will commit above the caller's start ts or not at all, so a reader may bypass the lock.
+     */
     record Passable() implements Fate {}
 
-    /** Rolled back; the lock is gone, or on its way. */
+    /** Rolled back; the lock is resolved, or is being resolved. */
     record RolledBack() implements Fate {}
 
-    /** Committed; the lock is gone, or on its way. */
+    /** Committed; the lock is resolved, or is being resolved. */
     record Committed(long commitTs) implements Fate {}
   }
 
@@ -48,10 +49,10 @@ final class LockResolver {
   }
 
   /**
-   * Resolves a lock that somebody met.
+   * Resolves a lock.
    *
-   * @param caller start_ts of the one in whose way it is, 0 for nobody
-   * @param current what time it is for the lock's time to live; the maximum ends every transaction
+   * @param caller the start_ts of the blocked transaction, or 0
+   * @param current the timestamp for the TTL check; the maximum expires every lock
    */
   CompletableFuture<Fate> resolve(LockInfo lock, long caller, long current) {
     if (lock.getSharedLockInfosCount() > 0) {
@@ -121,7 +122,7 @@ final class LockResolver {
         : finish(lock, List.of(lock.getKey()), status.getCommitVersion());
   }
 
-  /** An async commit whose time is over is committed if all its locks are there. */
+  /** An expired async commit transaction is committed if all of its locks exist. */
   private CompletableFuture<Fate> checkSecondaries(
       LockInfo lock, LockInfo primary, CheckTxnStatusRequest asked) {
     sim.asyncResolved++;
@@ -176,7 +177,7 @@ final class LockResolver {
         });
   }
 
-  /** Ends the transaction on the keys; whoever met the lock need not always wait for that. */
+  /** Commits or rolls back the keys. The caller does not always wait for the result. */
   private CompletableFuture<Fate> finish(LockInfo lock, List<ByteString> keys, long commitTs) {
     long startTs = lock.getLockVersion();
     Fate fate = commitTs == 0 ? ROLLED_BACK : new Fate.Committed(commitTs);

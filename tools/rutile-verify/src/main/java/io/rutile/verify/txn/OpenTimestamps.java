@@ -3,7 +3,7 @@ package io.rutile.verify.txn;
 import java.util.OptionalLong;
 import java.util.TreeMap;
 
-/** Start timestamps that somebody still works with: garbage is collected below all of them only. */
+/** The start timestamps in use. The GC safe point stays below all of them. */
 final class OpenTimestamps {
   private final TreeMap<Long, Integer> counts = new TreeMap<>();
 

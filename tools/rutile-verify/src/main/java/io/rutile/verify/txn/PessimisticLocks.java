@@ -18,8 +18,8 @@ import java.util.Optional;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The statements of a pessimistic transaction: locks most of the keys that it is to change, and
- * some that it only wants to stay as they are it shares with others.
+ * The locking phase of a pessimistic transaction. It locks most of the keys that it will write, and
+ * takes shared locks on some that it only needs to stay unchanged.
  */
 final class PessimisticLocks {
   private static final int TRIES = 6;
@@ -39,7 +39,7 @@ final class PessimisticLocks {
             .filter(change -> change.key().equals(txn.primary) || sim.random.nextInt(5) > 0)
             .toList();
     for (Change change : locked) {
-      // Others find the primary by its own lock.
+      // The primary needs an exclusive lock, through which resolvers find it.
       if (change.op() == Op.Lock && !change.key().equals(txn.primary) && sim.random.nextBoolean()) {
         txn.shared.add(change.key());
       }
@@ -52,7 +52,7 @@ final class PessimisticLocks {
                 .thenCompose(done -> keepAlive()));
   }
 
-  /** Sometimes asks to share a key that it has for itself, which changes nothing. */
+  /** Sometimes requests a shared lock on a key that it holds exclusively, which has no effect. */
   private CompletableFuture<Void> share(Change change) {
     if (txn.shared.contains(change.key())
         || change.key().equals(txn.primary)
@@ -84,7 +84,7 @@ final class PessimisticLocks {
   private CompletableFuture<Void> lock(Change change, int tries) {
     boolean shared = txn.shared.contains(change.key());
     boolean force = !shared && sim.random.nextInt(3) == 0;
-    // A key that is to be absent is checked when it is locked; others give their value.
+    // An insert asserts that the key is absent; other locks return the value.
     boolean absent = change.op() == Op.Insert;
     long at = txn.forUpdateTs;
     if (force) {

@@ -19,7 +19,7 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** A large transaction: flushes its buffer some times, then commits in two phases. */
+/** A pipelined transaction, which flushes its buffer several times and then commits with 2PC. */
 final class PipelinedWrites {
   private static final int TRIES = 6;
 
@@ -101,7 +101,7 @@ final class PipelinedWrites {
         });
   }
 
-  /** The transaction reads its own writes back, unless somebody has rolled it back meanwhile. */
+  /** Reads back the flushed writes, which are missing only if a resolver has rolled them back. */
   private CompletableFuture<Void> readBack() {
     List<ByteString> keys = new ArrayList<>();
     flushed.keySet().forEach(key -> keys.add(ByteString.copyFromUtf8(key)));

@@ -14,7 +14,7 @@ import java.util.List;
 import java.util.TreeSet;
 import java.util.function.BiConsumer;
 
-/** What must hold between the records of the three families once every lock is resolved. */
+/** Invariants across the lock, write and default CFs, which hold once every lock is resolved. */
 final class RecordInvariants {
   private RecordInvariants() {}
 

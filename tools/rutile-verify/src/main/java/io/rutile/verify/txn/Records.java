@@ -9,7 +9,7 @@ import io.rutile.txn.record.WriteCodec;
 import java.nio.charset.StandardCharsets;
 import java.util.stream.Collectors;
 
-/** Records in words. */
+/** Formats MVCC records for messages. */
 final class Records {
   private Records() {}
 

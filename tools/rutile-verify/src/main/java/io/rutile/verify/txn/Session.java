@@ -9,8 +9,8 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction's life of a client, as far as the network sees it: sends again what got no
- * answer, and may die at any request, after which nothing of it goes on.
+ * A client's connection for one transaction. It retries unanswered requests, and may crash at any
+ * request, after which none of its callbacks run.
  */
 final class Session {
   private static final int ATTEMPTS = 5;
@@ -27,7 +27,7 @@ final class Session {
     this.onDeath = onDeath;
   }
 
-  /** Keeps garbage collection below a transaction while this session lives. */
+  /** Holds the GC safe point below {@code startTs} while this session lives. */
   void open(long startTs) {
     opened.add(startTs);
     sim.open.begin(startTs);
@@ -39,7 +39,7 @@ final class Session {
     }
   }
 
-  /** The session has done all that it had to. */
+  /** Ends the session and releases its timestamps. */
   void end() {
     over = true;
     opened.forEach(sim.open::end);
@@ -60,9 +60,9 @@ final class Session {
   }
 
   /**
-   * The response to a request about the region of {@code key}.
+   * Sends a request to the region of {@code key}, with retries.
    *
-   * @return fails with {@link Unanswered} when nobody answers
+   * @return fails with {@link Unanswered} if no attempt succeeds
    */
   <R extends Message> CompletableFuture<R> call(Message request, String key, long startTs) {
     return call(request, sim.regionOf(key), startTs);
@@ -129,7 +129,7 @@ final class Session {
     return done;
   }
 
-  /** One step after the other. */
+  /** Runs the steps sequentially. */
   static <T> CompletableFuture<Void> inTurn(
       List<T> items, Function<T, CompletableFuture<Void>> step) {
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
@@ -139,7 +139,7 @@ final class Session {
     return done;
   }
 
-  /** All at once, or one after the other. */
+  /** Runs the steps either concurrently or sequentially, at random. */
   <T> CompletableFuture<Void> forAll(List<T> items, Function<T, CompletableFuture<Void>> step) {
     return sim.random.nextBoolean()
         ? inTurn(items, step)

@@ -10,7 +10,7 @@ import java.util.Map;
 import java.util.concurrent.CompletableFuture;
 import java.util.stream.IntStream;
 
-/** Once nobody else works: ends every transaction that was left open, then reads every key. */
+/** The final phase of a run: resolves all remaining locks, then reads every key. */
 final class Settlement {
   private final TxnSim sim;
   private final Session session;

@@ -28,8 +28,8 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
 /**
- * Carries requests to the leaders of regions and answers back: late, twice, or not at all. Each
- * request that reaches a store which lives on must be answered in the end.
+ * Delivers requests to region leaders, with delays, duplicates and loss. Every request that reaches
+ * a store must eventually be answered, unless the store crashes.
  */
 final class SimNetwork {
   /** Longer than any request may wait in a store. */
@@ -62,8 +62,8 @@ final class SimNetwork {
   /**
    * Sends a request once.
    *
-   * @param startTs of the transaction that it is about
-   * @return fails with {@link Unanswered} when no answer comes in time
+   * @param startTs the start ts of the request's transaction
+   * @return fails with {@link Unanswered} on a timeout
    */
   CompletableFuture<Message> send(Message request, SimRegion region, long startTs, boolean retry) {
     CompletableFuture<Message> answer = new CompletableFuture<>();
@@ -84,7 +84,7 @@ final class SimNetwork {
     return !sim.isCalm() && sim.random.nextInt(100) < sim.options.lossPercent();
   }
 
-  /** While a message of a transaction is on its way, garbage is not collected past that. */
+  /** Holds the GC safe point below the transaction while its message is in flight. */
   private void deliverLater(
       Message request,
       SimRegion region,
@@ -123,7 +123,7 @@ final class SimNetwork {
         });
   }
 
-  /** What waits in a store that crashed is never answered. */
+  /** Forgets the requests pending in a crashed store, which are never answered. */
   void onCrash(SimStore store) {
     calls.removeIf(call -> {
       boolean gone = call.store() == store;
@@ -142,7 +142,7 @@ final class SimNetwork {
     return request.toBuilder().setField(field, context).build();
   }
 
-  /** A get that arrives in a frame with others, which may find its row at hand. */
+  /** Sends a get through the batch path, which may serve it from the row cache. */
   private static CompletableFuture<GetResponse> framed(TxnKv txn, GetRequest request) {
     CompletableFuture<GetResponse> answer = new CompletableFuture<>();
     txn.getAll(List.of(request), (indexes, responses) -> answer.complete(responses.getFirst()));

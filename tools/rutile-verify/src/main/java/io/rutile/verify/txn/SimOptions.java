@@ -4,19 +4,19 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /**
- * What a seed's world is like.
+ * The parameters of one run, drawn from its seed.
  *
- * @param delayMaxNanos the longest way of a message, a task or a write
- * @param lossPercent of requests, and of responses
- * @param latePercent of requests arrive a second time, later
- * @param deathPerMille chance of a client's death at a request
- * @param lockTtlMillis least time to live of locks
- * @param troubleNanos mean time between changes of leader or crashes, 0 for none
- * @param slowPercent how often a client sleeps longer than its locks live
- * @param oracleStepMillis how long timestamps follow each other without a gap
- * @param collectNanos time between collections of garbage
- * @param pipelinedLocks whether pessimistic locks are answered before they are applied
- * @param lockTableBytes room for a region's in-memory locks: none, about two locks, or plenty
+ * @param delayMaxNanos the maximum latency of a message, a task or a write
+ * @param lossPercent the share of requests, and of responses, that are lost
+ * @param latePercent the share of requests with a delayed duplicate
+ * @param deathPerMille the chance that a client crashes at a request
+ * @param lockTtlMillis the minimum lock TTL
+ * @param troubleNanos the mean time between leader changes or crashes; 0 for none
+ * @param slowPercent how often a client sleeps beyond its lock TTL
+ * @param oracleStepMillis the granularity of the TSO's physical time
+ * @param collectNanos the GC interval
+ * @param pipelinedLocks whether pessimistic locks are acknowledged before they are applied
+ * @param lockTableBytes a region's capacity for in-memory locks: none, about two locks, or plenty
  */
 record SimOptions(
     int clients,

@@ -6,8 +6,8 @@ import java.util.HashMap;
 import java.util.Map;
 
 /**
- * Gives out timestamps without a gap for a while, so that a commit timestamp that a store makes up
- * is likely to be the start timestamp of another transaction as well.
+ * A TSO that allocates long runs of consecutive timestamps, so that a commit ts calculated by a
+ * store is likely to equal another transaction's start ts.
  */
 final class SimOracle {
   private final Clock clock;
@@ -31,7 +31,7 @@ final class SimOracle {
     return last;
   }
 
-  /** When a timestamp was given out, 0 for one that was not. */
+  /** When a timestamp was allocated, or 0 if it never was. */
   long givenAtNanos(long timestamp) {
     return givenAtNanos.getOrDefault(timestamp, 0L);
   }

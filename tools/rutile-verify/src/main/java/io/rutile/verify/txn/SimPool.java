@@ -3,7 +3,7 @@ package io.rutile.verify.txn;
 import io.rutile.txn.pool.Priority;
 import io.rutile.txn.pool.TaskPool;
 
-/** A pool whose tasks run some time later, in any order, and which is full now and then. */
+/** A task pool that runs tasks after a random delay, in any order, and is occasionally full. */
 record SimPool(TxnSim sim) implements TaskPool {
   @Override
   public boolean offer(Priority priority, Runnable task) {
@@ -37,6 +37,6 @@ record SimPool(TxnSim sim) implements TaskPool {
 
   @Override
   public void close() {
-    // What was taken in belongs to the simulation's queue of events.
+    // Accepted tasks are in the simulation's event queue.
   }
 }

@@ -23,9 +23,9 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A replicated region in short: a log of writes, applied in order some time after they are
- * proposed, and a leader that changes. A new leader has applied what was committed before it, which
- * is some of what was under way; the rest is lost.
+ * A simplified replicated region: a log of writes that are applied in order after a delay, and a
+ * leader that can change. On a leader change, a prefix of the in-flight writes is applied and the
+ * rest is lost.
  */
 final class SimRegion {
   private record Entry(WriteBatchData data, CompletableFuture<Applied> reply) {}
@@ -60,7 +60,9 @@ final class SimRegion {
     return leader;
   }
 
-  /** A snapshot for a request on {@code store}, at once or after a word with the group. */
+  /**
+   * Takes a snapshot for a request on {@code store}, immediately or after a simulated ReadIndex.
+   */
   CompletableFuture<RegionSnapshot> snapshot(SimStore store) {
     if (store != leader) {
       return CompletableFuture.failedFuture(RegionErrors.notLeader(id, null));
@@ -88,7 +90,7 @@ final class SimRegion {
         .join();
   }
 
-  /** Rows that a request on {@code store} finds at hand. */
+  /** The row cache, if {@code store} is the leader. */
   @Nullable RowCacheReader rowCacheReader(SimStore store, RegionContext context) {
     return store == leader ? machine.rowCacheReader(context) : null;
   }
@@ -129,7 +131,7 @@ final class SimRegion {
     return where;
   }
 
-  /** Tells the trace of the in-memory locks that came and went, which no write shows. */
+  /** Traces changes to the in-memory locks, which appear in no write. */
   void traceLockTable() {
     SortedTree<byte[]> before = tracedLocks;
     SortedTree<byte[]> now =
@@ -153,7 +155,7 @@ final class SimRegion {
     }
   }
 
-  /** A planned change of leader, which waits for the in-memory locks to be replicated. */
+  /** Transfers leadership once the in-memory locks have been replicated. */
   void transferLeader(SimStore next) {
     SimStore from = leader;
     if (from != null) {
@@ -163,9 +165,7 @@ final class SimRegion {
     }
   }
 
-  /**
-   * Ends the leadership of a store and begins that of another, or of the same one, a little later.
-   */
+  /** Deposes the leader, and elects {@code next}, which may be the same store, after a delay. */
   void changeLeader(SimStore next) {
     traceLockTable();
     sim.note(() -> "region " + id + " loses its leader");
@@ -189,7 +189,7 @@ final class SimRegion {
         });
   }
 
-  /** The group keeps some of what is under way; proposers may or may not learn what. */
+  /** Commits a prefix of the in-flight writes. Proposers may or may not learn the outcome. */
   private void settleLog() {
     int kept = sim.random.nextInt(log.size() + 1);
     while (!log.isEmpty()) {
@@ -228,7 +228,7 @@ final class SimRegion {
         });
   }
 
-  /** Whoever leads the first region finds deadlocks. */
+  /** The leader of the first region runs the deadlock detector. */
   private void onLeading(SimStore store) {
     if (start.length == 0) {
       store.storage().deadlockDetector().setLeader(true);

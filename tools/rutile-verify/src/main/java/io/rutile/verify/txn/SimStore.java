@@ -19,9 +19,11 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** One life of a store: the real transaction layer over the regions that this store leads. */
+/**
+ * One incarnation of a store: the real transaction layer over the simulated regions that it leads.
+ */
 final class SimStore implements RaftKv {
-  /** Few latches, so that keys share some. */
+  /** Few slots, so that keys collide. */
   private static final int LATCH_SLOTS = 16;
 
   private static final int TXN_STATUSES = 16;
@@ -68,7 +70,7 @@ final class SimStore implements RaftKv {
     return alive;
   }
 
-  /** The process ends: nobody hears of it again, and it hears of nobody. */
+  /** Crashes the store, which then neither sends nor receives. */
   void crash() {
     alive = false;
     storage.close();

@@ -3,10 +3,7 @@ package io.rutile.verify.txn;
 import java.util.List;
 import java.util.concurrent.CompletionException;
 
-/**
- * Runs one transaction after the other. When it dies the next transaction is that of another client
- * in its place.
- */
+/** Runs transactions sequentially. After a client crash, the next one runs in a new session. */
 final class TxnClient {
   private static final int PAUSE_MAX_MILLIS = 20;
 

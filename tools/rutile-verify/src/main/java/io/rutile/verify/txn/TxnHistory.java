@@ -26,16 +26,16 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What everybody did and was told, and what the regions applied. The commit records that were
- * applied are the truth; {@link #check} holds the rest against it.
+ * Records what clients observed and what regions applied. The applied commit records are the ground
+ * truth, and {@link #check} compares everything else with them.
  */
 final class TxnHistory {
   /**
    * What a transaction is about to commit.
    *
    * @param writes new values, empty for a deletion
-   * @param guards the keys it has locked or writes, with the timestamps from which nobody else may
-   *     have written them
+   * @param guards its locked or written keys, each with the timestamp after which no other
+   *     transaction may have written it
    * @param absent keys that must not have existed
    * @param written every key that gets a commit record
    */
@@ -74,7 +74,7 @@ final class TxnHistory {
     intents.put(intent.startTs(), intent);
   }
 
-  /** No lock of the transaction lives for less. */
+  /** Records the minimum TTL of a transaction's locks. */
   void begun(long startTs, long ttlMillis) {
     leastTtlMillis.put(startTs, ttlMillis);
   }
@@ -95,7 +95,7 @@ final class TxnHistory {
     verdict(startTs, commitTs);
   }
 
-  /** Somebody was told what became of a transaction; 0 for rolled back. It is said once for all. */
+  /** Records a reported outcome: the commit ts, or 0 for a rollback. It must never change. */
   void verdict(long startTs, long commitTs) {
     Long before = verdicts.putIfAbsent(startTs, commitTs);
     if (before != null && before != commitTs) {
@@ -103,7 +103,7 @@ final class TxnHistory {
     }
   }
 
-  /** The end of a transaction as its primary tells it. */
+  /** Checks and records the outcome that CheckTxnStatus reported. */
   void onStatus(LockInfo lock, CheckTxnStatusRequest asked, CheckTxnStatusResponse status) {
     long startTs = asked.getLockTs();
     boolean expiry =
@@ -125,7 +125,7 @@ final class TxnHistory {
     }
   }
 
-  // ---- the truth ----
+  // ---- applied writes ----
 
   void applied(WriteBatchData data) {
     for (Modify modify : data.modifies()) {
@@ -165,7 +165,10 @@ final class TxnHistory {
     committedKeys.computeIfAbsent(write.startTs(), startTs -> new HashSet<>()).add(version.key());
   }
 
-  /** A commit record may come over one of its own, or over the rollback that it goes on to tell. */
+  /**
+   * A commit record may overwrite a copy of itself, or a rollback. It must preserve a protected or
+   * overlapped rollback in its flag.
+   */
   private static boolean mayReplace(Write before, Write write) {
     if (before.type() == WriteType.ROLLBACK) {
       return !before.isProtectedRollback() || write.hasOverlappedRollback();
@@ -182,14 +185,14 @@ final class TxnHistory {
     return reads.size();
   }
 
-  /** Commit records that stand for a rollback too. */
+  /** The number of commit records with an overlapped rollback. */
   int overlaps() {
     return overlaps;
   }
 
-  // ---- the check ----
+  // ---- checks ----
 
-  /** Everything that is wrong; nothing when all promises were kept. */
+  /** Returns all violations. */
   List<String> check() {
     acknowledged.forEach((startTs, answer) -> checkAnswer(startTs, answer.commitTs()));
     verdicts.forEach(this::checkAnswer);

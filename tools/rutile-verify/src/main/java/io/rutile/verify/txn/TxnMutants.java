@@ -20,7 +20,7 @@ import java.util.List;
 import java.util.function.Consumer;
 import java.util.stream.Stream;
 
-/** Faults in the transaction layer, each of which the scripts or {@link TxnSim} must notice. */
+/** Mutants of the transaction layer, each of which the scripts or {@link TxnSim} must detect. */
 public final class TxnMutants {
   private static final String COMMAND = "io.rutile.txn.command.";
   private static final String ACTION = COMMAND + "action.";
@@ -182,7 +182,7 @@ public final class TxnMutants {
             insteadOfCall("TxnChanges", "putLock", code -> code.pop2().pop())));
   }
 
-  /** Of write staging. */
+  /** Mutants of write staging. */
   private static List<Mutant> index() {
     return List.of(
         mutant("lock not in the index", STAGING + "StoredLocks$Replay", "put", doNothing()),
@@ -278,7 +278,7 @@ public final class TxnMutants {
             minusOne("timestamp")));
   }
 
-  /** In place of a method without arguments that answers true or false. */
+  /** Replaces a call to a boolean method without arguments by a constant. */
   private static Consumer<CodeBuilder> pushed(boolean value) {
     return code -> code.pop().loadConstant(value ? 1 : 0);
   }

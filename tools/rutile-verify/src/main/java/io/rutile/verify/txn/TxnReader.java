@@ -20,7 +20,7 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
-/** Reads of one transaction, at its start. */
+/** The snapshot reads of one transaction. */
 final class TxnReader {
   private static final int TRIES = 8;
 
@@ -29,10 +29,10 @@ final class TxnReader {
   private final LockResolver resolver;
   private final long startTs;
 
-  /** Locks of transactions that cannot commit at or below this one's start. */
+  /** Transactions that cannot commit at or below {@link #startTs}, whose locks are bypassed. */
   private final List<Long> passable = new ArrayList<>();
 
-  /** Locks of transactions that did commit there. */
+  /** Transactions that committed at or below {@link #startTs}, whose locks are read through. */
   private final List<Long> readThrough = new ArrayList<>();
 
   TxnReader(TxnSim sim, Session session, long startTs) {
@@ -190,7 +190,7 @@ final class TxnReader {
         .thenCompose(done -> again.get());
   }
 
-  /** Whether the lock is gone from the key by now makes no difference to the reader. */
+  /** Remembers the lock only sometimes: the result must be the same whether or not it is gone. */
   private CompletableFuture<Void> maybeNote(List<Long> locks, long lock) {
     return sim.random.nextBoolean() ? note(locks, lock) : CompletableFuture.completedFuture(null);
   }

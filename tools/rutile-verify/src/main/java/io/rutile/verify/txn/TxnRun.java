@@ -16,12 +16,15 @@ import java.util.Set;
 import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
-/** One random transaction: some reads, then in most cases some writes, in one of the ways. */
+/**
+ * One random transaction: some reads, usually followed by optimistic, pessimistic or pipelined
+ * writes.
+ */
 final class TxnRun {
   /**
-   * What happens to a key.
+   * A mutation of one key.
    *
-   * @param value empty when there is none
+   * @param value empty if the operation has none
    */
   record Change(String key, Op op, Optional<String> value) {
     ByteString keyBytes() {
@@ -37,16 +40,16 @@ final class TxnRun {
   final long startTs;
   final long lockTtlMillis;
 
-  /** Keys that hold a pessimistic lock, with the timestamp of the newest version it saw. */
+  /** Pessimistically locked keys, each with the timestamp at which it was read. */
   final Map<String, Long> lockedAt = new HashMap<>();
 
   /**
-   * Keys that were locked whatever the conflict: a late repetition of that could lock them again,
-   * at another version, so their prewrite has to name the version.
+   * Keys locked in force-lock mode. A delayed duplicate could lock them again at another version,
+   * so their prewrite must specify the expected for_update_ts.
    */
   final Set<String> forced = new HashSet<>();
 
-  /** Keys that it has locked beside others. */
+  /** Keys with a shared lock. */
   final Set<String> shared = new HashSet<>();
 
   final List<Change> changes = new ArrayList<>();
@@ -122,14 +125,14 @@ final class TxnRun {
     return Long.parseLong(value.substring(0, value.indexOf('k')));
   }
 
-  /** Whether its locks stand: nobody can have taken it for dead, and none got lost. */
+  /** Whether its locks must still exist: their TTL has not expired, and none can have been lost. */
   boolean keepsLocks() {
     return !sim.options.pipelinedLocks()
         && TimeStamp.physicalMillis(sim.oracle.next())
             <= TimeStamp.physicalMillis(startTs) + lockTtlMillis;
   }
 
-  /** Tells the history what is going to be committed, if anything is. */
+  /** Records in the history what the transaction will write if it commits. */
   void intend() {
     Map<String, Optional<String>> writes = new LinkedHashMap<>();
     Map<String, Long> guards = new HashMap<>();
@@ -154,9 +157,9 @@ final class TxnRun {
   }
 
   /**
-   * Gets the locks that are named by errors out of the way.
+   * Resolves the locks that the errors report.
    *
-   * @return null when some error is not about a lock, and the transaction has failed
+   * @return null if any error is not a lock error, in which case the transaction has failed
    */
   @Nullable CompletableFuture<Void> resolve(List<KeyError> errors) {
     List<LockInfo> locks = new ArrayList<>();
@@ -174,7 +177,7 @@ final class TxnRun {
         .thenCompose(done -> session.pause());
   }
 
-  /** Sometimes a client sleeps until others have come to think that it is dead. */
+  /** Sometimes sleeps beyond the lock TTL, so that other clients consider this one dead. */
   CompletableFuture<Void> mayOversleep() {
     return sim.random.nextInt(100) < sim.options.slowPercent()
         ? session.sleep((lockTtlMillis + sim.random.nextInt(200)) * SimOptions.MILLI)

@@ -25,17 +25,16 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One world of stores, regions and clients for one seed. First trouble of all kinds, as {@link
- * SimOptions} say, until every client has run its transactions; then calm, in which every request
- * must be answered and every lock that was left be resolved; then {@link TxnHistory} and {@link
- * RecordInvariants} judge.
+ * A deterministic simulation of the transaction layer. It injects the faults in {@link SimOptions}
+ * until every client has run its transactions. Then the faults stop, and every request must be
+ * answered and every remaining lock resolved. Finally, {@link TxnHistory} and {@link
+ * RecordInvariants} check the result.
  */
 public final class TxnSim {
   /**
-   * What a run did.
+   * The statistics and violations of a run.
    *
-   * @param traceHash over all that was answered; equal for equal seeds
-   * @param violations broken promises, none if all is well
+   * @param traceHash a hash of all responses; equal for equal seeds
    */
   public record Result(
       long seed,
@@ -120,7 +119,7 @@ public final class TxnSim {
     }
   }
 
-  /** Where region {@code i} begins. */
+  /** The start key of region {@code i}. */
   private byte[] boundary(int i) {
     return KeyCodec.encode(
         key(i * options.keys() / options.regions()).getBytes(StandardCharsets.UTF_8));
@@ -136,15 +135,15 @@ public final class TxnSim {
   }
 
   /**
-   * Runs a seed and tells what happens.
+   * Runs a seed with a debug log.
    *
-   * @param listener gets one line for each request, answer and write; null for nobody
+   * @param listener receives a line for each request, response and write; may be null
    */
   public static Result run(long seed, int transactions, @Nullable Consumer<String> listener) {
     return new TxnSim(seed, transactions, listener, null).run();
   }
 
-  /** Runs a seed and writes down what the regions applied and the clients were told. */
+  /** Runs a seed, and traces the applied writes and the clients' results. */
   public static Result trace(long seed, int transactions, Trace trace) {
     return new TxnSim(seed, transactions, null, trace).run();
   }
@@ -243,14 +242,14 @@ public final class TxnSim {
     }
   }
 
-  /** Ends all trouble; everything that was left open must come to an end now. */
+  /** Stops all faults, and waits for pending requests and locks to be settled. */
   private void settle() {
     calm = true;
     long deadline = timers.monotonicNanos() + CALM_MAX_NANOS;
     while (!network.isIdle() || collector.isRunning()) {
       advance(deadline, "requests that nobody answers");
     }
-    // What was on its way longest has arrived by then.
+    // Let the most delayed messages arrive.
     timers.advanceNanos(2 * SimNetwork.TIMEOUT_NANOS);
     Settlement settlement = new Settlement(this);
     settlement.begin();
@@ -259,7 +258,7 @@ public final class TxnSim {
     }
   }
 
-  // ---- what everybody uses ----
+  // ---- shared helpers ----
 
   void after(long delayNanos, Runnable task) {
     timers.after(delayNanos, task);

@@ -27,15 +27,15 @@ import java.util.TreeSet;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Tells a run of {@link TxnSim} in the steps of {@code specs/Percolator.tla}: each write that a
- * region applies becomes what it means for the keys, whatever bytes say so. Shared locks change no
- * value; keys that a transaction shares are left out of its plan.
+ * Translates a run of {@link TxnSim} into the actions of {@code specs/Percolator.tla}, by decoding
+ * each applied write into its effect on the keys. Shared locks change no value, so their keys are
+ * left out of a transaction's plan.
  */
 final class TxnTrace {
-  /** What stands on record for a key at one timestamp. */
+  /** Identifies a record in the write CF. */
   private record Version(String key, long timestamp) {}
 
-  /** What a transaction is about to do, as far as is known. */
+  /** A transaction's planned writes, as far as they are known. */
   private static final class Plan {
     private final Set<String> keys = new TreeSet<>();
     private final Set<String> kinds = new TreeSet<>(Set.of("plain"));
@@ -43,7 +43,10 @@ final class TxnTrace {
     private final Set<String> deletes = new TreeSet<>();
     private final Set<String> shared = new HashSet<>();
 
-    /** Locked exclusively once. Such a key stays in the plan if it is lost and then shared. */
+    /**
+     * Keys that it has locked exclusively. They stay in the plan if the lock is lost and then
+     * shared.
+     */
     private final Set<String> owned = new HashSet<>();
 
     /** One key, or none yet. */
@@ -52,7 +55,7 @@ final class TxnTrace {
     private boolean known;
   }
 
-  /** All that one write changes on a key. */
+  /** The changes that one write batch makes to a key. */
   private static final class KeyChange {
     private boolean locks;
     private @Nullable LockRecord lock;
@@ -74,7 +77,7 @@ final class TxnTrace {
   private long drawn;
 
   /**
-   * @param trace null when nobody wants to know
+   * @param trace null to disable tracing
    */
   TxnTrace(@Nullable Trace trace, SimOracle oracle) {
     this.trace = trace;
@@ -94,7 +97,7 @@ final class TxnTrace {
 
   // ---- clients ----
 
-  /** Sets are written down at the end of the run, so a plan may grow until then. */
+  /** The sets are serialized at the end of the run, so the plan may grow until then. */
   void begins(long startTs) {
     Plan plan = plan(startTs);
     step(
@@ -113,7 +116,7 @@ final class TxnTrace {
         plan.primary);
   }
 
-  /** From now on it is known what the transaction will commit. */
+  /** Fixes the set of writes that the transaction will commit. */
   void intends(TxnHistory.Intent intent) {
     Plan plan = plan(intent.startTs());
     plan.known = true;
@@ -126,9 +129,9 @@ final class TxnTrace {
   }
 
   /**
-   * The client gives its transaction up.
+   * Records that the client aborts its transaction.
    *
-   * @param refused keys whose prewrite was refused, so that they will never be locked
+   * @param refused keys whose prewrite failed, and which will never be locked
    */
   void quits(long startTs, List<ByteString> refused) {
     Set<String> keys = new TreeSet<>();
@@ -141,9 +144,9 @@ final class TxnTrace {
   }
 
   /**
-   * A read was answered.
+   * Records a completed read.
    *
-   * @param writer start_ts of the transaction whose value it found, 0 when there was none
+   * @param writer the start_ts of the transaction that wrote the value, or 0 if none was found
    */
   void reads(SimRegion region, String key, long timestamp, long writer) {
     if (trace == null) {
@@ -155,7 +158,7 @@ final class TxnTrace {
 
   // ---- leaders ----
 
-  /** A region has lost its leader, and what that had in memory. */
+  /** Records that a region has lost its leader, and with it the in-memory state. */
   void leaderless(SimRegion region) {
     maxTs.remove(region.id);
     step("leaderless", "keys", region.keys());
@@ -209,7 +212,7 @@ final class TxnTrace {
         new Time(minCommitTs));
   }
 
-  /** A write that was proposed will never be applied. */
+  /** Records that a proposed write will never be applied. */
   void lost(WriteBatchData data) {
     if (trace == null) {
       return;
@@ -250,7 +253,7 @@ final class TxnTrace {
     }
   }
 
-  /** The primary's fate decides, so it is told first. */
+  /** The primary decides the outcome, so it is traced first. */
   private boolean isPrimary(String key) {
     return locks.get(key) instanceof Lock lock && plan(lock.startTs()).primary.contains(key);
   }
@@ -307,12 +310,12 @@ final class TxnTrace {
   private void undo(String key, long startTs, boolean stays) {
     touch(startTs, key);
     if (!plan(startTs).keys.contains(key)) {
-      return; // a check, which locks nothing
+      return; // an existence check takes no lock
     }
     step("undo", "key", key, "txn", new Time(startTs), "stays", stays);
   }
 
-  /** Whether a prewritten lock was not there before. */
+  /** Whether the prewrite lock is new on this key. */
   private boolean isNew(String key, Lock lock) {
     Lock before = locks.get(key);
     return before == null || before.startTs() != lock.startTs() || before.isPessimistic();

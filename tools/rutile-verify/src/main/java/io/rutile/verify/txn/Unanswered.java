@@ -1,6 +1,6 @@
 package io.rutile.verify.txn;
 
-/** A client gives up a transaction: it got no answer that it could go on with. */
+/** Makes a client abandon its transaction, after a timeout or an error that it cannot retry. */
 final class Unanswered extends RuntimeException {
   private static final long serialVersionUID = 1;
 

@@ -1,10 +1,10 @@
 /**
- * The transaction layer against a reference model, on virtual time: real schedulers, latches, lock
- * queues, commands and memory locks of several stores; clients of every kind that die anywhere,
- * resolvers, garbage collection; lost, late and repeated messages, changes of leader, crashes.
+ * A simulation of the transaction layer on virtual time. It runs the real schedulers, latches, lock
+ * wait queues, commands and memory locks of several stores, with crashing clients, lock resolvers
+ * and GC, under message loss, delay and duplication, leader changes and store crashes.
  *
- * <p>One thread runs all of it in an order that the seed decides, so a seed repeats exactly. What
- * clients read and were told is compared with what the regions applied.
+ * <p>One thread runs everything in an order that the seed determines, so every run is reproducible.
+ * The clients' results are compared with what the regions applied.
  */
 @NullMarked
 package io.rutile.verify.txn;

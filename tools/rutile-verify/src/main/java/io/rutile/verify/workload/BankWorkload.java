@@ -15,9 +15,8 @@ import java.util.concurrent.locks.LockSupport;
 import java.util.stream.IntStream;
 
 /**
- * Clients that move money between accounts in all regions, in every way in which a transaction
- * commits, while others add up all accounts: in each snapshot the sum is the same, and no account
- * is below zero.
+ * The bank workload. Clients transfer money between accounts across regions, in every commit mode,
+ * while another sums the accounts. Every snapshot must have the same total and no negative balance.
  */
 public final class BankWorkload {
   private static final int ACCOUNTS = 16;
@@ -27,11 +26,11 @@ public final class BankWorkload {
   private static final long SETTLE_NANOS = TimeUnit.SECONDS.toNanos(60);
 
   /**
-   * What came out.
+   * The result of a run.
    *
-   * @param moves transfers that were acknowledged
-   * @param failed those that were not
-   * @param wrong snapshots that broke the rule, in words
+   * @param moves acknowledged transfers
+   * @param failed failed attempts
+   * @param wrong descriptions of the snapshots that violated the invariant
    */
   public record Result(int moves, int failed, int sums, List<String> wrong) {}
 
@@ -44,7 +43,7 @@ public final class BankWorkload {
   private final ConcurrentLinkedQueue<String> wrong = new ConcurrentLinkedQueue<>();
 
   /**
-   * @param name of its keys: they must be fresh
+   * @param name a name for its keys, which must be unused
    */
   public BankWorkload(Connections connections, String name) {
     this(connections, name, new Clients());
@@ -56,7 +55,7 @@ public final class BankWorkload {
     this.name = name;
   }
 
-  /** Opens the accounts and starts the clients. The cluster must be well. */
+  /** Creates the accounts and starts the clients. The cluster must be healthy. */
   public void start(long seed) {
     long unused =
         Connections.patiently(() -> {
@@ -79,7 +78,7 @@ public final class BankWorkload {
     return moves.get();
   }
 
-  /** Ends the clients and adds up once more. */
+  /** Stops the clients and checks the total once more. */
   public Result end() {
     clients.end();
     int before = sums.get();

@@ -9,9 +9,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
-/** The threads of a workload: each repeats one step until the end. Used by the test thread. */
+/**
+ * The client threads of a workload, each of which repeats a step until stopped. Owned by: the test
+ * thread.
+ */
 public final class Clients {
-  /** One step of a client. It may fail as clients' calls fail under faults. */
+  /** One iteration of a client. */
   public interface Step {
     void run() throws InterruptedException;
   }
@@ -48,7 +51,7 @@ public final class Clients {
             }));
   }
 
-  /** Lets every client finish its step. Throws what a step broke with. */
+  /** Stops the clients after their current step, and rethrows the first failure. */
   public void end() {
     ending = true;
     for (Thread thread : threads) {
@@ -62,13 +65,13 @@ public final class Clients {
     check();
   }
 
-  /** Tells the clients to stop, without waiting for them. */
+  /** Interrupts the clients without waiting for them. */
   public void abandon() {
     ending = true;
     threads.forEach(Thread::interrupt);
   }
 
-  /** Throws what a step broke with, if any did. */
+  /** Throws if any step has failed. */
   public void check() {
     Throwable failure = broken.get();
     if (failure != null) {
@@ -76,7 +79,7 @@ public final class Clients {
     }
   }
 
-  /** Whether a failed call is one that clients of a cluster under faults must live with. */
+  /** Whether a client must expect this failure while faults are injected. */
   public static boolean bearable(RuntimeException failure) {
     return failure instanceof ConflictException
         || failure instanceof UnavailableException

@@ -28,16 +28,16 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Follows all transactional keys of a cluster by its change feeds, as TiCDC does, over everything
- * that happens to regions. Notes each violation of the rules in {@link FeedMatcher}.
+ * Subscribes to the change feeds of all transactional keys, as TiCDC does, and resubscribes after
+ * region errors. Records each violation of the rules in {@link FeedMatcher}.
  *
- * <p>The threads of the streams bring changes; one thread of its own looks for regions that nobody
- * follows. This object's monitor guards all state.
+ * <p>gRPC threads deliver events, and a background thread subscribes to uncovered ranges. This
+ * object's monitor guards all state.
  */
 public final class ClusterFollower implements AutoCloseable {
   private static final long PAUSE_MILLIS = 100;
 
-  /** A range of keys that one region had when it was asked for. */
+  /** A subscribed key range, which was within one region at the time of the request. */
   private final class Span {
     final byte[] start;
     final byte[] end;
@@ -50,12 +50,12 @@ public final class ClusterFollower implements AutoCloseable {
     }
   }
 
-  /** A connection to one store, and what it was asked for. */
+  /** A stream to one store, and its subscriptions. */
   private final class Feed implements StreamObserver<ChangeDataEvent> {
     final Map<Long, Span> spans = new HashMap<>();
     private @Nullable StreamObserver<ChangeDataRequest> requests;
 
-    /** A store that is down may end it before it is one of the feeds. */
+    /** If the store is down, the stream may fail before it is added to {@code feeds}. */
     private boolean isOver;
 
     @Override
@@ -99,12 +99,12 @@ public final class ClusterFollower implements AutoCloseable {
   private long nextRequest = 1;
   private long taken;
 
-  /** Begins to follow, from the first change on. */
+  /** Starts following from the first change. */
   public ClusterFollower(PdClient pd, ChannelPool channels) {
     this(pd, channels::channel);
   }
 
-  /** As above, with the channel for each advertised address. */
+  /** Starts following, with a custom channel for each advertised address. */
   public ClusterFollower(PdClient pd, Function<String, Channel> channels) {
     this.pd = pd;
     this.channels = channels;
@@ -135,7 +135,7 @@ public final class ClusterFollower implements AutoCloseable {
       PdClient.await(pd.getAllStores(true))
           .forEach(store -> addresses.put(store.getId(), store.getAddress()));
     } catch (PdException e) {
-      return; // the next look may succeed
+      return; // retried in the next iteration
     }
     synchronized (this) {
       byte[] from = span.start;
@@ -218,7 +218,7 @@ public final class ClusterFollower implements AutoCloseable {
     commits.computeIfAbsent(row.getCommitTs(), timestamp -> new HashMap<>()).put(row.getKey(), row);
   }
 
-  /** Up to when every change was brought. */
+  /** The minimum resolved ts over all ranges. */
   public synchronized long resolved() {
     long least = Long.MAX_VALUE;
     for (Span span : lost) {
@@ -233,7 +233,7 @@ public final class ClusterFollower implements AutoCloseable {
   }
 
   /**
-   * The last change of each key since what was taken before.
+   * Removes the changes up to {@code timestamp}, and returns the latest one of each key.
    *
    * @param timestamp at most {@link #resolved()}
    */
@@ -249,7 +249,7 @@ public final class ClusterFollower implements AutoCloseable {
     return changes;
   }
 
-  /** What no feed may do, in words. */
+  /** The protocol violations so far. */
   public synchronized List<String> wrong() {
     return List.copyOf(wrong);
   }

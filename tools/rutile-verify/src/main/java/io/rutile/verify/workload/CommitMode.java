@@ -5,7 +5,7 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 import java.util.stream.IntStream;
 
-/** Every way in which the client locks and commits a transaction. */
+/** A combination of locking mode and commit protocol. */
 public record CommitMode(boolean pessimistic, boolean asyncCommit, boolean onePc) {
   public static final List<CommitMode> ALL =
       IntStream.range(0, 8)

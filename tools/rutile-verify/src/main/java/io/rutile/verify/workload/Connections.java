@@ -28,7 +28,7 @@ import java.util.Optional;
 import java.util.concurrent.TimeUnit;
 import java.util.function.Supplier;
 
-/** A client's connections to one cluster. Safe for use by any thread. */
+/** A client's connections to one cluster. Thread-safe. */
 public final class Connections implements AutoCloseable {
   private static final Duration PATIENCE = Duration.ofSeconds(60);
   private static final long SPLIT_SECONDS_MAX = 10;
@@ -51,9 +51,7 @@ public final class Connections implements AutoCloseable {
     this.db = Rutile.connect(String.join(",", pdEndpoints), options.withConnectTimeout(PATIENCE));
   }
 
-  /**
-   * Repeats a call that fails as calls may while there are faults, or too little processor time.
-   */
+  /** Retries a call for as long as it fails with errors that faults or CPU starvation can cause. */
   public static <T> T patiently(Supplier<T> call) {
     while (true) {
       try {
@@ -90,7 +88,7 @@ public final class Connections implements AutoCloseable {
         .filter(id -> id != 0);
   }
 
-  /** The id of the store that is known under an address. */
+  /** The ID of the store with this address. */
   public long storeAt(String address) {
     for (Store store : PdClient.await(pd.getAllStores(false))) {
       if (store.getAddress().equals(address)) {
@@ -100,7 +98,9 @@ public final class Connections implements AutoCloseable {
     throw new IllegalStateException("PD knows no store at " + address);
   }
 
-  /** Whether every region has {@code replicas} voters and nothing else, none of them behind. */
+  /**
+   * Whether every region has exactly {@code replicas} peers, all voters, and none pending or down.
+   */
   public boolean replicated(int replicas) {
     List<RegionInfo> regions = regions();
     return !regions.isEmpty()
@@ -113,18 +113,12 @@ public final class Connections implements AutoCloseable {
                     && region.downPeers().isEmpty());
   }
 
-  /**
-   * Splits the region of a raw key at it; false when the store refused or did not answer in time,
-   * for another try.
-   */
+  /** Splits at a raw key. Returns false if the store refused or timed out; the caller may retry. */
   public boolean split(byte[] rawKey) {
     return split(List.of(rawKey));
   }
 
-  /**
-   * Splits the region of some raw keys, which are ascending, at all of them; true when that is
-   * done, false when the store refused, for another try.
-   */
+  /** Splits one region at ascending raw keys. Returns false if the caller should retry. */
   public boolean split(List<byte[]> rawKeys) {
     byte[] last = rawKeys.getLast();
     RegionInfo region = PdClient.await(pd.getRegion(last)).orElse(null);

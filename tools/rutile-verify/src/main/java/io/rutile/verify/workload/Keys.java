@@ -3,7 +3,7 @@ package io.rutile.verify.workload;
 import java.nio.charset.StandardCharsets;
 import java.util.List;
 
-/** Keys that are spread over four regions once these are split where {@link #SPLITS} says. */
+/** Workload keys, which span the four regions that {@link #SPLITS} creates. */
 public final class Keys {
   /** The first letters of keys, one for each region. */
   private static final String LETTERS = "bhpw";
@@ -13,7 +13,7 @@ public final class Keys {
 
   private Keys() {}
 
-  /** The number-th key of a name; consecutive numbers are in different regions. */
+  /** The key with this name and number. Consecutive numbers are in different regions. */
   public static byte[] key(String name, int number) {
     return bytes(LETTERS.charAt(number % LETTERS.length()) + "/" + name + "/" + number);
   }

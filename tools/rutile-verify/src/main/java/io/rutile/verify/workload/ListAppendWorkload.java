@@ -39,7 +39,7 @@ public final class ListAppendWorkload {
   private static final int LIVE_KEYS = 12;
   private static final int KEYS_PER_TRANSACTION = 3;
 
-  /** The live keys move on after this many commits, which keeps the lists short. */
+  /** The window of live keys advances after this many commits, which keeps the lists short. */
   private static final int COMMITS_PER_KEY = 20;
 
   private static final long PAUSE_MILLIS = 5;

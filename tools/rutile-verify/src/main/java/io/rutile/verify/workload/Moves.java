@@ -11,9 +11,8 @@ import java.util.TreeMap;
 import java.util.stream.Collectors;
 
 /**
- * What PD's picture of a cluster shows of its balance: replicas and leaders on each store, and how
- * often a replica of a region came to another store since the beginning. Used by one test thread,
- * which looks more often than a replica can come and go.
+ * Tracks a cluster's balance from PD's region list: replicas and leaders per store, and replica
+ * moves per region. Owned by: the test thread, which must sample often enough to see every replica.
  */
 public final class Moves {
   private final Map<Long, Set<Long>> peersSeen = new HashMap<>();
@@ -21,7 +20,7 @@ public final class Moves {
   private final Map<Long, Long> replicas = new TreeMap<>();
   private final Map<Long, Long> leaders = new TreeMap<>();
 
-  /** Looks at all regions. A peer id that was not there before is a replica that came. */
+  /** Samples all regions. Each new peer ID counts as a move. */
   public void look(List<RegionInfo> regions) {
     replicas.clear();
     leaders.clear();
@@ -46,7 +45,7 @@ public final class Moves {
     }
   }
 
-  /** Replicas that came to another store. */
+  /** The total number of replica moves. */
   public int total() {
     return arrivals.values().stream().mapToInt(Integer::intValue).sum();
   }
@@ -56,7 +55,7 @@ public final class Moves {
     return arrivals.values().stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 
-  /** Regions of which more than one replica came. */
+  /** The regions with more than one move. */
   public List<Long> movedAgain() {
     return arrivals.entrySet().stream()
         .filter(entry -> entry.getValue() > 1)
@@ -72,7 +71,7 @@ public final class Moves {
     return Map.copyOf(leaders);
   }
 
-  /** Whether each of so many stores is within a share of the mean, of leaders as of replicas. */
+  /** Whether every store's leader and replica counts are within {@code share} of the mean. */
   public boolean balanced(int stores, double share) {
     return balanced(replicas, stores, share) && balanced(leaders, stores, share);
   }

@@ -12,8 +12,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.stream.IntStream;
 
 /**
- * Clients that write raw keys at a steady pace, each key in a region of its own once these are
- * split at {@link #keys()}, and note how long each acknowledged write took. Retries count in.
+ * Measures the latency of RawKV puts, including retries, under a steady load. Each key has its own
+ * region once the cluster is split at {@link #keys()}.
  */
 public final class PutLatency {
   private static final int CLIENTS = 4;
@@ -21,9 +21,9 @@ public final class PutLatency {
   private static final int SAMPLES_MAX = 1 << 20;
 
   /**
-   * Writes that were acknowledged between two calls of {@link #take()}.
+   * The writes between two calls of {@link #take()}.
    *
-   * @param failed that were not acknowledged within a client's patience
+   * @param failed writes that were not acknowledged within the client's timeout
    */
   public record Window(int puts, int failed, double p50Millis, double p99Millis) {}
 
@@ -39,8 +39,8 @@ public final class PutLatency {
   private volatile Samples samples = new Samples();
 
   /**
-   * @param name of its keys
-   * @param regions how many keys there are
+   * @param name a name for its keys
+   * @param regions the number of keys
    */
   public PutLatency(Connections connections, String name, int regions) {
     this.connections = connections;
@@ -52,7 +52,7 @@ public final class PutLatency {
     return keys;
   }
 
-  /** Writes values that do not compress beside each key, so that its region has some weight. */
+  /** Writes incompressible values next to each key, to give its region some size. */
   public void fill(int valuesOfEach, int valueBytes, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (byte[] key : keys) {
@@ -90,13 +90,13 @@ public final class PutLatency {
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
   }
 
-  /** Writes acknowledged since the last call. */
+  /** The number of writes acknowledged in the current window. */
   public int puts() {
     clients.check();
     return samples.puts.get();
   }
 
-  /** What came out since the last call; begins anew. For the test thread. */
+  /** Returns the current window and starts a new one. Called by the test thread. */
   public Window take() {
     Samples taken = samples;
     samples = new Samples();

@@ -20,8 +20,8 @@ import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Clients that read, write and swap raw keys in all regions; the history must be linearizable. That
- * includes that nothing acknowledged is lost and that nothing stale is read, by whatever leader.
+ * The register workload. Clients read, write and compare-and-swap raw keys in all regions, and the
+ * history must be linearizable, which rules out lost writes and stale reads.
  */
 public final class RegisterWorkload {
   private static final int KEYS = 16;
@@ -39,9 +39,9 @@ public final class RegisterWorkload {
   private static final int UNDETERMINED_WEIGHT = 700;
 
   /**
-   * What came out.
+   * The result of a run.
    *
-   * @param unknown calls whose outcome nobody knows
+   * @param unknown calls with an undetermined outcome
    * @param culprit the history of the key that is not linearizable
    */
   public record Result(
@@ -55,7 +55,7 @@ public final class RegisterWorkload {
       new ConcurrentLinkedQueue<>();
 
   /**
-   * @param name of its keys: they must be fresh
+   * @param name a name for its keys, which must be unused
    */
   public RegisterWorkload(Connections connections, String name) {
     this(connections, name, new Clients());
@@ -75,13 +75,13 @@ public final class RegisterWorkload {
     }
   }
 
-  /** Calls that were answered so far. */
+  /** The number of calls recorded so far. */
   public int answered() {
     clients.check();
     return history.size();
   }
 
-  /** Ends the clients, reads every key once more, and judges. */
+  /** Stops the clients, reads every key once more, and checks the history. */
   public Result end() {
     clients.end();
     Client last = new Client(CLIENTS, new SplittableRandom(0));
@@ -137,7 +137,7 @@ public final class RegisterWorkload {
       return id + "." + values++;
     }
 
-    /** Makes one call and writes it down. Returns the value that a get read. */
+    /** Makes and records one call. Returns the value read, if any. */
     Optional<String> call(Call call) {
       long from = System.nanoTime();
       try {

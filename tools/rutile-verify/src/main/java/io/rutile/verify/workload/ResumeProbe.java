@@ -6,8 +6,8 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * One client that writes one key of each region all the time, to see how long a region takes no
- * writes. Waits between writes are far below an election timeout.
+ * Continuously writes one key in each region, to measure how long writes are unavailable. The pause
+ * between writes is far below an election timeout.
  */
 public final class ResumeProbe {
   private static final int REGIONS = Keys.SPLITS.size() + 1;
@@ -46,7 +46,7 @@ public final class ResumeProbe {
     TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
   }
 
-  /** Whether each region has taken a write that was called after {@code nanos}. */
+  /** Whether every region has acknowledged a write that began after {@code nanos}. */
   public boolean writtenAfter(long nanos) {
     clients.check();
     for (AtomicLong acknowledged : acknowledgedNanos) {

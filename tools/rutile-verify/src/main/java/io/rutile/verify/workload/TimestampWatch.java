@@ -9,9 +9,9 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.locks.LockSupport;
 
 /**
- * Clients that take one timestamp after the other: each must be greater than all that were answered
- * before it was asked for. Notes for how long nobody got one. Started and ended by a test thread;
- * what it has seen is for any thread.
+ * Checks that the TSO is monotonic: each timestamp must exceed all that were returned before it was
+ * requested. Also tracks the longest outage. The test thread starts and stops it; any thread may
+ * read its statistics.
  */
 public final class TimestampWatch {
   private static final int CLIENTS = 3;
@@ -27,7 +27,7 @@ public final class TimestampWatch {
   private volatile boolean ended;
 
   /**
-   * @param pauseNanos what each client waits between two timestamps, 0 for nothing
+   * @param pauseNanos each client's pause between requests, or 0
    */
   public TimestampWatch(PdClient pd, long pauseNanos) {
     this.pd = pd;
@@ -65,17 +65,17 @@ public final class TimestampWatch {
     }
   }
 
-  /** Timestamps that were answered so far. */
+  /** The number of timestamps received so far. */
   public long answered() {
     return answered.get();
   }
 
-  /** The longest time without an answer since this was asked last, in milliseconds. */
+  /** Returns and resets the longest time without a response. */
   public long takeLongestGapMillis() {
     return longestGapNanos.getAndSet(0) / 1_000_000;
   }
 
-  /** Ends the clients. Timestamps that were out of order, in words. */
+  /** Stops the clients, and returns the ordering violations. */
   public List<String> end() throws InterruptedException {
     ended = true;
     for (Thread thread : threads) {

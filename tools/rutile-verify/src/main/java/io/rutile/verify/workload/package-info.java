@@ -1,6 +1,6 @@
 /**
- * Clients that load a real cluster while faults are played on it, and write down what they were
- * told, for the checkers. Each workload has threads of its own between start and end.
+ * Workloads that run against a real cluster during fault injection, and record histories for the
+ * checkers. Each runs its own threads between start and end.
  */
 @NullMarked
 package io.rutile.verify.workload;

@@ -10,12 +10,12 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** Lets a fuzz target look into the stored forms of raw values. Stateless. */
+/** Gives a fuzz target access to the storage formats of RawKV values. */
 public final class RawFormatProbe {
   private static final byte[] KEY = {'r', 'k'};
   private static final long TIMESTAMP = 7;
 
-  /** No expiry; as a time, the one at which nothing has expired yet. */
+  /** Means no expiry. As the current time, it is one at which nothing has expired. */
   private static final long NEVER = 0;
 
   private RawFormatProbe() {}
@@ -32,7 +32,7 @@ public final class RawFormatProbe {
   }
 
   /**
-   * @throws AssertionError when a value is not written as it was read
+   * @throws AssertionError if a value does not round-trip
    */
   public static void check(byte[] stored) {
     for (APIVersion version : List.of(APIVersion.V1, APIVersion.V1TTL, APIVersion.V2)) {

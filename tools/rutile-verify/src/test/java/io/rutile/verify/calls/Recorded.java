@@ -18,20 +18,19 @@ import java.util.regex.Pattern;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The form in which calls are recorded, which leaves out what differs from run to run.
+ * The JSON encoding of recorded calls, which omits whatever differs between runs.
  *
  * <table>
- *   <caption>How it is written</caption>
- *   <tr><td>{@code {"t": 40}}</td><td>40 after the sequence's start; "max" is the largest number,
- *       "none" is 0</td></tr>
- *   <tr><td>{@code "a"}</td><td>a key: the sequence's own prefix, then a</td></tr>
- *   <tr><td>{@code {"v": "v7*100"}}</td><td>a value: v7 a hundred times</td></tr>
- *   <tr><td>{@code "_"}</td><td>the message's type, which its field tells as well</td></tr>
- *   <tr><td>{@code "(text)"}</td><td>some text, not compared</td></tr>
+ * <caption>Notation</caption>
+ * <tr><td>{@code {"t": 40}}</td><td>the sequence's start plus 40; "max" is the maximum, "none" is 0</td></tr>
+ * <tr><td>{@code "a"}</td><td>a key: the sequence's prefix, then a</td></tr>
+ * <tr><td>{@code {"v": "v7*100"}}</td><td>a value: v7 a hundred times</td></tr>
+ * <tr><td>{@code "_"}</td><td>the message's type, which its field also implies</td></tr>
+ * <tr><td>{@code "(text)"}</td><td>text that is not compared</td></tr>
  * </table>
  *
  * @param start the sequence's first timestamp
- * @param prefix of the sequence's keys
+ * @param prefix the prefix of the sequence's keys
  */
 record Recorded(long start, ByteString prefix) {
   private static final Pattern REPEATED = Pattern.compile("(.*)\\*(\\d+)");
@@ -97,7 +96,7 @@ record Recorded(long start, ByteString prefix) {
     };
   }
 
-  /** An answer as it would be recorded. */
+  /** Encodes a response in the recorded form. */
   Map<String, Object> write(Message answer) {
     Map<String, Object> written = new HashMap<>();
     String type = answer.getDescriptorForType().getName();
@@ -149,7 +148,7 @@ record Recorded(long start, ByteString prefix) {
     return owned.isEmpty() ? null : owned;
   }
 
-  /** A Put is a record without a type, since that is the type's number 0. */
+  /** A Put has no type field, because its enum value is 0. */
   private static boolean owns(@Nullable Object record, Map<?, ?> value) {
     return record instanceof Map<?, ?> put
         && !put.containsKey("type")
@@ -180,10 +179,10 @@ record Recorded(long start, ByteString prefix) {
   }
 
   /**
-   * A recorded answer as {@link #write} gives them: all numbers of one type. In two things the
-   * store is not to do as TiKV does. A read that refuses a newer version names the user's key, not
-   * the engine's, for clients show it to people. And a long value that a pipelined transaction has
-   * written over does not stay behind.
+   * Normalizes a recorded response for comparison with {@link #write}. All numbers become longs,
+   * and two deliberate differences from TiKV are removed. A read that fails on a newer version
+   * reports the user key instead of the engine key, because clients display it. And a long value
+   * that a pipelined transaction has overwritten is not left behind.
    */
   static Object normal(Object recorded) {
     return switch (recorded) {

@@ -38,18 +38,18 @@ import org.junit.jupiter.api.Test;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * Random sequences of calls, each with the answers that a TiKV gave (its development version of
- * August 2026, API V1): every odd order that retries, late messages and dead clients can cause. The
- * store has to answer the same, call by call.
+ * Replays random call sequences that were recorded against TiKV (its development version of August
+ * 2026, API V1), and requires the same response to every call. They cover the unusual orders that
+ * retries, delayed messages and crashed clients can cause.
  *
- * <p>Each line of a file is one sequence: a list of {@code [method, arguments, answer]} or {@code
- * [method, arguments, context, answer]}, written as {@link Recorded} says. {@code
+ * <p>Each line of a file is one sequence: a list of {@code [method, arguments, response]} or {@code
+ * [method, arguments, context, response]}, encoded as in {@link Recorded}. {@code
  * -Drutile.calls=FILE} replays another file.
  */
 class RecordedCallsTest {
   private static final long START_MILLIS = 1_800_000_000_000L;
 
-  /** Calls speak of times up to 20 ms after the start of their sequence. */
+  /** Calls use timestamps up to 20 ms after the start of their sequence. */
   private static final long APART_MILLIS = 25;
 
   private static final int KINDS_SHOWN = 30;
@@ -74,10 +74,10 @@ class RecordedCallsTest {
               (name, threads, maxTasksPerThread) -> new QueuePool(),
               new MetricRegistry()));
 
-  /** The storage's methods by the full names of the messages that they take. */
+  /** The storage's methods, by the full name of their request type. */
   private final Map<String, Call> calls = new HashMap<>();
 
-  /** The first difference of each kind, and how many sequences have one. */
+  /** The differences, grouped by method and differing fields. */
   private final Map<String, List<String>> differences = new TreeMap<>();
 
   private record Call(Object target, Method method, Message request) {
@@ -132,7 +132,7 @@ class RecordedCallsTest {
     }
   }
 
-  /** Replays up to the first difference that changes what comes after it. */
+  /** Replays a sequence, stopping at the first difference that could affect later calls. */
   private boolean replay(int line, List<?> sequence, Recorded form) throws Exception {
     boolean same = true;
     for (int i = 0; i < sequence.size(); i++) {

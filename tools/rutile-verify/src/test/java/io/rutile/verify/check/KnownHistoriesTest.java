@@ -19,8 +19,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * The checker gives the verdicts that are known: of histories made here, and of those that
- * Porcupine publishes where {@code -Drutile.porcupine=} names a copy of its repository.
+ * Runs the checker on histories with known verdicts: generated ones, and Porcupine's test data if
+ * {@code -Drutile.porcupine=} points to a copy of its repository.
  */
 class KnownHistoriesTest {
   private static final int KEYS = 10;
@@ -55,8 +55,8 @@ class KnownHistoriesTest {
   }
 
   /**
-   * Clients append to ten texts and read them, as a store would do it in some order. Then one read
-   * forgets an append that was answered before it began.
+   * Generates a linearizable history of appends and reads on ten keys, then makes one read miss an
+   * append that had completed before it began.
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 10, 50})
@@ -77,7 +77,7 @@ class KnownHistoriesTest {
     long[] free = new long[clients];
     List<Operation<Call, Answer>> history = new ArrayList<>();
     for (int i = 0; i < clients * CALLS_OF_ONE; i++) {
-      // Whoever has waited longest goes on; the call takes effect at 100 i.
+      // The client that has been idle longest makes the next call, which takes effect at 100 * i.
       int client = 0;
       for (int other = 1; other < clients; other++) {
         client = free[other] < free[client] ? other : client;
@@ -104,7 +104,10 @@ class KnownHistoriesTest {
     return history;
   }
 
-  /** The first read that can forget something does: all that comes before is tried in any order. */
+  /**
+   * Makes the earliest possible read stale, since the checker tries every order of what precedes
+   * it.
+   */
   private static List<Operation<Call, Answer>> withStaleRead(
       List<Operation<Call, Answer>> history) {
     List<Operation<Call, Answer>> changed = new ArrayList<>(history);
@@ -127,7 +130,7 @@ class KnownHistoriesTest {
     throw new AssertionError("no read came after an append");
   }
 
-  /** What was appended last among that which was answered before {@code read} began; or "". */
+  /** The last text whose append completed before {@code read} began, or "". */
   private static String answeredBefore(
       List<Operation<Call, Answer>> history, Operation<Call, Answer> read) {
     return history.stream()
@@ -140,8 +143,8 @@ class KnownHistoriesTest {
   }
 
   /**
-   * Five clients read, write and swap one register, and some writes and swaps are never answered.
-   * Then one read gives a value that was replaced before it began.
+   * Generates reads, writes and swaps of one register, where some writes and swaps get no response.
+   * Then adds a read of a value that was overwritten before the read began.
    */
   @Test
   void aRegisterWithLostAnswers() {
@@ -150,7 +153,7 @@ class KnownHistoriesTest {
       assertThat(checker.check(history).verdict())
           .as("seed %d", seed)
           .isEqualTo(Verdict.LINEARIZABLE);
-      // Two writes that were answered, and then a read of the first one's value.
+      // Two completed writes, and then a read of the first one's value.
       long end =
           history.stream().filter(o -> !o.open()).mapToLong(Operation::returned).max().orElse(0);
       history.add(write("old", end + 1, end + 2));

@@ -83,8 +83,7 @@ class LinearizabilityCheckerTest {
   }
 
   /**
-   * Histories made by a real register are accepted; the same ones with one read changed to a value
-   * never written are not.
+   * Histories of a real register pass, and fail once a read returns a value that was never written.
    */
   @Test
   void randomHistoriesOfARegister() {
@@ -109,10 +108,7 @@ class LinearizabilityCheckerTest {
     }
   }
 
-  /**
-   * Each operation takes effect at its own moment, then the call and the answer are pulled apart at
-   * random.
-   */
+  /** Gives each operation a linearization point, with a random call and return time around it. */
   private List<Integer> recordRandomHistory(Random random) {
     List<Integer> reads = new ArrayList<>();
     Optional<String> value = Optional.empty();

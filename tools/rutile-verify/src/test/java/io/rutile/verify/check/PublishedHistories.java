@@ -15,10 +15,10 @@ import java.util.regex.Matcher;
 import java.util.regex.Pattern;
 
 /**
- * Reads the histories with known verdicts that the checker Porcupine publishes with its tests: of
- * etcd under Jepsen, and of a key-value store with appends. The line of an event is its time.
+ * Reads Porcupine's test histories, which have known verdicts: etcd under Jepsen, and a key-value
+ * store with appends. An event's line number is its time.
  *
- * @param root a copy of its repository
+ * @param root a copy of Porcupine's repository
  */
 record PublishedHistories(Path root) {
   private static final Pattern VERDICT =
@@ -29,7 +29,7 @@ record PublishedHistories(Path root) {
       Pattern.compile(
           "\\{:process (\\d+), :type :(\\w+), :f :(\\w+), :key \"(.*)\", :value (?:nil|\"(.*)\")}");
 
-  /** Files of histories, and whether each is linearizable. */
+  /** The history files, and whether each is linearizable. */
   Map<Path, Boolean> verdicts() throws IOException {
     Map<Path, Boolean> verdicts = new TreeMap<>();
     Matcher known = VERDICT.matcher(Files.readString(root.resolve("porcupine_test.go")));
@@ -106,7 +106,7 @@ record PublishedHistories(Path root) {
     events.call(process, new Call(kind, line.group(4), value, ""));
   }
 
-  /** Calls and answers put together. */
+  /** Pairs calls with their responses. */
   private static final class Events {
     private record Begun(Call call, long time) {}
 
@@ -118,7 +118,7 @@ record PublishedHistories(Path root) {
       open.put(process, new Begun(call, time));
     }
 
-    /** A read without an answer says nothing. */
+    /** Drops a read that timed out, since it constrains nothing. */
     void forget(int process) {
       open.remove(process);
     }

@@ -8,24 +8,24 @@ import java.util.List;
 import java.util.Map;
 import java.util.Optional;
 
-/** Texts by key that are read, written, appended to and swapped; a missing one is empty. */
+/** A model of string registers with read, write, append and swap. A missing key reads as empty. */
 final class TextModel implements SequentialModel<String, Call, Answer> {
   enum Kind {
     READ,
     WRITE,
     APPEND,
-    /** Tells whether it swapped, not what it found. */
+    /** Returns whether it swapped, but not the previous value. */
     SWAP
   }
 
   /**
-   * @param expected of a swap
+   * @param expected the expected value, for a swap
    */
   record Call(Kind kind, String key, String text, String expected) {}
 
   /**
-   * @param text what was read
-   * @param swapped of a swap
+   * @param text the value read
+   * @param swapped whether a swap succeeded
    */
   record Answer(String text, boolean swapped) {
     static final Answer DONE = new Answer("", true);

@@ -68,10 +68,7 @@ class TimestampReplayCheckerTest {
         .contains("one writer a version");
   }
 
-  /**
-   * Histories made by a correct multi-version store pass, and a value that is changed afterwards is
-   * found.
-   */
+  /** Histories of a correct multi-version store pass, and fail once a read is corrupted. */
   @Test
   void randomHistories() {
     for (long seed = 0; seed < 100; seed++) {

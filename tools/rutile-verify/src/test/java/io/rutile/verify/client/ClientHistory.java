@@ -110,8 +110,8 @@ final class ClientHistory implements AutoCloseable {
   }
 
   /**
-   * Like TiDB, passes no transaction that may still commit. It passes no lock either, because the
-   * watches wait for those. Snapshots get no such protection.
+   * Advances the GC safe point. As in TiDB, it stays below every transaction that may still commit,
+   * and also below every lock, because the watches wait for those. Snapshots are not protected.
    */
   private void collect(PdClient pd) {
     pause(GC_STEP);

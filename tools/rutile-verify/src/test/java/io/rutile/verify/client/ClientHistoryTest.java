@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("night")
 class ClientHistoryTest {
-  /** A store collects every ten seconds. */
+  /** A store runs GC every ten seconds. */
   private static final Duration LENGTH = Duration.ofSeconds(Long.getLong("rutile.seconds", 25));
 
   private static final int SPLITS_MAX = 3;
@@ -139,7 +139,7 @@ class ClientHistoryTest {
     return events;
   }
 
-  /** Reads as a program does that takes its timestamps from a fast clock. */
+  /** Reads at a future timestamp, like a program with a fast clock. */
   private static void readAhead(OneNode cluster, Random random) {
     long leadMillis = random.nextInt(8) == 0 ? 1500 : random.nextInt(200);
     GetRequest.Builder get =

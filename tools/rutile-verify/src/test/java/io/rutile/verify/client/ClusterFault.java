@@ -4,11 +4,11 @@ import io.rutile.verify.process.ClusterProcesses;
 import io.rutile.verify.process.Links;
 import java.time.Duration;
 
-/** What can happen to a cluster of processes. Each fault is healed before it returns. */
+/** Faults of a cluster of processes. {@link #inject} heals each before it returns. */
 enum ClusterFault {
   STORE_KILLED,
   STORE_PAUSED,
-  /** Clients still reach the store, so it can accept writes that it cannot decide. */
+  /** Clients still reach the store, so it can accept writes that it cannot commit. */
   STORE_PARTITIONED,
   STORE_CUT_FROM_PD,
   PD_LEADER_KILLED;
@@ -16,7 +16,7 @@ enum ClusterFault {
   private static final Duration PD_OUTAGE = Duration.ofSeconds(2);
 
   /**
-   * @param store the store that a store's fault hits
+   * @param store the target of a store fault
    * @param progress returns once the clients have committed again
    */
   void inject(ClusterProcesses cluster, int store, Runnable progress) {

@@ -31,9 +31,9 @@ final class CommitFaults implements ServerInterceptor {
   private @Nullable Request struck;
 
   /**
-   * Strikes the next request that matches.
+   * Fails the next matching request.
    *
-   * @param reachesStore whether the response is lost, or the request itself
+   * @param reachesStore true to lose the response, false to lose the request
    */
   synchronized void strike(Predicate<Request> next, boolean reachesStore) {
     target = next;
@@ -45,7 +45,7 @@ final class CommitFaults implements ServerInterceptor {
     settlingDenied = denied;
   }
 
-  /** The request that was struck, which a test can deliver late. */
+  /** The failed request, which a test can deliver late. */
   synchronized @Nullable Request struck() {
     return struck;
   }

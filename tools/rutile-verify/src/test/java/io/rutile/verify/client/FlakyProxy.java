@@ -35,9 +35,9 @@ import java.util.concurrent.ScheduledExecutorService;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Stands before a store and fails single gRPC messages. It loses a request or a response, delivers
- * a request after its call has failed, or answers an executed request with StaleCommand, as a
- * deposed TiKV leader may. All forwarding happens on one thread.
+ * A proxy in front of a store that fails individual gRPC messages. It loses a request or a
+ * response, delivers a request after its call has failed, or answers an executed request with
+ * StaleCommand, as a deposed TiKV leader may. All forwarding happens on one thread.
  */
 final class FlakyProxy implements AutoCloseable {
   private static final int LATE_MILLIS_MAX = 200;
@@ -74,7 +74,10 @@ final class FlakyProxy implements AutoCloseable {
             .start();
   }
 
-  /** For a store with API V2 behind this proxy, whose GC worker removes all garbage at once. */
+  /**
+   * The settings of an API V2 store behind this proxy, whose GC worker removes garbage without
+   * waiting for compactions.
+   */
   Map<String, String> storeSettings() {
     return Map.of(
         "server.addr",

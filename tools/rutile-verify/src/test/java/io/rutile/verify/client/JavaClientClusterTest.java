@@ -22,13 +22,13 @@ import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * The official Java client, unmodified, on a playground of three stores, some of which are killed
- * in turn and come back: what was acknowledged is there, and writes go on.
+ * Runs TiKV's unmodified Java client against three stores, which are killed and restarted one at a
+ * time. Writes must continue, and no acknowledged write may be lost.
  */
 class JavaClientClusterTest {
   private static final int WRITES_BETWEEN_KILLS = 200;
 
-  /** Together more than a pipe holds: a store must not wait until somebody reads them. */
+  /** Enough output to fill a pipe: a store must not block because its output is not read. */
   private static final int THREAD_DUMPS = 10;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -39,7 +39,7 @@ class JavaClientClusterTest {
   private final AtomicInteger refused = new AtomicInteger();
   private final AtomicBoolean ending = new AtomicBoolean();
 
-  /** A short run for every build. */
+  /** A short run. */
   @Test
   @Tag("night")
   void aStoreIsKilled() throws Exception {
@@ -94,7 +94,7 @@ class JavaClientClusterTest {
     return stores.size() == 3 && !stores.contains(store);
   }
 
-  /** When the playground is killed itself, its stores let go of their ports and files. */
+  /** If the playground itself is killed, its stores must exit and release their ports and files. */
   private static void noStoreOutlives(Playground playground) throws Exception {
     List<ProcessHandle> stores = playground.stores();
     ProcessHandle.of(playground.process().pid()).orElseThrow().destroyForcibly();
@@ -117,7 +117,7 @@ class JavaClientClusterTest {
         acknowledged.put(key, value);
         count.incrementAndGet();
       } catch (TiKVException e) {
-        refused.incrementAndGet(); // Not acknowledged: it may be there or not.
+        refused.incrementAndGet(); // The write may or may not have been applied.
       }
     }
   }

@@ -18,10 +18,7 @@ import org.tikv.common.util.Pair;
 import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
-/**
- * The official Java client sends files to three stores and has their regions take them in; the
- * pairs are there when any of the stores is gone.
- */
+/** TiKV's Java client ingests SSTs into three stores. The data must survive the loss of a store. */
 @Tag("night")
 class JavaClientImportTest {
   private static final int PAIRS = 100_000;

@@ -14,9 +14,8 @@ import org.tikv.kvproto.TikvGrpc;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * The first half of pessimistic transactions, which the official Java client leaves to its users:
- * its own messages over its own channels to the regions that it finds. The second half, and whoever
- * meets the locks, is the client itself.
+ * Sends pessimistic lock and prewrite requests, for which TiKV's Java client has no API, over that
+ * client's channels and region cache. The client itself commits and resolves the locks.
  */
 final class JavaClientPessimisticLocks {
   private final TiSession session;
@@ -38,7 +37,7 @@ final class JavaClientPessimisticLocks {
             .getChannel(store.getAddress(), session.getPDClient().getHostMapping()));
   }
 
-  /** Locks the primary key of a transaction, or gives the reason why not at once. */
+  /** Locks a transaction's primary key, without waiting. */
   PessimisticLockResponse lock(String key, long startTs) {
     ByteString primary = ByteString.copyFromUtf8(key);
     Pair<TiRegion, TiStore> where = locate(primary);
@@ -57,7 +56,7 @@ final class JavaClientPessimisticLocks {
                 .build());
   }
 
-  /** Makes the lock one of a new value. */
+  /** Prewrites a value over the pessimistic lock. */
   PrewriteResponse prewrite(String key, String value, long startTs) {
     ByteString primary = ByteString.copyFromUtf8(key);
     Pair<TiRegion, TiStore> where = locate(primary);

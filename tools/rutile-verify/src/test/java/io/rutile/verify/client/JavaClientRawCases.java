@@ -26,8 +26,8 @@ import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * The official Java client's raw API, unmodified, over the wire to a real process; with TTL, in
- * both API versions.
+ * Tests the RawKV API of TiKV's unmodified Java client, with TTLs, against a real process.
+ * Subclasses choose the API version.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class JavaClientRawCases {
@@ -87,7 +87,7 @@ abstract class JavaClientRawCases {
     assertThat(client.batchGet(keys)).isEmpty();
   }
 
-  /** Sorted pairs go to the store as a file, which its region takes in. */
+  /** The client uploads sorted entries as an SST, which the region ingests. */
   @Test
   void ingests() throws Exception {
     String prefix = prefix();

@@ -2,7 +2,7 @@ package io.rutile.verify.client;
 
 import org.tikv.common.TiConfiguration.ApiVersion;
 
-/** API version 1. */
+/** Runs the RawKV cases with API V1. */
 class JavaClientRawV1Test extends JavaClientRawCases {
   JavaClientRawV1Test() {
     super(ApiVersion.V1);

@@ -2,7 +2,7 @@ package io.rutile.verify.client;
 
 import org.tikv.common.TiConfiguration.ApiVersion;
 
-/** API version 2. */
+/** Runs the RawKV cases with API V2. */
 class JavaClientRawV2Test extends JavaClientRawCases {
   JavaClientRawV2Test() {
     super(ApiVersion.V2);

@@ -33,8 +33,8 @@ import org.tikv.txn.KVClient;
 import org.tikv.txn.TwoPhaseCommitter;
 
 /**
- * The official Java client's transactional API, unmodified, in both API versions; and what it does
- * about the locks of a client that died at each step of its commit.
+ * Tests the transactional API of TiKV's unmodified Java client, including how it resolves the locks
+ * of a client that crashed at each step of its commit. Subclasses choose the API version.
  */
 @TestInstance(TestInstance.Lifecycle.PER_CLASS)
 abstract class JavaClientTxnCases {
@@ -101,7 +101,7 @@ abstract class JavaClientTxnCases {
     assertThat(pairs).hasSize(9);
     assertThat(pairs).allSatisfy(p -> assertThat(p.getValue().toStringUtf8()).startsWith("old"));
     if (apiVersion == ApiVersion.V2) {
-      return; // This client's scans name no end key, which TiKV refuses in API version 2 as well.
+      return; // This client's scans have no end key, which TiKV also rejects in API V2.
     }
     List<KvPair> scanned =
         client.scan(
@@ -149,11 +149,11 @@ abstract class JavaClientTxnCases {
     assertThat(read(prefix + 0, committed)).isEqualTo("new0");
   }
 
-  /** What the client does about such a lock whose owner died cannot be tried: it asks for ever. */
+  /** An abandoned pessimistic lock cannot be tested, because this client retries it forever. */
   @Test
   void aPessimisticLockKeepsOtherWritersOutButNoReaders() throws Exception {
     if (apiVersion == ApiVersion.V2) {
-      return; // The prefix of keys is added deep inside the client.
+      return; // The client adds the keyspace prefix internally, which hand-made requests bypass.
     }
     String key = prefix() + 0;
     put(key.substring(0, key.length() - 1), 1, "old");
@@ -175,7 +175,7 @@ abstract class JavaClientTxnCases {
     assertThat(read(key, timestamp())).isEqualTo("new0");
   }
 
-  /** Increments by many threads: each successful commit counts once, a conflicting one never. */
+  /** Each successful commit must count exactly once, and a conflicting one not at all. */
   @Test
   void concurrentIncrementsAreNeverLost() throws Exception {
     String prefix = prefix();
@@ -221,9 +221,9 @@ abstract class JavaClientTxnCases {
   }
 
   /**
-   * Commits at a new timestamp each time: a reader may push the transaction past the one before,
-   * and this client would repeat that one until its time is over. The lock outlives all attempts,
-   * so that nobody else decides.
+   * Retries with a new commit ts each time: a reader may push min_commit_ts past the previous one,
+   * which this client would retry until its timeout. The lock outlives all attempts, so no other
+   * client resolves it.
    */
   private void commitPrimary(TwoPhaseCommitter committer, String key) {
     for (int attempt = 1; ; attempt++) {

@@ -9,8 +9,8 @@ public final class JavaClients {
   private JavaClients() {}
 
   /**
-   * The client gives up a raw call after two seconds, less than a machine may take that also
-   * compiles and runs other tests.
+   * Raises the RawKV timeouts. The default of two seconds is too short on a machine that is also
+   * compiling and running other tests.
    */
   public static TiConfiguration patient(TiConfiguration configuration) {
     configuration.setRawKVReadTimeoutInMS(PATIENCE_MILLIS);

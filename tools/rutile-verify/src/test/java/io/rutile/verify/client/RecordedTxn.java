@@ -51,7 +51,7 @@ final class RecordedTxn {
   final Map<String, Optional<String>> writes = new TreeMap<>();
   volatile Outcome outcome = Outcome.NOT_COMMITTED;
 
-  /** 0 if the application was not told. */
+  /** 0 if it was not reported to the application. */
   long commitTs;
 
   long endedNanos = Operation.OPEN;

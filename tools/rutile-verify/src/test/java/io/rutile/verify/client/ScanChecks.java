@@ -15,7 +15,7 @@ import java.util.NavigableMap;
 import java.util.SplittableRandom;
 import java.util.TreeMap;
 
-/** Random keys and scans, compared with a sorted map. */
+/** Compares scans of random ranges with a sorted map. */
 final class ScanChecks {
   private static final byte[] ALPHABET = {0, 1, 'a', 'f', 'm', 'z', (byte) 0xFF};
 
@@ -72,7 +72,7 @@ final class ScanChecks {
     }
   }
 
-  /** Pages to the end, and back to the start. */
+  /** Pages forward to the end, and back to the start. */
   private static void checkPages(Scan scan, List<KeyValue> expected, int size) {
     List<Page> pages = new ArrayList<>(List.of(scan.page(size, null)));
     while (pages.getLast().next().isPresent()) {

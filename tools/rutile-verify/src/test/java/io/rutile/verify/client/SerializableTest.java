@@ -41,7 +41,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What fails a serializable commit and what does not, against a real store and PD. */
+/** Tests which conflicts fail a serializable commit, against a real store and PD. */
 @Timeout(180)
 class SerializableTest {
   private static final Bytes VALUE = Bytes.of("value");
@@ -163,7 +163,7 @@ class SerializableTest {
         .isFalse();
   }
 
-  /** A lock that a test leaves would stop the scan of all keys. */
+  /** A lock left by one test would block the unbounded scan of another. */
   @AfterEach
   void rollBackLocks() {
     for (LockInfo lock : cluster.locks(Bytes.of(prefix))) {

@@ -266,7 +266,7 @@ class TransactionsTest {
     }
   }
 
-  /** Reads as a program does that takes its timestamps from a fast clock. */
+  /** Reads at a future timestamp, like a program with a fast clock. */
   private void readAhead(OneNode target, Duration lead) {
     GetRequest.Builder get =
         GetRequest.newBuilder()

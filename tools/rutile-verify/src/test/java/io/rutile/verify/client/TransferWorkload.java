@@ -27,8 +27,8 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Transfers that leave no receipt, so that repeating or losing one changes the balances. The ledger
- * has what the application was told, and must match them in the end. Thread-safe.
+ * Transfers that leave no receipt, so that repeating or losing one changes the balances. A ledger
+ * records the reported outcomes, and must match the balances in the end. Thread-safe.
  */
 final class TransferWorkload {
   /** On both sides of the other workloads' keys, and so in several regions. */
@@ -126,7 +126,7 @@ final class TransferWorkload {
     }
   }
 
-  /** Asks until the cluster answers. */
+  /** Retries until the outcome is known. */
   static OptionalLong outcome(Rutile db, UndeterminedException doubt, Random random) {
     String token = doubt.token().orElseThrow();
     return repeatAfter(

@@ -15,8 +15,8 @@ import java.util.Optional;
 import java.util.stream.Collectors;
 
 /**
- * Checks what transactions were told against a watch of their keys, and then for snapshot
- * isolation. The watch settles the undetermined commits, and the reads check the watch in turn.
+ * Checks the reported outcomes of transactions against a watch of their keys, and then checks
+ * snapshot isolation. The watch settles the undetermined commits, and the reads validate the watch.
  */
 final class TxnHistory {
   private record Version(long commitTs, String key, Optional<String> value) {}

@@ -24,7 +24,7 @@ import java.util.concurrent.atomic.AtomicReference;
 import java.util.concurrent.atomic.AtomicReferenceArray;
 import java.util.function.Consumer;
 
-/** Every way to run a transaction or to read a snapshot, chosen at random. Thread-safe. */
+/** Runs transactions and snapshot reads through randomly chosen parts of the API. Thread-safe. */
 final class TxnWorkload {
   private static final long IN_THE_PAST = Long.MIN_VALUE;
 
@@ -41,7 +41,7 @@ final class TxnWorkload {
   private final AtomicLong recentTs;
   private final AtomicLong recentCommitTs;
 
-  /** Read again and again, until GC has overtaken them. */
+  /** Snapshots that are reread until the GC safe point passes them. */
   private final AtomicReferenceArray<Snapshot> kept = new AtomicReferenceArray<>(16);
 
   TxnWorkload(long firstTs, Consumer<String> probes) {
@@ -50,7 +50,7 @@ final class TxnWorkload {
     this.probes = probes;
   }
 
-  /** Not above the start ts of any transaction that can still commit. */
+  /** A lower bound on the start ts of every transaction that can still commit. */
   long oldestStartTs() {
     long recent = recentTs.get();
     return open.values().stream().reduce(recent, Math::min);
@@ -159,7 +159,7 @@ final class TxnWorkload {
     }
   }
 
-  /** Returns false if GC has overtaken the snapshot. */
+  /** Returns false if the snapshot is below the GC safe point. */
   private boolean read(Snapshot snapshot, long begunNanos, Random random) {
     Snapshot view =
         random.nextInt(4) == 0

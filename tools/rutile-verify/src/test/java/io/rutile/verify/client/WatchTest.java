@@ -244,7 +244,9 @@ class WatchTest {
     }
   }
 
-  /** A lock outside the prefix holds the region back, so only the watch was promised anything. */
+  /**
+   * A lock outside the prefix holds back the region's resolved ts, so only the watch's advances.
+   */
   @Test
   void aCommitBelowAWatchsResolvedTsIsReportedButARepeatedCommitIsNot()
       throws InterruptedException {
@@ -283,7 +285,7 @@ class WatchTest {
     return client.context(KeyCodec.encode(Bytes.of(key).toByteArray()));
   }
 
-  /** Checks for no conflict, like a pessimistic transaction's prewrite of an index key. */
+  /** Skips the conflict check, like a pessimistic transaction's prewrite of an index key. */
   private static void prewrite(OneNode.Client client, String name, long startTs) {
     ByteString key = ByteString.copyFromUtf8(name);
     PrewriteRequest request =

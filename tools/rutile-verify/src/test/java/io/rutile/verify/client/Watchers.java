@@ -61,7 +61,7 @@ final class Watchers {
     }
   }
 
-  /** Every watch has handed out all changes up to this timestamp. */
+  /** Every watch has delivered all changes up to this timestamp. */
   synchronized long checkpoint() {
     try {
       for (var next = polled.poll(Duration.ZERO);
@@ -75,7 +75,7 @@ final class Watchers {
     return Math.min(polled.checkpoint(), Math.min(listening.checkpoint(), reopened.checkpoint()));
   }
 
-  /** All changes, once nothing commits after {@code endTs} any more. */
+  /** Returns all changes. Nothing may commit after {@code endTs}. */
   List<Change> changes(long endTs) {
     await()
         .atMost(PATIENCE)

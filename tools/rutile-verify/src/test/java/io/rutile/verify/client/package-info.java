@@ -1,2 +1,2 @@
-/** The official Java client, unmodified, against real server processes. */
+/** Tests of Rutile's Java client and of TiKV's unmodified one, against real servers. */
 package io.rutile.verify.client;

@@ -8,7 +8,9 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs seeds of {@link ClusterSim} with {@link SimAccidents}; options as in ClusterSimTest. */
+/**
+ * Runs seeds of {@link ClusterSim} with {@link SimAccidents}; options as in {@link ClusterSimTest}.
+ */
 class AccidentSimTest {
   private static final int TROUBLE_SECONDS = 120;
 

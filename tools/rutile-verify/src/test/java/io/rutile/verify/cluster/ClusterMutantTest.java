@@ -5,7 +5,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The test of the test: {@link ClusterSim} and {@link TwoSitesSim} notice each planted fault. */
+/** Mutation tests: {@link ClusterSim} and {@link TwoSitesSim} must detect every mutant. */
 @Tag("night")
 class ClusterMutantTest {
   private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 150);

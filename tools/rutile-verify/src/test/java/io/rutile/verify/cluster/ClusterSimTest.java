@@ -13,8 +13,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs seeds of {@link ClusterSim}. {@code -Drutile.seed=N} repeats one seed, {@code
- * -Drutile.from=N} begins at another one, {@code -Drutile.seconds=N} goes on for longer.
+ * Runs seeds of {@link ClusterSim}. {@code -Drutile.seed=N} replays one seed, {@code
+ * -Drutile.from=N} sets the first seed, and {@code -Drutile.seconds=N} sets the duration.
  */
 class ClusterSimTest {
   private static final int TROUBLE_SECONDS = 120;
@@ -38,7 +38,7 @@ class ClusterSimTest {
           "one-phase commit",
           "client died");
 
-  /** What has come of seeds that more than one test runs. */
+  /** Cached outcomes, since several tests run the same seeds. */
   private static final Map<Long, ClusterSim.Outcome> FIRST = new HashMap<>();
 
   @Test

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The test of the test: {@link DataMovementSim} notices each planted fault by its symptom. */
+/** Mutation tests: {@link DataMovementSim} must detect each mutant by its expected symptom. */
 @Tag("night")
 class DataMovementMutantTest {
   private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 200);

@@ -27,7 +27,7 @@ class DataMovementSimTest {
     assertThat(second.probes()).hasToString(first.probes().toString());
   }
 
-  /** A long run must reach every pair and probe, and adds seeds while it has not. */
+  /** A long run must reach every pair and probe, and runs extra seeds until it has. */
   @Test
   void promisesHoldAndEveryPairIsReached() {
     long first = Long.getLong("rutile.from", 1);

@@ -19,12 +19,12 @@ import java.util.SplittableRandom;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * One region under the faults that store liveness has to get right: pauses, drifting clocks,
- * one-way links, heartbeats and Raft messages that fail separately or arrive late, hung disks,
- * restarts, and stores that change their timeout or stop taking part.
+ * Simulates one region under the faults that store liveness must handle: pauses, clock drift,
+ * one-way partitions, heartbeats and Raft messages that fail separately or arrive late, hung disks,
+ * restarts, and stores that change their timeout or disable liveness.
  *
- * <p>The check is stricter than {@link ClusterChecker}'s, and is {@code LeaseMeansNewest} of the
- * specification: no lease is valid once a later term has a leader, with or without a lease.
+ * <p>The check is the specification's {@code LeaseMeansNewest}, and is stricter than {@link
+ * ClusterChecker}'s: no lease is valid once a later term has a leader, with or without a lease.
  */
 public final class LivenessSim {
   private static final long MILLI = SimWorld.MILLI;
@@ -136,7 +136,7 @@ public final class LivenessSim {
     }
   }
 
-  /** In one direction or both. */
+  /** Cuts the leader's links in one or both directions. */
   private void isolate(int leader, int... others) {
     int directions = 1 + random.nextInt(3);
     for (int other : others) {
@@ -150,7 +150,7 @@ public final class LivenessSim {
     pass(5 * SECOND);
   }
 
-  /** After the pause the store finds old grants, and perhaps no word of a new leader. */
+  /** After the pause the store receives old grants, and may not learn of a new leader. */
   private void pause(int store) {
     cluster.pause(store);
     if (random.nextBoolean()) {
@@ -163,7 +163,7 @@ public final class LivenessSim {
   }
 
   /**
-   * Each follower withdraws its support in turn, and grants it again without hearing the leader.
+   * Each follower in turn withdraws its support, then grants it again while Raft messages are cut.
    */
   private void flapHeartbeats(int leader, int... followers) {
     for (int flapping : followers) {
@@ -178,7 +178,8 @@ public final class LivenessSim {
   }
 
   /**
-   * One follower answers the leader without supporting it; the other supports it and hears nothing.
+   * One follower exchanges Raft messages with the leader but does not support it; the other does
+   * the opposite.
    */
   private void splitConnections(int leader, int answering, int supporting) {
     network.cutHeartbeats(id(leader), id(answering));
@@ -186,7 +187,7 @@ public final class LivenessSim {
     runFor(LONG_NANOS);
   }
 
-  /** The leader hibernates with its lease, and hears only liveness heartbeats from then on. */
+  /** The leader hibernates with its lease, and then receives only liveness heartbeats. */
   private void wakeFollowers(int leader, int... followers) {
     pass(LONG_NANOS);
     cutRaft(leader, followers);
@@ -202,7 +203,7 @@ public final class LivenessSim {
     pass(4 * SECOND);
   }
 
-  /** The only follower that the lease rests on restarts, while the other one asks for votes. */
+  /** The only follower that supports the lease restarts while the other one campaigns. */
   private void restartVoter(int leader, int restarting, int asking) {
     if (random.nextBoolean()) {
       restart(restarting, "0s"); // The lease then lasts for seconds after the restart below.

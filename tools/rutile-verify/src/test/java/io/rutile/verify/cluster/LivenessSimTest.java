@@ -20,7 +20,10 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** Runs seeds of {@link LivenessSim}, and plants a fault in each rule that keeps leases apart. */
+/**
+ * Runs seeds of {@link LivenessSim}, with a mutant for each rule that keeps leases from
+ * overlapping.
+ */
 class LivenessSimTest {
   private static final int EPISODES = 20;
   private static final int SEEDS = Integer.getInteger("rutile.seeds", 80);

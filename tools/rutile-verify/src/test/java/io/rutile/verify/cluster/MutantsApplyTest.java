@@ -15,7 +15,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** A refactoring that moves the code of a planted fault fails here, not in a nightly run. */
+/**
+ * Checks that every mutant still applies, so that a refactoring fails here and not in a nightly
+ * run.
+ */
 class MutantsApplyTest {
   static Stream<Mutant> mutants() {
     return Stream.of(

@@ -20,11 +20,10 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * Somebody who knows a region as it was before a split. Each key may still be found, so that the
- * single calls of {@link ClusterSim} notice nothing; but he believes that the region holds keys
- * which it has not, and would take half of a range for the whole. So he must be refused and told
- * the regions of now: when he reads, when he writes, and when his write comes into the log behind a
- * split that its leader had yet to apply.
+ * A scenario in which a client uses a region's epoch from before a split. Its keys may still be
+ * found, so the single-key requests of {@link ClusterSim} detect nothing, but it could mistake half
+ * of a range for the whole. It must get EpochNotMatch with the current regions for a read, for a
+ * write, and for a write that is logged after a split that the leader has not yet applied.
  */
 public final class OldEpochs {
   private static final long SECOND = 1_000_000_000L;
@@ -41,8 +40,8 @@ public final class OldEpochs {
   }
 
   /**
-   * @param patience virtual seconds that each step may take
-   * @throws ClusterViolation when he was served
+   * @param timeout virtual seconds that each step may take
+   * @throws ClusterViolation if a request with a stale epoch is served
    */
   public static void run(long seed, int patience) {
     try {
@@ -72,7 +71,7 @@ public final class OldEpochs {
     behindTheSplit();
   }
 
-  /** The leader of the right region dies when the others have its split, but do not know it. */
+  /** The right region's leader crashes after replicating a split, before it can commit it. */
   private void behindTheSplit() {
     RegionHeartbeatRequest right = cluster.pd().locate(LAST);
     long regionId = right.getRegion().getId();

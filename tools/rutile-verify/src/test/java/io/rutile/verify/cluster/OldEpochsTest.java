@@ -20,7 +20,7 @@ class OldEpochsTest {
     }
   }
 
-  /** Each of the three places where epochs are checked has something that only it can notice. */
+  /** Each of the three epoch checks is the only defense in some case. */
   @Test
   void everySkippedCheckOfEpochsIsCaught() throws ReflectiveOperationException {
     new SeedHunt(OldEpochs.class, ClusterViolation.class, UNDER_TEST, 1, PATIENCE_SECONDS)

@@ -18,13 +18,13 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.function.BooleanSupplier;
 
-/** Steps for scenarios on a {@link SimCluster} whose PD does only what it is told. */
+/** Steps for scripted scenarios on a {@link SimCluster} whose PD schedules nothing by itself. */
 final class ScriptedCluster {
   private final SimCluster cluster;
   private final long patience;
 
   /**
-   * @param patience virtual nanoseconds that each step may take
+   * @param timeout virtual nanoseconds that each step may take
    */
   ScriptedCluster(SimCluster cluster, long patience) {
     this.cluster = cluster;
@@ -54,7 +54,9 @@ final class ScriptedCluster {
     return cluster.pd().locate(key).getRegion().getPeersList().contains(peer);
   }
 
-  /** Orders it again and again, as placement drivers do: a leader may not be ready for it. */
+  /**
+   * Resends the conf change until it takes effect, as PD does, since the leader may not be ready.
+   */
   private void change(byte[] key, ConfChangeType type, Peer peer) {
     long end = cluster.clock().monotonicNanos() + patience;
     while (!has(key, peer) && cluster.clock().monotonicNanos() < end) {

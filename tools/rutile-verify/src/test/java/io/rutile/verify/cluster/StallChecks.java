@@ -66,7 +66,10 @@ final class StallChecks {
     }
   }
 
-  /** What has yet to recover, or null when every replica is complete and none is stale. */
+  /**
+   * Describes what has not recovered, or returns null if every replica is complete and none is
+   * stale.
+   */
   @Nullable String unsettled() {
     byte[] key = Bytes.EMPTY;
     do {

@@ -37,16 +37,15 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Holds the metrics pages of a store that has worked and of its PD against what TiKV's dashboards
- * and alerts ask for. The table in {@code docs/monitoring.md} says how much of each dashboard is
- * there at least, since some metrics come with what happens; {@code -Drewrite=true} brings it up to
- * date.
+ * Checks the metrics of a store and its PD against the queries of TiKV's dashboards and alerts. The
+ * table in {@code docs/monitoring.md} gives a lower bound on each dashboard's coverage, since some
+ * metrics appear only after an event. {@code -Drewrite=true} updates it.
  */
 class DashboardsTest {
   private static final Path PAGE = Path.of("../../docs/monitoring.md");
   private static final ByteString KEY = ByteString.copyFromUtf8("key");
 
-  /** Alerts without a series on a store that has no trouble, and why. */
+  /** Alerts that have no series on a healthy store, with the reason. */
   private static final Map<String, String> SILENT =
       Map.of(
           "TiDB_tikvclient_gc_action_fail", "TiDB has this metric",
@@ -55,12 +54,12 @@ class DashboardsTest {
           "PD_tidb_handle_requests_duration", "TiDB has this metric",
           "PD_etcd_network_peer_latency", "there is no other member; EtcdClientTest has some");
 
-  /** The board and the alerts that come with Rutile. */
+  /** The dashboard and alerts that ship with Rutile. */
   private static final Path OWN = Path.of("../../metrics");
 
   private static final Pattern SELECTOR = Pattern.compile("\\b[a-z]+_[a-z0-9_]+\\{[^{}]*}");
 
-  /** What they ask for that a cluster without trouble does not have. */
+  /** Series that they query, but that a healthy cluster does not export. */
   private static final Set<String> RARE =
       Set.of(
           "pd_schedule_operators_count{}",
@@ -72,7 +71,7 @@ class DashboardsTest {
 
   private record Series(String name, Map<String, String> labels) {}
 
-  /** Some series come with the first flush, round or report. */
+  /** Some series appear only after the first flush, background round or report. */
   private static final Duration PATIENCE = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
@@ -107,7 +106,7 @@ class DashboardsTest {
     node.close();
   }
 
-  /** The store's page and PD's, as a Prometheus has both. */
+  /** Scrapes both the store and PD, as Prometheus would. */
   private static void scrape() throws IOException {
     series =
         Stream.of("http://" + node.store.statusAddress(), node.pd.clientUrl())

@@ -13,7 +13,7 @@ import java.util.regex.Pattern;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Every link from one page of the project to another leads to a file, and to a heading in it. */
+/** Checks that every relative link in the Markdown pages points to an existing file and heading. */
 class PageLinksTest {
   private static final Path PROJECT = Path.of("../..");
   private static final Pattern LINK =
@@ -47,7 +47,7 @@ class PageLinksTest {
     return file.toString().endsWith(".md") && !file.toString().contains("/target/");
   }
 
-  /** As the pages are shown on the web: small letters, hyphens for spaces, nothing else. */
+  /** A page's heading anchors: lowercase, with hyphens for spaces and without punctuation. */
   private static List<String> headings(Path page) throws IOException {
     return HEADING
         .matcher(Files.readString(page))

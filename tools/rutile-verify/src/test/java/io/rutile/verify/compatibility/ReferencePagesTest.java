@@ -200,7 +200,7 @@ class ReferencePagesTest {
         .collect(Collectors.joining(" | ", "| ", " |\n"));
   }
 
-  /** The routes of a store; nothing is asked of what they are given. */
+  /** The status routes of a store, built on stubs that are never called. */
   private static Router statusRoutes() {
     OnlineConfig none =
         new OnlineConfig() {

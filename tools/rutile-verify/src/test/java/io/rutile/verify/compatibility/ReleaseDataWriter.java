@@ -149,7 +149,7 @@ public final class ReleaseDataWriter {
   private void pack(Path target) throws IOException {
     try (ZipOutputStream zip = new ZipOutputStream(Files.newOutputStream(target, CREATE_NEW))) {
       for (Path file : files()) {
-        // RocksDB's info log is no data, and describes the machine.
+        // RocksDB's info log is not data, and describes the machine.
         if (!file.getFileName().toString().startsWith("LOG")) {
           zip.putNextEntry(new ZipEntry(directory.resolve("data").relativize(file).toString()));
           Files.copy(file, zip);

@@ -17,8 +17,8 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
 /**
- * Holds {@code transaction-cases.md} against the tests: every case of the specification is listed,
- * and what holds it exists.
+ * Checks that {@code transaction-cases.md} lists every case of the specification, and that the
+ * tests that it cites exist.
  */
 class TransactionCasesTest {
   private static final Path ROOT = Path.of("../..");

@@ -1,2 +1,5 @@
-/** The compatibility page, held against what the compiled servers serve. */
+/**
+ * Checks the reference pages, released names, public APIs and data of old releases against this
+ * build.
+ */
 package io.rutile.verify.compatibility;

@@ -30,9 +30,9 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What must hold once a cluster has recovered: the regions cover the key space, each store holds
- * exactly its own regions with all acknowledged data, replicas are equal, and no data, Raft log or
- * snapshot file is left over.
+ * Checks that a cluster has recovered: the regions cover the key space, each store holds exactly
+ * its own regions with all acknowledged data, replicas are equal, and no data, Raft log or snapshot
+ * file is left over.
  */
 final class Convergence {
   private final CrashRun run;
@@ -126,7 +126,10 @@ final class Convergence {
     return null;
   }
 
-  /** Unacknowledged writes are whole or absent: as in the default CF of the first replica. */
+  /**
+   * A region's expected data. Unacknowledged writes must be atomic, so the first replica's default
+   * CF decides them.
+   */
   private Map<String, String> expected(Region region) {
     Peer first = region.getPeers(0);
     Map<String, String> expected = read(cluster.indexOf(first.getStoreId()), Cf.DEFAULT, region);

@@ -17,7 +17,7 @@ import org.junit.jupiter.params.provider.EnumSource;
  * cluster must restart, converge and keep all acknowledged data, also through a later blackout.
  */
 class CrashAtEveryWriteTest {
-  /** Even the shortest operation has more; fewer would mean that writes bypass the seams. */
+  /** Even the shortest operation has more; fewer would mean that writes bypass the crash points. */
   private static final int MIN_POINTS = 10;
 
   private final long seed = FirstSeed.get();

@@ -117,7 +117,7 @@ final class CrashPoints {
   private void stopIfDead(int store) {
     Crash crash = unwinding;
     if (crash != null && crash.store == store) {
-      throw new Crash(crash); // also in a finally block, which a dead process does not run
+      throw new Crash(crash); // also from a finally block, which a dead process would not run
     }
   }
 

@@ -23,11 +23,11 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A simulated cluster that crashes at one point and then restarts. Whoever waits for the cluster
- * sees only a delay. Owned by: the simulation's thread.
+ * A simulated cluster that crashes at one point and then restarts. Callers that wait for the
+ * cluster see only a delay. Owned by: the simulation's thread.
  *
- * <p>The seed decides whether the other stores run on for a while before the restart, and whether
- * recovery itself crashes, at each of its own points in turn.
+ * <p>The seed decides whether the other stores keep running for a while before the restart, and
+ * whether recovery itself crashes, at each of its own points in turn.
  */
 final class CrashRun {
   private static final long POLL_NANOS = Duration.ofMillis(100).toNanos();
@@ -36,7 +36,7 @@ final class CrashRun {
   /** Long enough for an election. */
   private static final long DOWNTIME_NANOS = Duration.ofSeconds(25).toNanos();
 
-  /** Long enough for a peer that missed its removal to ask about it. */
+  /** Long enough for a peer that missed its removal to run the stale peer check. */
   private static final long PATIENCE_NANOS = Duration.ofMinutes(30).toNanos();
 
   private static final RaftstoreConfig CONFIG =
@@ -109,7 +109,7 @@ final class CrashRun {
     return crash;
   }
 
-  /** The setup is over: points are counted from here. */
+  /** Ends the setup, and starts counting crash points. */
   void begin() {
     points.arm(point);
   }
@@ -119,7 +119,7 @@ final class CrashRun {
     survive(() -> cluster.start(store));
   }
 
-  /** Repeats an order, as PD or a client would, until it has had its effect. */
+  /** Repeats a request, as PD or a client would, until it has taken effect. */
   void until(String goal, BooleanSupplier reached, Runnable order) {
     await(() -> reached.getAsBoolean() ? null : "timed out waiting until " + goal, order);
   }

@@ -48,7 +48,7 @@ final class KeyRotation {
   private boolean crashed;
 
   /**
-   * @param secrets where the master keys go
+   * @param secrets the directory for master keys
    */
   KeyRotation(Outage outage, Path secrets) throws IOException {
     this.outage = outage;

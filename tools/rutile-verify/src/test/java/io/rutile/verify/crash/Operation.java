@@ -105,7 +105,7 @@ enum Operation {
     miss(run, operator, () -> operator.merge("a", "z"));
   }
 
-  /** An ingest that is repeated after a crash must not undo the write that followed it. */
+  /** An ingest that is replayed after a crash must not undo the write that followed it. */
   private static void ingest(CrashRun run, Operator operator) {
     setUp(run, operator, 3);
     begin(run, operator);

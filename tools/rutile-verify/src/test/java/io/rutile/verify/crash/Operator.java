@@ -46,8 +46,8 @@ import java.util.function.Consumer;
 import java.util.zip.CRC32;
 
 /**
- * Acts as PD and as a client. Each method returns once it has had its effect, whatever crashes
- * meanwhile. Every order is surrounded by writes, so that some are in flight at the crash.
+ * Acts as PD and as a client. Each method returns once it has taken effect, despite any crash.
+ * Every admin request is surrounded by writes, so that some are in flight at the crash.
  */
 final class Operator {
   private final CrashRun run;

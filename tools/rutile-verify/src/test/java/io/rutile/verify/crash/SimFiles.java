@@ -29,11 +29,11 @@ import java.util.TreeSet;
 import java.util.stream.Stream;
 
 /**
- * Files in memory that can lose power. Code reaches them through {@link #root} and {@code
- * java.nio.file}, so it cannot write one unobserved. Owned by: the simulation's thread.
+ * An in-memory file system that can simulate a power loss. Code reaches it through {@link #root}
+ * and {@code java.nio.file}, so every write is observed. Owned by: the simulation's thread.
  *
- * <p>It promises no more than POSIX does: contents are durable once the file is synced, and a name
- * once its directory is. Only directories are durable at once.
+ * <p>It guarantees no more than POSIX does: contents are durable once the file is synced, and a
+ * name once its directory is. Only directories are durable immediately.
  */
 final class SimFiles extends FileSystemProvider {
   /** Sees every change, and may crash the process that makes it. */

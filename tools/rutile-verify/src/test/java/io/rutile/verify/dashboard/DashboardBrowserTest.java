@@ -19,7 +19,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The page in front of real PD members, without store processes. */
+/** Tests the dashboard against real PD members, without store processes. */
 @Tag("night")
 class DashboardBrowserTest {
   private static final String MARKUP = "<b>`x`</b>";

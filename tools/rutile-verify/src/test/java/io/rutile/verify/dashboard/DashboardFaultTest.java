@@ -18,7 +18,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What an operator sees on an open page when a cluster of real processes fails. */
+/** Tests what an open dashboard shows when a cluster of real processes fails. */
 @Tag("night")
 class DashboardFaultTest {
   /**

@@ -1,4 +1,4 @@
-/** The dashboard as Chromium shows it. */
+/** Browser tests of the dashboard, in Chromium. */
 @NullMarked
 package io.rutile.verify.dashboard;
 

@@ -109,7 +109,7 @@ class ArchiveTest {
     assertThat(awaitPage(status + "/metrics"))
         .contains("tikv_raftstore_region_count{type=\"leader\"}");
 
-    // A rolling restart evicts the store's leaders, and lets them back afterwards.
+    // A rolling restart evicts the store's leaders, and removes the scheduler afterwards.
     String id =
         JsonMapper.shared()
             .readTree(awaitPage(api + "v1/stores"))

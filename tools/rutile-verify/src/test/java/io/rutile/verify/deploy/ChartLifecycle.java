@@ -44,7 +44,7 @@ final class ChartLifecycle {
             "ro:" + bin.resolveSibling("lib") + ":/opt/rutile/lib"));
   }
 
-  /** The budgets hold the drain back until the rollout itself reaches the node. */
+  /** The disruption budgets block the drain until the rollout itself reaches the node. */
   void upgradeWhileANodeIsDrained() throws Exception {
     assertRefused("store.config=storage.block-cache.capacity = 'lots'", "store.config is invalid");
     List<PodWorker> old = kubernetes.serving("db-");

@@ -19,7 +19,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import tools.jackson.databind.JsonNode;
 
-/** The files that ship beside the code agree with it, and pass their own linters. */
+/** Checks that the deployment files agree with the code, and pass their linters. */
 class DeploymentFilesTest {
   private static final Path CHART = Manifests.CHART;
   private static final Path COMPOSE = PROJECT.resolve("deploy/compose.yaml");

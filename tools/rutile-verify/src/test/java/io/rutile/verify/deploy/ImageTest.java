@@ -28,8 +28,8 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * The image under TiDB Operator's start sequences, the Compose file's, and the Helm chart on {@link
- * Kubernetes}.
+ * Tests the image with the start sequences of TiDB Operator and Compose, and with the Helm chart on
+ * {@link Kubernetes}.
  */
 @Tag("night")
 class ImageTest {
@@ -117,7 +117,7 @@ class ImageTest {
     operatorPod("tikv", 0).curl("http://127.0.0.1:20180/ready");
   }
 
-  /** Sets what the discovery service tells a new PD pod. */
+  /** Sets the discovery service's response for a new PD pod. */
   private void answer(String pod, String flag) throws IOException {
     byte[] address = (pod + ".db-pd-peer.test.svc:2380\n").getBytes(UTF_8);
     Path page = pods.volume("discovery/new").resolve(Base64.getEncoder().encodeToString(address));

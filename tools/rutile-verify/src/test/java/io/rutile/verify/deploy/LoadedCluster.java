@@ -78,7 +78,7 @@ final class LoadedCluster {
     return api("regions/store/" + store).get("count").asInt();
   }
 
-  /** So little data does not move by itself, and a store should have replicas to give up. */
+  /** PD does not rebalance so little data, but scale-in should have replicas to move. */
   void moveAReplicaTo(long store) {
     kubernetes.await(
         "store " + store + " has a replica",

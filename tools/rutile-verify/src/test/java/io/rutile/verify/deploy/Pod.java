@@ -66,7 +66,7 @@ record Pod(Process process, String address, Path log) {
         .output();
   }
 
-  /** The body of the first successful answer to curl with these arguments. */
+  /** The body of the first successful response to curl with these arguments. */
   String curl(String arguments) {
     return awaitSuccess(List.of(("curl --fail -sS --max-time 5 " + arguments).split(" ")));
   }

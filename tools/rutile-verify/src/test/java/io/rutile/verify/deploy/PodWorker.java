@@ -15,8 +15,8 @@ import java.util.concurrent.Callable;
 import tools.jackson.databind.JsonNode;
 
 /**
- * What a kubelet does for one pod with one container: it runs the init containers, restarts the
- * container, reports its readiness, and once the pod is deleted, runs the stop hook and sends the
+ * Runs one single-container pod as a kubelet would. It runs the init containers, restarts the
+ * container and reports its readiness. Once the pod is deleted, it runs the stop hook and sends the
  * signals. It runs no startup or liveness probes.
  *
  * <p>Owned by: the thread in {@link #call}. Other threads use only the volatile fields.

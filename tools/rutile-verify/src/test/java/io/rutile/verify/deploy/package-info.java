@@ -1,4 +1,2 @@
-/**
- * The packages, started the way that TiUP, TiDB Operator, Compose and the Helm chart start them.
- */
+/** Tests of the packages, started as TiUP, TiDB Operator, Compose and the Helm chart start them. */
 package io.rutile.verify.deploy;

@@ -40,7 +40,7 @@ final class BulkLoads {
   private final Fixture f;
   private TreeMap<String, TreeMap<Long, Version>> backup = new TreeMap<>();
 
-  /** What the next load brings, by column family and engine key. */
+  /** The entries of the next load, by CF and engine key. */
   private final Map<Cf, TreeMap<byte[], byte[]>> entries = new HashMap<>();
 
   BulkLoads(Fixture f) {
@@ -85,7 +85,7 @@ final class BulkLoads {
     load(false);
   }
 
-  /** The rows that the table begins with. */
+  /** Loads the table's initial rows. */
   void fillTable() {
     long startTs = f.model.nextTs();
     long commitTs = f.model.nextTs();
@@ -114,7 +114,7 @@ final class BulkLoads {
     load(f.oneIn(2));
   }
 
-  /** Raw entries without versions, as an import brings them. */
+  /** Imports unversioned RawKV entries. */
   void importRaw(RawWrites writes) {
     f.rawKeys.run(f.random, 20).keys().forEach(key -> addRaw(key, writes.drawTtlSeconds()));
     load(true);
@@ -132,7 +132,7 @@ final class BulkLoads {
     install(run.encoded());
   }
 
-  /** The same for a region of raw keys. */
+  /** Like {@link #installTxnSnapshot}, for a region of raw keys. */
   void installRawSnapshot(RawWrites writes) {
     Run run = f.rawKeys.run(f.random, f.pick(List.of(3, 20)));
     RawEntries format = new RawEntries(f.api);

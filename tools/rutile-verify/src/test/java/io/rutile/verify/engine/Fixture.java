@@ -16,7 +16,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.concurrent.CompletionStage;
 
-/** What the operations and checks of one history share: the store, its model, and the seed. */
+/**
+ * The state that the operations and checks of one history share: the store, its model and the
+ * random source.
+ */
 final class Fixture implements AutoCloseable {
   private static final int VAR_INT_FLAG = 8;
   private static final int COMPACT_BYTES_FLAG = 2;
@@ -63,14 +66,14 @@ final class Fixture implements AutoCloseable {
     return choices.get(random.nextInt(choices.size()));
   }
 
-  /** Usually the keys as they are; sometimes with gaps, short or long. */
+  /** A random subset of the keys: usually all of them, sometimes with short or long gaps. */
   List<String> someOf(List<String> keys) {
     int gap = pick(List.of(1, 1, 1, 2, 6));
     List<String> some = keys.stream().filter(key -> oneIn(gap)).toList();
     return some.isEmpty() ? keys : some;
   }
 
-  /** Usually the keys in their order. */
+  /** The keys, occasionally shuffled. */
   List<String> inAnyOrder(List<String> keys) {
     List<String> copy = new ArrayList<>(keys);
     if (oneIn(5)) {
@@ -101,7 +104,7 @@ final class Fixture implements AutoCloseable {
     return response;
   }
 
-  /** An error in the words that the model predicts it in. */
+  /** Formats an error for comparison with the model's prediction. */
   static String describe(KeyError error) {
     if (error.hasLocked()) {
       return text(error.getLocked().getKey()) + " locked";

@@ -11,7 +11,10 @@ import java.util.List;
 import java.util.SplittableRandom;
 import java.util.stream.IntStream;
 
-/** The keys of a history: few enough that its operations meet. A string holds a byte per char. */
+/**
+ * The keys of a history, which are few enough that operations collide. Strings hold one byte per
+ * char.
+ */
 final class KeySpace {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
 
@@ -32,7 +35,7 @@ final class KeySpace {
           .build();
     }
 
-    /** The range of a transactional run, as regions are bounded. */
+    /** The encoded range of a transactional run, as in region bounds. */
     KeyRange encoded() {
       return new KeyRange(KeyCodec.encode(bytes(start())), KeyCodec.encode(bytes(end)));
     }

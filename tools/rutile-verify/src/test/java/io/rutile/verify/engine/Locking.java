@@ -73,7 +73,10 @@ record Locking(Fixture f, long startTs, String primary) {
     }
   }
 
-  /** An exclusive request that shared locks refuse also closes the key to further sharers. */
+  /**
+   * The expected error, if any. An exclusive request that is blocked by shared locks also closes
+   * the key to new ones.
+   */
   private @Nullable String refusal(PessimisticLockRequest request, Mutation mutation) {
     String key = text(mutation.getKey());
     boolean shared = mutation.getOp() == Op.SharedPessimisticLock;
@@ -131,7 +134,7 @@ record Locking(Fixture f, long startTs, String primary) {
     }
   }
 
-  /** A transaction that holds a key alone keeps it so, even if it asks to share it. */
+  /** An exclusive lock stays exclusive, even if its holder requests a shared one. */
   private void addLock(PessimisticLockRequest request, Mutation mutation) {
     String key = text(mutation.getKey());
     Intent held = f.model.locks(key).get(startTs);

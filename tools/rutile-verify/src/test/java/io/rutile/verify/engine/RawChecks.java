@@ -52,7 +52,7 @@ record RawChecks(Fixture f) {
     return f.rawContext.toBuilder().setNotFillCache(f.oneIn(8)).build();
   }
 
-  /** One by one, or as a frame. */
+  /** Reads the keys individually, or as one batch of commands. */
   void gets(List<String> keys) {
     RawGetRequest.Builder request = RawGetRequest.newBuilder().setContext(context());
     List<RawGetRequest> requests =

@@ -103,7 +103,7 @@ final class RawWrites {
     f.succeed(f.stack.raw().batchPut(request.build()));
   }
 
-  /** A put that the model already has. */
+  /** Creates a put and applies it to the model. */
   private RawPut newPut(String key) {
     String value = f.newValue();
     long ttl = drawTtlSeconds();

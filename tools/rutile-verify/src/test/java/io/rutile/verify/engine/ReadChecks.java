@@ -58,7 +58,7 @@ record ReadChecks(Fixture f) {
     }
   }
 
-  /** One by one, or as a frame. */
+  /** Reads the keys individually, or as one batch of commands. */
   private void gets(List<String> keys, View view) {
     GetRequest.Builder request =
         GetRequest.newBuilder()
@@ -163,7 +163,7 @@ record ReadChecks(Fixture f) {
     same(found, expected, () -> "lock scan " + request);
   }
 
-  /** The debugging calls show at least the versions above the safe point. */
+  /** The MVCC debug RPCs must list at least the versions above the safe point. */
   private void listVersions(String key) {
     MvccGetByKeyRequest request =
         MvccGetByKeyRequest.newBuilder().setContext(CONTEXT).setKey(wire(key)).build();

@@ -34,7 +34,7 @@ import java.util.List;
 import java.util.Objects;
 import java.util.concurrent.CompletionStage;
 
-/** Asks about transactions and ends them, in every way that clients do. */
+/** Checks the status of transactions and finishes them, through every RPC that clients use. */
 record Resolutions(Fixture f) {
   boolean isBeforePrewrite(long startTs, List<String> keys) {
     return keys.stream().allMatch(key -> f.model.locks(key).get(startTs).isPessimistic());
@@ -73,7 +73,7 @@ record Resolutions(Fixture f) {
     f.model.finish(startTs, commitTs, keys);
   }
 
-  /** Names the keys, their ranges, or nothing. */
+  /** Rolls back pessimistic locks by key, by range, or in the whole region. */
   private void unlock(long startTs, List<String> keys) {
     PessimisticRollbackRequest.Builder request =
         PessimisticRollbackRequest.newBuilder()
@@ -108,7 +108,7 @@ record Resolutions(Fixture f) {
     return ranges.build();
   }
 
-  /** Questions to an open transaction that leave it open. */
+  /** Sends a request about an open transaction that does not end it. */
   void inspect(long startTs, List<String> keys) {
     String key = f.oneIn(2) ? keys.getFirst() : f.pick(keys);
     Intent lock = f.model.locks(key).get(startTs);
@@ -224,7 +224,8 @@ record Resolutions(Fixture f) {
             .build();
     assertThat(text(f.succeed(txn.mvccGetByStartTs(search)).getKey()))
         .isEqualTo(known ? outcome.keys().getFirst() : "");
-    // A transaction that began at this commit_ts is rolled back on the record, with a GC fence.
+    // Rolls back a transaction whose start_ts equals this commit_ts, which sets an overlapped
+    // rollback with a GC fence.
     f.succeed(cleanUp(outcome.commitTs(), key, 0));
   }
 

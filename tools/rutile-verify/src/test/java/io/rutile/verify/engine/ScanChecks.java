@@ -51,7 +51,7 @@ record ScanChecks(Fixture f) {
     }
   }
 
-  /** The whole run, or point ranges as an index lookup sends them, or a mix. */
+  /** Scans the run as ranges, as the point ranges of an index lookup, or as a mix. */
   private void query(Run run) {
     List<Run> ranges = new ArrayList<>();
     int pointPercent = f.pick(List.of(0, 70, 100));
@@ -174,7 +174,10 @@ record ScanChecks(Fixture f) {
     return f.oneIn(2) ? f.model.now() : f.random.nextLong(oldest, f.model.now() + 1);
   }
 
-  /** The prewrites, then every version since a checkpoint. The scan pauses as CDC's does. */
+  /**
+   * Checks an incremental scan: the prewrites, then every version since a checkpoint. The scan
+   * pauses as CDC's does.
+   */
   private void changes(Run run) {
     long afterTs = f.oneIn(2) ? f.model.safePoint() : timestampSince(f.model.safePoint());
     List<String> prewrites = new ArrayList<>();

@@ -317,7 +317,7 @@ final class StackUnderTest implements AutoCloseable {
       return notesOldValues;
     }
 
-    /** What a prewrite tells CDC about a key's old value. */
+    /** Checks the old-value hint that a prewrite passes to CDC. */
     private void checkOldValue(ValueBefore hint) {
       String key = text(KeyCodec.decode(hint.key()));
       Map.Entry<Long, Version> last = model.versions(key).lastEntry();

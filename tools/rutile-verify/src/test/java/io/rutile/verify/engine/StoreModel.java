@@ -13,7 +13,7 @@ import java.util.TreeSet;
 import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
-/** What a store holds, in plain maps. Nothing is ever collected. */
+/** The reference model of a store, in plain maps. It never removes garbage. */
 final class StoreModel {
   private static final long START_MILLIS = 1_700_000_000_000L;
 
@@ -61,7 +61,7 @@ final class StoreModel {
   final List<Outcome> outcomes = new ArrayList<>();
   final TreeMap<String, RawEntry> raw = new TreeMap<>();
 
-  /** By key and start_ts. Only shared locks have company. */
+  /** By key and start_ts. Only shared locks have several holders. */
   private final TreeMap<String, TreeMap<Long, Intent>> locks = new TreeMap<>();
 
   /** The timestamp of each key's newest record, Lock and Rollback records included. */
@@ -114,7 +114,7 @@ final class StoreModel {
     return newestRecords.getOrDefault(key, 0L);
   }
 
-  /** The committed value, whatever locks there are. */
+  /** The committed value, ignoring locks. */
   @Nullable String valueAt(String key, long readTs) {
     Map.Entry<Long, Version> newest = versions(key).floorEntry(readTs);
     return newest == null ? null : newest.getValue().value();
@@ -146,7 +146,7 @@ final class StoreModel {
     return intent;
   }
 
-  /** The start_ts of those that hold locks, oldest first. */
+  /** The start_ts of every transaction that holds a lock, oldest first. */
   List<Long> openTransactions() {
     TreeSet<Long> open = new TreeSet<>();
     locks.values().forEach(holders -> open.addAll(holders.keySet()));

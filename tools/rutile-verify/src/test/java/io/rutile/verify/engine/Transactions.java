@@ -35,7 +35,7 @@ final class Transactions {
     PIPELINED
   }
 
-  /** What the transactions of one application usually do. */
+  /** The typical behavior of an application's transactions. */
   private record Habit(Style style, Op op, int rollbackPercent, boolean primaryElsewhere) {}
 
   private record Txn(long startTs, String primary, Op op, boolean careless) {}
@@ -59,14 +59,14 @@ final class Transactions {
         f.oneIn(2));
   }
 
-  /** One transaction, which may stay open. */
+  /** Runs one transaction, which may stay open. */
   void one() {
     idle.add(f.model.nextTs());
     List<String> keys = f.someOf(f.txnKeys.run(f.random, f.pick(List.of(1, 3, 40, 80))).keys());
     run(keys, drawHabit(), true);
   }
 
-  /** Up to hundreds of similar transactions on a few keys, or dozens on many. */
+  /** Runs up to hundreds of similar transactions on a few keys, or dozens on many. */
   void age() {
     List<String> keys = f.someOf(f.txnKeys.run(f.random, f.pick(List.of(1, 2, 4, 30))).keys());
     Habit habit = drawHabit();
@@ -247,7 +247,8 @@ final class Transactions {
   }
 
   /**
-   * The first conflict or duplicate; else the first wrong assertion; else all locked keys.
+   * The expected errors: the first conflict or duplicate, else the first failed assertion, else all
+   * locked keys.
    *
    * @param actions empty for an optimistic transaction
    */

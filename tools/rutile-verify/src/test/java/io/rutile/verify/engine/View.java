@@ -10,9 +10,12 @@ import java.util.List;
 import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
-/** How one request reads transactional keys, and what the model says that it finds. */
+/** The parameters of a transactional read, and the results that the model predicts for it. */
 record View(StoreModel model, long readTs, Context context, boolean needCommitTs) {
-  /** Mostly current reads, which fill the indexes, and older ones, which must not be misled. */
+  /**
+   * Draws mostly current reads, which fill the indexes, and some older ones, which the indexes must
+   * not affect.
+   */
   static View draw(Fixture f) {
     StoreModel model = f.model;
     long readTs =
@@ -61,7 +64,10 @@ record View(StoreModel model, long readTs, Context context, boolean needCommitTs
     return key + "=" + value + (commitTs == 0 ? "" : "@" + commitTs);
   }
 
-  /** For each key its row, its error as {@link Fixture#describe} has it, or nothing. */
+  /**
+   * The expected row or error of each key, the latter as {@link Fixture#describe} formats it.
+   * Absent keys are omitted.
+   */
   List<String> rows(List<String> keys, boolean keyOnly) {
     return keys.stream().map(key -> read(key, keyOnly)).filter(Objects::nonNull).toList();
   }

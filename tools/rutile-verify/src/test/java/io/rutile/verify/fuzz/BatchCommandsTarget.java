@@ -29,9 +29,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Frames of BatchCommands sent to a store: each request of a frame is answered once under its id,
- * or the stream ends with the status for another cluster. Bytes that are no frame end the stream as
- * UNKNOWN. The connection and the store serve on.
+ * Fuzzes a store's BatchCommands stream. Each request in a batch must be answered once under its
+ * ID, unless a wrong cluster ID ends the stream. Unparsable bytes must end it with UNKNOWN. The
+ * connection and the store must keep serving.
  */
 final class BatchCommandsTarget implements FuzzTarget {
   private static final String BATCH = "tikvpb.Tikv/BatchCommands";
@@ -145,7 +145,7 @@ final class BatchCommandsTarget implements FuzzTarget {
     }
   }
 
-  /** A test request that asks to be answered late gets what it asks for. */
+  /** Whether it is a test request with a delay, which the store would honor. */
   private boolean asksForDelay(Request request) {
     return request.getEmpty().getDelayTime() != 0;
   }

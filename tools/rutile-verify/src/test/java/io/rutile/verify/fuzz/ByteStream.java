@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.ConcurrentLinkedQueue;
 import java.util.concurrent.TimeUnit;
 
-/** Calls with one request of any bytes. Stateless. */
+/** Makes gRPC calls with arbitrary bytes as the request. */
 final class ByteStream {
   private static final int PATIENCE_SECONDS = 20;
 
@@ -33,13 +33,13 @@ final class ByteStream {
           null,
           null);
 
-  /** How a call ended, and its answers until then. */
+  /** A call's final status, and the responses before it. */
   record End(Status status, List<byte[]> answers) {}
 
   private ByteStream() {}
 
   /**
-   * Sends the request, then the end of the stream, and waits until the server ends it too.
+   * Sends the request, half-closes, and waits for the server to end the call.
    *
    * @param name {@code package.Service/Method}
    */
@@ -77,7 +77,7 @@ final class ByteStream {
   }
 
   /**
-   * For a stream that outlives a half-close: sends the requests, and cancels at the first answer.
+   * For a stream that outlives a half-close: sends the requests, and cancels at the first response.
    */
   static Status firstAnswer(Channel channel, String name, byte[]... requests) {
     CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);

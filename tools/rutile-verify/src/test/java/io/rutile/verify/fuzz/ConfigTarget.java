@@ -9,7 +9,7 @@ import io.rutile.pd.config.PdFile;
 import io.rutile.server.config.TikvConfig;
 import java.util.List;
 
-/** Configuration files of a store and of PD: read, or refused with a reason. */
+/** Fuzzes the store and PD configuration parsers, which must succeed or fail with a message. */
 final class ConfigTarget implements FuzzTarget {
   private final List<ConfigMapper<?>> mappers = List.of(TikvConfig.mapper(), PdFile.mapper());
 

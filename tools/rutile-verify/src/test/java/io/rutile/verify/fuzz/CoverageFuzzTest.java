@@ -17,9 +17,8 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Each decoder against inputs that Jazzer finds by coverage, in a process of its own, as Jazzer
- * rewrites the code that it watches. Half a minute each (less in CI), or {@code
- * -Drutile.fuzz.seconds}.
+ * Fuzzes each target with Jazzer, in a separate process because Jazzer instruments the code. Each
+ * runs for 30 seconds (less in CI), or for {@code -Drutile.fuzz.seconds}.
  */
 @Tag("night")
 class CoverageFuzzTest {

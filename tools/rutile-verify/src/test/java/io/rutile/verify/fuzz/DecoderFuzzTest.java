@@ -16,13 +16,13 @@ import org.junit.jupiter.params.provider.MethodSource;
 import org.slf4j.LoggerFactory;
 
 /**
- * Every decoder against mutations of good inputs: half a second of those that the build's seed
- * draws, or {@code -Drutile.fuzz.seconds} of new ones.
+ * Fuzzes each target with mutations of valid inputs: for half a second with the build's seed, or
+ * for {@code -Drutile.fuzz.seconds} with a new one.
  */
 class DecoderFuzzTest {
   private static final long MILLIS = 500;
 
-  /** Each damaged log is worth a warning, which thousands of them are not. */
+  /** Silenced, because thousands of corrupt Raft logs would each log a warning. */
   private static final Logger DAMAGED_LOGS = (Logger) LoggerFactory.getLogger("io.rutile.engine");
 
   @TempDir Path directory;

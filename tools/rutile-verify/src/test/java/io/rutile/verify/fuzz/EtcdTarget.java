@@ -39,14 +39,14 @@ import java.util.List;
 import java.util.Set;
 
 /**
- * Requests of etcd's protocol over a connection, the method in the first byte: answered, or refused
- * with a status that says what is wrong with them. Only bytes that are no message are UNKNOWN, and
- * the store goes on.
+ * Fuzzes the etcd API over gRPC; the first byte selects the method. A request must succeed or fail
+ * with one of etcd's statuses. Only unparsable bytes may give UNKNOWN, and the store must keep
+ * running.
  */
 final class EtcdTarget implements FuzzTarget {
   private static final String ADDRESS = "127.0.0.1";
 
-  /** How etcd refuses requests. */
+  /** The statuses with which etcd rejects requests. */
   private static final Set<Code> REFUSALS =
       Set.of(Code.INVALID_ARGUMENT, Code.OUT_OF_RANGE, Code.NOT_FOUND, Code.FAILED_PRECONDITION);
 
@@ -83,7 +83,7 @@ final class EtcdTarget implements FuzzTarget {
           Method.stream("Lease/LeaseKeepAlive", LeaseKeepAliveRequest.parser()),
           Method.stream("Watch/Watch", WatchRequest.parser()));
 
-  /** Follows a fuzzed watch request, which may have no answer of its own. */
+  /** Sent after a fuzzed watch request, which may get no response itself. */
   private static final byte[] ANSWERED_WATCH =
       WatchRequest.newBuilder()
           .setCreateRequest(WatchCreateRequest.getDefaultInstance())

@@ -2,19 +2,19 @@ package io.rutile.verify.fuzz;
 
 import java.util.List;
 
-/** A decoder, and what must hold whatever it is given. Used by one thread. */
+/** A decoder under test, and the properties that must hold for any input. Used by one thread. */
 interface FuzzTarget extends AutoCloseable {
   /** Its name in reports and on command lines. */
   String name();
 
-  /** Inputs to be mutated, most of them good; each is checked itself first. */
+  /** The seed corpus, mostly valid inputs. Each is also checked unmodified. */
   List<byte[]> seeds();
 
   /**
    * Decodes {@code input}.
    *
-   * @throws AssertionError when a property does not hold
-   * @throws RuntimeException which the decoder does not declare: a finding, too
+   * @throws AssertionError if a property does not hold
+   * @throws RuntimeException an undeclared exception of the decoder, which is a finding too
    */
   void check(byte[] input);
 

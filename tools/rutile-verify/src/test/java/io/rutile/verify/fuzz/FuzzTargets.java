@@ -7,7 +7,7 @@ import java.util.Set;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** All targets by name. They are made one at a time: some of them are servers. */
+/** The registry of fuzz targets. They are created on demand, since some start servers. */
 final class FuzzTargets {
   private static final Map<String, Function<Path, FuzzTarget>> ALL = new LinkedHashMap<>();
 
@@ -36,7 +36,7 @@ final class FuzzTargets {
   }
 
   /**
-   * @param directory for those that keep files: each has a directory of its own there
+   * @param directory the parent of the target's own directory, if it needs files
    */
   static FuzzTarget named(String name, Path directory) {
     @Nullable Function<Path, FuzzTarget> maker = ALL.get(name);

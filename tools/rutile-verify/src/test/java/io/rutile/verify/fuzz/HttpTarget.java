@@ -13,7 +13,7 @@ import java.net.InetAddress;
 import java.net.Socket;
 import java.util.List;
 
-/** Request targets of HTTP: each gets an answer, and none of them is the server's fault. */
+/** Fuzzes HTTP request targets. Each must get a response, and never a 5xx. */
 final class HttpTarget implements FuzzTarget {
   private static final int PATIENCE_MILLIS = 10_000;
 

@@ -4,8 +4,8 @@ import com.code_intelligence.jazzer.api.BugDetectors;
 import java.nio.file.Path;
 
 /**
- * Where Jazzer enters: its driver calls these methods by name. The target and its directory are
- * named by system properties.
+ * The entry point for Jazzer, which calls these methods by name. System properties select the
+ * target and its directory.
  */
 public final class JazzerEntry {
   static final String TARGET = "rutile.fuzz.target";
@@ -17,7 +17,7 @@ public final class JazzerEntry {
 
   /** Called once. */
   public static void fuzzerInitialize() {
-    // Targets that are servers are connected to, which Jazzer would take for forged requests.
+    // Some targets connect to their own server, which Jazzer would report as request forgery.
     BugDetectors.allowNetworkConnections();
     target = FuzzTargets.named(System.getProperty(TARGET), Path.of(System.getProperty(DIRECTORY)));
   }

@@ -10,7 +10,7 @@ import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.SharedLocks;
 import java.util.List;
 
-/** Records of the lock family: what was read is written in a form that reads the same. */
+/** Fuzzes the lock CF codec. Whatever decodes must round-trip. */
 final class LockTarget implements FuzzTarget {
   private static final byte[] PRIMARY = {'p', 'r', 'i'};
 

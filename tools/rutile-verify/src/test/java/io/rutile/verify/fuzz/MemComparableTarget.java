@@ -9,7 +9,7 @@ import io.rutile.base.error.CorruptionException;
 import java.util.Arrays;
 import java.util.List;
 
-/** Memory-comparable keys: canonical both ways, and in the order of what they encode. */
+/** Fuzzes the memcomparable codec, which must be canonical and preserve order. */
 final class MemComparableTarget implements FuzzTarget {
   @Override
   public String name() {
@@ -33,7 +33,7 @@ final class MemComparableTarget implements FuzzTarget {
     try {
       assertThat(MemComparable.encode(MemComparable.decode(input))).isEqualTo(input);
     } catch (CorruptionException declared) {
-      // Not one encoded string.
+      // The input is not a valid encoding.
     }
     byte[] left = Arrays.copyOfRange(input, 0, input.length / 2);
     byte[] right = Arrays.copyOfRange(input, input.length / 2, input.length);

@@ -4,7 +4,9 @@ import java.util.Arrays;
 import java.util.List;
 import java.util.SplittableRandom;
 
-/** Spoils good inputs: flips, cuts, repeats, splices. Everything follows from the seed. */
+/**
+ * Mutates valid inputs by flipping, truncating, repeating and splicing. Deterministic for a seed.
+ */
 final class Mutator {
   private static final int CHANGES_MAX = 4;
   private static final int LENGTH_MAX = 4096;

@@ -3,7 +3,7 @@ package io.rutile.verify.fuzz;
 import java.io.ByteArrayOutputStream;
 import java.util.Arrays;
 
-/** Several byte strings in one input: each but the last follows its length in two bytes. */
+/** Packs several byte strings into one input. All but the last have a two-byte length prefix. */
 final class Parts {
   private Parts() {}
 
@@ -19,7 +19,7 @@ final class Parts {
     return out.toByteArray();
   }
 
-  /** Exactly {@code count} parts, whatever the input is: what is missing is empty. */
+  /** Splits any input into exactly {@code count} parts; missing parts are empty. */
   static byte[][] split(byte[] input, int count) {
     byte[][] parts = new byte[count][];
     int at = 0;

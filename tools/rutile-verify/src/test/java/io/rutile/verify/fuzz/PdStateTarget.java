@@ -15,8 +15,8 @@ import java.util.List;
 import java.util.zip.CRC32C;
 
 /**
- * PD's state as its snapshot file holds it, with a checksum that fits: a state that works, or
- * refused as damaged.
+ * Fuzzes PD's snapshot file, with a valid checksum. It must load into a working state or be
+ * rejected as corrupt.
  */
 final class PdStateTarget implements FuzzTarget {
   private final Path file;

@@ -20,7 +20,7 @@ import org.awaitility.Awaitility;
 final class PdStore implements AutoCloseable {
   static final long MEMBER = 1;
 
-  /** What would have ended the process. */
+  /** Errors that would have terminated the process. */
   final ConcurrentLinkedQueue<Throwable> fatal = new ConcurrentLinkedQueue<>();
 
   final RaftMetaStore store;

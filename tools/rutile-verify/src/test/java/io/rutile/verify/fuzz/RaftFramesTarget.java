@@ -21,7 +21,9 @@ import java.io.ByteArrayInputStream;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Frames of Raft messages: what the generated parser reads or refuses, {@link RaftFrames} does. */
+/**
+ * Fuzzes {@link RaftFrames}, which must accept and reject the same inputs as the generated parser.
+ */
 final class RaftFramesTarget implements FuzzTarget {
   private static final Parser<BatchRaftMessage> GENERATED =
       DiscardUnknownFieldsParser.wrap(BatchRaftMessage.parser());

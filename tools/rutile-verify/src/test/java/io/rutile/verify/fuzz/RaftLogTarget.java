@@ -17,8 +17,8 @@ import java.util.List;
 import java.util.stream.Stream;
 
 /**
- * The first segment of a Raft log: opened, with every entry readable or refused, or refused as
- * damaged.
+ * Fuzzes the first segment of a Raft log. Opening and reading it must succeed or fail with a
+ * declared error.
  */
 final class RaftLogTarget implements FuzzTarget {
   private static final RaftLogConfig CONFIG = new RaftLogConfig(64 << 10, 1 << 20, false, 64);
@@ -63,7 +63,7 @@ final class RaftLogTarget implements FuzzTarget {
     }
   }
 
-  /** Without the zeros that a file is made of before it is written to. */
+  /** Strips the zeros of preallocation. */
   private static byte[] trimmed(byte[] file) {
     int end = file.length;
     while (end > 0 && file[end - 1] == 0) {

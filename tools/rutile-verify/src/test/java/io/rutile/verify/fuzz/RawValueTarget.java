@@ -3,7 +3,10 @@ package io.rutile.verify.fuzz;
 import io.rutile.txn.raw.RawFormatProbe;
 import java.util.List;
 
-/** Stored raw values of each API version: seen, or refused as damaged, and written the same. */
+/**
+ * Fuzzes the stored RawKV values of each API version, which must round-trip or be rejected as
+ * corrupt.
+ */
 final class RawValueTarget implements FuzzTarget {
   @Override
   public String name() {

@@ -21,8 +21,8 @@ import io.rutile.store.region.RegionDirectory;
 import java.util.List;
 
 /**
- * A region's three records at start, its own state, its apply state and its Raft state: the peer is
- * made of what they say, or they are refused as damaged.
+ * Fuzzes a region's local state, apply state and Raft state at startup. They must load into a
+ * matching peer or be rejected as corrupt.
  */
 final class RegionStateTarget implements FuzzTarget {
   private static final long REGION = 2;

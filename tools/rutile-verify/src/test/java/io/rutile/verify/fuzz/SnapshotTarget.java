@@ -26,8 +26,8 @@ import java.util.stream.Stream;
 import java.util.zip.CRC32;
 
 /**
- * An incoming snapshot, its description and the bytes of its files: handed on only when they are
- * what was described, and nothing is left of one that is refused.
+ * Fuzzes an incoming snapshot's metadata and file contents. It may be delivered only if they match,
+ * and a rejected one must leave no files behind.
  */
 final class SnapshotTarget implements FuzzTarget {
   private final Path directory;

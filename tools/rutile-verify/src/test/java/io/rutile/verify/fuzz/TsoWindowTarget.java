@@ -8,7 +8,7 @@ import io.rutile.pd.tso.TsoException;
 import java.nio.file.Path;
 import java.util.List;
 
-/** The stored bound of timestamps: one from which they can grow, or refused as damaged. */
+/** Fuzzes the stored TSO window, which must be usable or be rejected as corrupt. */
 final class TsoWindowTarget implements FuzzTarget {
   private static final String PATH = "/timestamp";
 

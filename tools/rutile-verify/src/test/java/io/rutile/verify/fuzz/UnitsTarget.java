@@ -7,7 +7,7 @@ import io.rutile.base.config.ReadableDuration;
 import io.rutile.base.config.ReadableSize;
 import java.util.List;
 
-/** Sizes and durations of configuration files: what is printed reads the same. */
+/** Fuzzes the size and duration parsers. Whatever parses must round-trip. */
 final class UnitsTarget implements FuzzTarget {
   @Override
   public String name() {

@@ -9,7 +9,7 @@ import io.rutile.txn.record.WriteCodec;
 import io.rutile.txn.record.WriteType;
 import java.util.List;
 
-/** Records of the write family: what was read is written in a form that reads the same. */
+/** Fuzzes the write CF codec. Whatever decodes must round-trip. */
 final class WriteTarget implements FuzzTarget {
   @Override
   public String name() {

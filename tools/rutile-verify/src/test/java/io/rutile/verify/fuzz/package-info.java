@@ -1,8 +1,7 @@
 /**
- * Decoders against bytes that nobody wrote on purpose. Each {@link
- * io.rutile.verify.fuzz.FuzzTarget} states what must hold for any input; the build tries mutations
- * of good inputs, the night lets Jazzer look for the rest by coverage. One thread at a time uses a
- * target.
+ * Fuzz tests of decoders. Each {@link io.rutile.verify.fuzz.FuzzTarget} states what must hold for
+ * any input. Every build tries mutations of valid inputs, and the nightly run adds coverage-guided
+ * fuzzing with Jazzer. A target is used by one thread at a time.
  */
 @NullMarked
 package io.rutile.verify.fuzz;

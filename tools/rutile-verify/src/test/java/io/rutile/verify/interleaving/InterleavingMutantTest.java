@@ -14,7 +14,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** The scenarios of {@link InterleavingTest} catch every planted bug. */
+/** Mutation tests: the scenarios of {@link InterleavingTest} must detect every mutant. */
 @Tag("night")
 class InterleavingMutantTest {
   /** Enough for each bug; a run ends with the first interleaving that shows it. */

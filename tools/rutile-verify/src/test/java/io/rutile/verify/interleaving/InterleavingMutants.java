@@ -14,7 +14,7 @@ import java.lang.constant.ClassDesc;
 import java.lang.constant.MethodTypeDesc;
 import java.util.List;
 
-/** Faults that show only when threads meet at the wrong moment. */
+/** Mutants with race conditions. */
 public final class InterleavingMutants {
   private static final String LATCHES = "io.rutile.txn.latch.Latches";
   private static final String MANAGER = "io.rutile.txn.concurrency.ConcurrencyManager";
@@ -25,7 +25,7 @@ public final class InterleavingMutants {
 
   private InterleavingMutants() {}
 
-  /** Faults that {@link LatchScenario} must notice. */
+  /** Mutants that {@link LatchScenario} must detect. */
   public static List<Mutant> ofLatches() {
     return List.of(
         new Mutant(
@@ -45,7 +45,7 @@ public final class InterleavingMutants {
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));
   }
 
-  /** Faults that {@link StagingScenario} must notice. */
+  /** Mutants that {@link StagingScenario} must detect. */
   public static List<Mutant> ofStaging() {
     return List.of(
         new Mutant(
@@ -55,7 +55,7 @@ public final class InterleavingMutants {
             replaceBody(code -> code.aload(0).areturn())));
   }
 
-  /** Faults that {@link MemoryLockScenario} must notice. */
+  /** Mutants that {@link MemoryLockScenario} must detect. */
   public static List<Mutant> ofMemoryLocks() {
     return List.of(
         new Mutant(
@@ -70,7 +70,7 @@ public final class InterleavingMutants {
             dropAssignment("lock")));
   }
 
-  /** In place of compare-and-set: array, index, expected, new become a plain success. */
+  /** Replaces a compare-and-set with an unconditional write that reports success. */
   private static void setSlot(CodeBuilder code) {
     code.swap()
         .pop()
@@ -78,7 +78,7 @@ public final class InterleavingMutants {
         .iconst_1();
   }
 
-  /** In place of compare-and-set from free (0) to a tag: a look, then a write. */
+  /** Replaces a compare-and-set from free (0) to a tag with a separate read and write. */
   private static void takeFree(CodeBuilder code) {
     Label busy = code.newLabel();
     Label end = code.newLabel();

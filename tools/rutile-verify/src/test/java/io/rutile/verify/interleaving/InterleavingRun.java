@@ -9,9 +9,11 @@ import org.jetbrains.lincheck.LincheckAssertionError;
 import org.jetbrains.lincheck.datastructures.ManagedStrategyGuaranteeKt;
 import org.jetbrains.lincheck.datastructures.ModelCheckingOptions;
 
-/** Has lincheck run a scenario, in a process of its own, since it rewrites the classes it sees. */
+/**
+ * Runs a scenario under Lincheck. It needs its own process, because Lincheck instruments classes.
+ */
 final class InterleavingRun {
-  /** Exit code of a run in which an interleaving broke a promise; its description is printed. */
+  /** The exit code if an interleaving violated an invariant. The interleaving is printed. */
   static final int FOUND = 3;
 
   /**
@@ -24,7 +26,7 @@ final class InterleavingRun {
   private InterleavingRun() {}
 
   /**
-   * @param arguments class of the scenario, interleavings
+   * @param arguments the scenario's class, and the number of interleavings
    */
   public static void main(String[] arguments) throws ReflectiveOperationException {
     Runnable scenario =
@@ -39,7 +41,7 @@ final class InterleavingRun {
       }
     } catch (LincheckAssertionError found) {
       System.out.println(found.getMessage());
-      // A hanging run is a failure of another kind: a slow machine looks the same.
+      // A hang does not count as a finding, since a slow machine looks the same.
       System.exit(found.getMessage().contains("has hung") ? 1 : FOUND);
     }
   }
@@ -67,7 +69,7 @@ final class InterleavingRun {
     return List.of(new Actor(type.getMethod(method), List.of()));
   }
 
-  /** Runs once as the threads happen to go: lincheck would take loading for steps of the run. */
+  /** Runs the scenario once beforehand, or Lincheck would treat class loading as part of it. */
   private static void loadClasses(Runnable scenario) {
     try {
       scenario.run();

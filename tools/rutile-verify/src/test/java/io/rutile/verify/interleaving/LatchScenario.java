@@ -6,12 +6,12 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicIntegerArray;
 
 /**
- * Two threads begin three commands on two keys of one slot. A command that does not get its latches
- * at once is run by whoever hands it the last one. Kept small: the fewer steps, the more of their
- * orders are tried.
+ * Two threads start three commands on two keys that share a latch slot. A command that has to wait
+ * is run by the thread that releases its last latch. The scenario is small so that more of its
+ * interleavings are covered.
  *
- * <p>Fails when two commands are on one key at the same time, when a command runs not exactly once
- * (a lost or a doubled wake-up), or when a latch is not free at the end.
+ * <p>Fails if two commands hold one key at the same time, if a command does not run exactly once (a
+ * lost or duplicate wake-up), or if a latch is still held at the end.
  */
 public final class LatchScenario implements Runnable {
   private static final int KEYS = 2;
@@ -20,7 +20,6 @@ public final class LatchScenario implements Runnable {
   private static final List<List<byte[]>> COMMANDS =
       List.of(List.of(LEFT), List.of(LEFT), List.of(RIGHT, LEFT));
 
-  /** One run of all commands, on latches of its own. */
   @Override
   public void run() {
     Run run = new Run();

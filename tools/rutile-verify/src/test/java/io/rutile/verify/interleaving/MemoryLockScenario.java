@@ -11,11 +11,11 @@ import java.util.List;
 import java.util.concurrent.CopyOnWriteArrayList;
 
 /**
- * One thread commits to a key in one phase before and after it reads it, another reads it at an
- * earlier timestamp, as a range. A list of commits stands for the engine: what is in it is applied.
+ * One thread commits a key with 1PC, reads it, and commits again, while another does a range read
+ * at an earlier timestamp. A list of applied commits stands in for the engine.
  *
- * <p>Fails when a reader that nobody told to wait misses a commit at or below its timestamp, and
- * when a lock is left behind.
+ * <p>Fails if a reader that was not blocked by a lock misses a commit at or below its timestamp, or
+ * if a lock is left behind.
  */
 public final class MemoryLockScenario implements Runnable {
   private static final byte[] KEY = "k".getBytes(StandardCharsets.UTF_8);
@@ -35,7 +35,6 @@ public final class MemoryLockScenario implements Runnable {
     }
   }
 
-  /** One run, on a concurrency manager of its own. */
   @Override
   public void run() {
     ConcurrencyManager manager =

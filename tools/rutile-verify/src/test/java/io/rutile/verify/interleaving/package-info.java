@@ -1,6 +1,6 @@
 /**
- * Small parts that many threads share, run through the interleavings of a few threads by lincheck,
- * which owns the threads and decides before each access to memory who goes on.
+ * Model checking of small concurrent components with Lincheck, which controls the threads and
+ * chooses which one runs at each memory access.
  */
 @org.jspecify.annotations.NullMarked
 package io.rutile.verify.interleaving;

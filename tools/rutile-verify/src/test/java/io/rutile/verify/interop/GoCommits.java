@@ -26,7 +26,7 @@ final class GoCommits implements AutoCloseable {
     FAILED
   }
 
-  /** What the client told the application about the transaction that writes under {@code key}. */
+  /** The outcome that the client reported for the transaction that writes under {@code key}. */
   record Report(String key, Outcome outcome, String error) {}
 
   private final String name;

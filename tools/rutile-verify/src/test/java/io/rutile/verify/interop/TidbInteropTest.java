@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The real TiDB, BR and TiCDC on three stores, which are killed meanwhile.
+ * Runs the real TiDB, BR and TiCDC on three stores, while stores are killed.
  *
  * <pre>./mvnw -Pinterop verify -Drutile.tidb=PATH -Drutile.br=PATH [-Drutile.cdc=PATH]</pre>
  */
@@ -186,7 +186,7 @@ class TidbInteropTest {
     return summary;
   }
 
-  /** The rows that the change feed has delivered are those of the table. */
+  /** Checks that the change feed has delivered exactly the table's rows. */
   private static void checkFeed(ClusterFollower feed, Tidb tidb, Connections kv)
       throws SQLException {
     long table =

@@ -14,13 +14,13 @@ import org.junit.jupiter.api.Nested;
 import org.junit.jupiter.api.Test;
 
 /**
- * The module table of ARCHITECTURE.md as data: who may use whom, and which libraries and sources of
- * nondeterminism are kept behind which packages.
+ * Enforces the module table of ARCHITECTURE.md, and confines libraries and sources of
+ * nondeterminism to their packages.
  */
 class LayeringTest {
   private static final String ROOT = "io.rutile.";
 
-  /** Module to the modules it may use; its own is understood. */
+  /** The other modules that each module may use. */
   private static final Map<String, Set<String>> MAY_USE =
       Map.ofEntries(
           Map.entry("proto", Set.of()),
@@ -132,7 +132,7 @@ class LayeringTest {
               "io.rutile.store.transport",
               "io.rutile.bench"));
 
-  /** Method that a simulation could not control, as owner and name; constructors are "new". */
+  /** Methods that a simulation cannot control, as owner and name. */
   private static final Set<String> NONDETERMINISM =
       Set.of(
           "java.lang.System.currentTimeMillis",
@@ -146,7 +146,7 @@ class LayeringTest {
           "java.util.concurrent.ThreadLocalRandom.current",
           "java.security.SecureRandom.<init>");
 
-  /** Who may: the seams, and programs that measure the real world. */
+  /** The clock abstraction, and tools that measure the real world. */
   private static final List<String> MAY_BE_NONDETERMINISTIC =
       List.of("io.rutile.base.clock", "io.rutile.bench", "io.rutile.verify");
 

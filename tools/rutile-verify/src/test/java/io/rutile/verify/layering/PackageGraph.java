@@ -8,11 +8,11 @@ import java.util.Set;
 import java.util.TreeMap;
 import java.util.TreeSet;
 
-/** Which packages use which, and by which classes. Owned by one thread. */
+/** A package dependency graph that records the classes behind each edge. Not thread-safe. */
 final class PackageGraph {
   private static final int CLASSES_SHOWN = 5;
 
-  /** Package to the packages it uses, to who uses whom there. */
+  /** The class dependencies, by source and target package. */
   private final Map<String, Map<String, Set<String>>> uses = new TreeMap<>();
 
   void add(String fromPackage, String fromClass, String toPackage, String toClass) {
@@ -23,7 +23,7 @@ final class PackageGraph {
     }
   }
 
-  /** For each package that uses itself through others the shortest such circle, as text. */
+  /** Describes the shortest cycle through each package that is part of one. */
   Set<String> circles() {
     Map<Set<String>, String> found = new HashMap<>();
     for (String start : uses.keySet()) {
@@ -44,7 +44,7 @@ final class PackageGraph {
     return new TreeSet<>(found.values());
   }
 
-  /** Each package that can be reached, to the one before it on a shortest way. */
+  /** Maps each reachable package to its predecessor on a shortest path. */
   private Map<String, String> pathsFrom(String start) {
     Map<String, String> cameFrom = new HashMap<>();
     Queue<String> open = new ArrayDeque<>();

@@ -11,10 +11,7 @@ import java.util.Set;
 import java.util.TreeSet;
 import org.junit.jupiter.api.Test;
 
-/**
- * The order of packages inside the modules: each can be read with those below it and without those
- * above.
- */
+/** Checks that package dependencies are acyclic, and that the store's follow their layers. */
 abstract class PackageOrderRules {
   private static final String STORE = "io.rutile.store";
 

@@ -1,2 +1,2 @@
-/** The module table of the architecture, held against the compiled classes. */
+/** Checks the architecture's layering rules against the compiled classes. */
 package io.rutile.verify.layering;

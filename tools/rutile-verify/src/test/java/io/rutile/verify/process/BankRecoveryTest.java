@@ -37,9 +37,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A bank under load is backed up, and its changes are logged, while its stores are killed one after
- * the other. An empty cluster gets both, and has at each of some moments what the bank had. Who
- * followed the bank by change feeds meanwhile has missed nothing.
+ * Takes a full backup and a log backup of a bank workload while stores are killed one at a time.
+ * After a restore into an empty cluster, the data must match at each sampled timestamp. A change
+ * feed that ran meanwhile must have missed nothing.
  */
 @Tag("night")
 class BankRecoveryTest {
@@ -47,7 +47,7 @@ class BankRecoveryTest {
   private static final int MOMENTS = 20;
   private static final int KILLS = 3;
 
-  /** Of them the backup takes some seconds, at its pace of 1 MB a second. */
+  /** Enough data for the backup to take a few seconds at its rate limit of 1 MB/s. */
   private static final int ROWS = 2_000;
 
   private static final int ROW_BYTES = 1_000;
@@ -128,7 +128,7 @@ class BankRecoveryTest {
     }
   }
 
-  /** It has to be well before the next one goes: a majority of each region lives. */
+  /** Waits for the store to recover before returning, so that every region keeps a majority. */
   private void killOne(ClusterProcesses cluster) {
     int store = random.nextInt(STORES);
     cluster.kill(store);
@@ -173,10 +173,7 @@ class BankRecoveryTest {
     return found;
   }
 
-  /**
-   * What a command printed that did what it was asked for. On a busy machine PD may not answer in
-   * time; the same command again goes on then.
-   */
+  /** Runs a command and returns its output. It retries if PD times out on a busy machine. */
   private static String run(String pd, String... words) {
     while (true) {
       StringWriter out = new StringWriter();
@@ -195,7 +192,7 @@ class BankRecoveryTest {
     }
   }
 
-  /** The one in brackets; 0 while there is none. */
+  /** Parses the timestamp in parentheses; 0 if there is none. */
   private static long timestamp(String printed) {
     int from = printed.indexOf('(') + 1;
     return from == 0 ? 0 : Long.parseLong(printed.substring(from, printed.indexOf(')')));

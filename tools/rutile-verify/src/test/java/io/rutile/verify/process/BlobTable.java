@@ -59,7 +59,7 @@ record BlobTable(long id) {
     return ByteString.copyFrom(row.writeByte(COMPACT_BYTES).writeCompactBytes(blob).toByteArray());
   }
 
-  /** A scan with further steps, of which the first column is returned. */
+  /** A table scan followed by the given executors, which outputs the first column. */
   DAGRequest.Builder plan(Executor... steps) {
     TableScan.Builder scan =
         TableScan.newBuilder()

@@ -23,8 +23,8 @@ import org.tikv.raw.RawKVClient;
 import org.tikv.shade.com.google.protobuf.ByteString;
 
 /**
- * Kills a real server process under load: every write that it acknowledged must be there
- * afterwards, and its timestamps must go on where they were. The official Java client is the judge.
+ * Kills a real server under load from TiKV's Java client. Every acknowledged write must survive,
+ * and timestamps must keep increasing.
  */
 class CrashTest {
   private static final int WRITERS = 4;
@@ -44,7 +44,7 @@ class CrashTest {
     }
   }
 
-  /** A write that the kill interrupts is tried again by the client until the server is back. */
+  /** The client retries a write that the kill interrupts until the server is back. */
   private void writeOverAKill(Playground playground, int writesMin) {
     int goal = acknowledged.size() + writesMin;
     AtomicBoolean dead = new AtomicBoolean();
@@ -77,7 +77,7 @@ class CrashTest {
         session.raw.put(key, value);
         acknowledged.put(key, value);
       } catch (TiKVException e) {
-        // Not acknowledged, by a server that is dead or a machine that is busy: it may be there.
+        // The server is down or the machine is busy. The write may or may not have been applied.
       }
     }
   }

@@ -22,9 +22,9 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 import org.tikv.txn.KVClient;
 
 /**
- * Data directories that earlier releases left, each by a playground that was killed. {@code
- * releases/N.zip} was written in data format N: 100 raw keys without number 7, 50 transactional
- * ones written twice, of which number 7 was deleted, and the keyspace {@code shop}.
+ * Opens data directories that killed playgrounds of earlier releases left behind. {@code
+ * releases/N.zip} has data format N: 100 raw keys without number 7, 50 transactional ones written
+ * twice, of which number 7 was deleted, and the keyspace {@code shop}.
  */
 class EarlierReleasesTest {
   @TempDir Path directory;

@@ -15,7 +15,7 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** The heap and the other JVM options that the launcher gives a store. */
+/** Tests the heap size and other JVM options that the launcher gives a store. */
 class HeapSizeTest {
   @TempDir Path directory;
 

@@ -19,8 +19,9 @@ import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Every kind of request, at ten times its usual size or more, gets an answer or a clear refusal
- * from a store with a 512 MB heap, which then still serves. The store exits on OutOfMemoryError.
+ * The base of tests that send requests of ten times the usual size or more to a store with a 512 MB
+ * heap. Each must succeed or fail with a clear error, and the store must keep serving. It exits on
+ * OutOfMemoryError.
  */
 @Timeout(600)
 abstract class LargeRequestsFixture {

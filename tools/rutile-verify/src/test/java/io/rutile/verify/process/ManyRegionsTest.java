@@ -35,10 +35,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A store of 10,000 regions with production settings: what it costs while all of them sleep, and
- * how long it takes after {@code kill -9} until it serves and until a key of every region was read.
- * Prints the figures; the limits that are asserted are the goals, except for idle CPU. How soon all
- * keys are read says as much of the machine and of this client, so that has none.
+ * Measures a store with 10,000 regions and production settings: its cost while all regions
+ * hibernate, and the time after {@code kill -9} until it is ready and until every region has served
+ * a read. The asserted limits are the goals, except for idle CPU. The time for the reads has no
+ * limit, since it depends as much on the machine and the client.
  */
 class ManyRegionsTest {
   private static final int REGIONS = 10_000;
@@ -56,7 +56,7 @@ class ManyRegionsTest {
   private static final Pattern PEERS =
       Pattern.compile("tikv_raftstore_hibernated_peer_state\\{state=\"(\\w+)\"[^}]*} ([0-9.eE]+)");
 
-  /** Finds in a compiler thread's {@code stat} the ticks it ran as user and in the kernel. */
+  /** Extracts the user and system ticks from a JIT compiler thread's {@code stat}. */
   private static final Pattern COMPILER =
       Pattern.compile("\\(C[12] Compiler[^)]*\\) \\S(?: \\S+){10} (\\d+) (\\d+)");
 
@@ -118,7 +118,7 @@ class ManyRegionsTest {
     return "many-%05d".formatted(region).getBytes(StandardCharsets.UTF_8);
   }
 
-  /** Reads one key of each region, some at a time. */
+  /** Reads one key of each region, concurrently. */
   private static void readAll(RawKv raw, List<byte[]> keys) {
     List<Callable<Boolean>> reads =
         keys.stream()
@@ -137,8 +137,8 @@ class ManyRegionsTest {
   }
 
   /**
-   * Measures the sleeping store and returns the share of a core that it takes, in the first period
-   * in which the virtual machine's compilers had next to nothing to do.
+   * Returns the share of a core that the idle store uses, in the first period in which the JIT
+   * compilers were nearly idle.
    */
   private double report(String when, RutileProcess store) {
     long asleep = System.nanoTime();
@@ -163,7 +163,7 @@ class ManyRegionsTest {
     return share[0];
   }
 
-  /** How long the compilers have run, as user and in the kernel. */
+  /** The CPU time of the JIT compiler threads. */
   private static long compilerMillis(RutileProcess process) {
     try (Stream<Path> threads = Files.list(Path.of("/proc/" + process.pid() + "/task"))) {
       return threads
@@ -178,7 +178,7 @@ class ManyRegionsTest {
     }
   }
 
-  /** What Linux knows of a thread; nothing when it has ended meanwhile. */
+  /** A thread's {@code stat}, or empty if it has exited. */
   private static String threadStat(Path thread) {
     try {
       return Files.readString(thread.resolve("stat"));
@@ -212,7 +212,7 @@ class ManyRegionsTest {
     return RutileProcess.start(directory.resolve("store.out"), arguments);
   }
 
-  /** PD makes a few regions of its own choice besides those of the test. */
+  /** PD creates a few regions in addition to the test's. */
   private boolean allSleep() {
     Map<String, Long> peers = new HashMap<>();
     Matcher found = PEERS.matcher(http.get("127.0.0.1:" + statusPort, "/metrics"));

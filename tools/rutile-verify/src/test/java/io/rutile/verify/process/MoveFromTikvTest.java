@@ -26,9 +26,9 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three stores of a real TiKV become three of Rutile and then of TiKV again, under a real PD, while
- * a bank is at work. Every two seconds replicas are compared by their hashes: a store that differs
- * from its leader ends itself, whichever of the two it is.
+ * Migrates three stores from a real TiKV to Rutile and back, under a real PD and a bank workload. A
+ * consistency check runs every two seconds, and a store of either kind exits if it differs from its
+ * leader.
  */
 @Tag("night")
 @EnabledIfSystemProperty(named = "rutile.tikv", matches = ".+")
@@ -57,7 +57,7 @@ class MoveFromTikvTest {
       max-open-files = 100
       """;
 
-  /** How to start a store at an address. */
+  /** Builds the command line of a store. */
   private interface Launcher {
     List<String> command(String name, String address);
   }
@@ -115,7 +115,7 @@ class MoveFromTikvTest {
     }
   }
 
-  /** Waits until the bank has got on. */
+  /** Waits until the bank has made progress. */
   private void work(BankWorkload bank) {
     int before = bank.moves();
     await("the bank goes on", () -> bank.moves() > before + MOVES);
@@ -153,7 +153,7 @@ class MoveFromTikvTest {
         "--labels=kind=" + name.replaceAll("\\d", ""));
   }
 
-  /** Has PD take the stores away, one after another, and ends them. */
+  /** Removes the stores through PD one at a time, then stops their processes. */
   private void leave(Connections connections, String kind, List<Process> processes) {
     await(
         "all stores are known",

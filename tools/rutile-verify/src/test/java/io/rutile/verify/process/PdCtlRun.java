@@ -6,7 +6,7 @@ import java.nio.file.Path;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Runs {@code rutile pd-ctl} as operators do, each verb a process of its own, and prints it. */
+/** Runs {@code rutile pd-ctl} subcommands as separate processes, and prints their output. */
 final class PdCtlRun {
   private static final int SHOWN_CHARACTERS = 300;
 
@@ -19,7 +19,7 @@ final class PdCtlRun {
     this.pds = "http://" + String.join(",http://", endpoints);
   }
 
-  /** Runs one verb, which must succeed. Returns what it printed. */
+  /** Runs a subcommand, which must succeed, and returns its output. */
   String run(String... words) {
     List<String> command = new ArrayList<>(List.of("pd-ctl", "-u", pds));
     command.addAll(List.of(words));

@@ -27,11 +27,11 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The leader of three PD processes is repeatedly killed, paused or told to hand over, while clients
- * take timestamps. Each must be greater than all that were returned before it was requested.
+ * Repeatedly kills or pauses the leader of three PD processes, or transfers its leadership, while
+ * clients request timestamps. Each must exceed all that were returned before it was requested.
  *
- * <p>The outages are printed, not judged, since they depend on the machine. A fault begins only
- * when all members are up, so that each outage is that of one leader.
+ * <p>The outages are printed but not asserted, since they depend on the machine. A fault begins
+ * only when all members are up, so that each outage covers one failover.
  */
 class PdFailoverTest {
   private enum Fault {
@@ -114,7 +114,7 @@ class PdFailoverTest {
     }
   }
 
-  /** Waits until each member follows or leads. */
+  /** Waits until every member reports a leader. */
   private void awaitWhole(ClusterProcesses group) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(90))

@@ -21,14 +21,14 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Three loaded stores are restarted one after the other, each emptied of leaders before, as an
- * upgrade does it. Meanwhile regions are scattered, as for new tables, and evened out. PD brings no
- * leader to the store that is about to stop.
+ * Restarts three loaded stores one at a time, evicting their leaders first, as an upgrade does.
+ * Meanwhile regions are scattered and balanced. PD must not transfer a leader to the store that is
+ * about to stop.
  */
 class RollingRestartTest {
   private static final int REGIONS = 12;
 
-  /** How often regions are scattered while a store is empty. */
+  /** How many times regions are scattered while a store has no leaders. */
   private static final int SCATTERS = 3;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -101,7 +101,7 @@ class RollingRestartTest {
     }
   }
 
-  /** Operators that PD's log names from that line on, and that bring a leader to the store. */
+  /** The operators in PD's log, from line {@code from} on, that transfer a leader to the store. */
   private static List<String> ordersToLead(ClusterProcesses cluster, long store, long from) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       return lines

@@ -22,22 +22,23 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A fourth store joins three loaded ones: PD evens out replicas and leaders with as many moves as
- * that needs and no more, no region moves twice, and clients notice little. PD's limits are its
- * own; its tolerance is lowered to one region, since 80 small ones are less than what is tolerated
- * otherwise. Balance rests until the new store's process has started, so that what clients notice
- * of the moves is not mixed with that.
+ * Adds a fourth store to three loaded ones. PD must balance replicas and leaders with a
+ * near-minimal number of moves, without moving a region twice or failing a write.
+ *
+ * <p>PD has its default limits, but its tolerance is lowered to one region, since the default would
+ * tolerate an imbalance of 80 small ones. Scheduling is paused until the new store has started, to
+ * separate the latency of the moves from that of its startup.
  */
 class ScaleOutTest {
   private static final int REGIONS = 80;
   private static final double SPREAD_MAX = 0.1;
 
-  /** What is in each region, too much for PD to take it for an empty one. */
+  /** Enough values per region that PD does not consider it empty. */
   private static final int VALUES = 320;
 
   private static final int VALUE_BYTES = 8 << 10;
 
-  /** RocksDB knows the size of a small range in files well, in memory only roughly. */
+  /** RocksDB estimates the size of a small range well in SSTs, but only roughly in memtables. */
   private static final String SMALL_MEMTABLES =
       """
 
@@ -45,10 +46,10 @@ class ScaleOutTest {
       write-buffer-size = "1MB"
       """;
 
-  /** A store takes 15 greater regions a minute, or 75 small ones. */
+  /** The store limit allows 15 large regions a minute, or 75 small ones. */
   private static final Duration PATIENCE = Duration.ofMinutes(4);
 
-  /** Writes of which percentiles are told, at least. */
+  /** The minimum number of writes in a latency window. */
   private static final int PUTS = 2_000;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -135,7 +136,7 @@ class ScaleOutTest {
         });
   }
 
-  /** Prints what PD's log says of regions. */
+  /** Prints the lines of PD's log about these regions. */
   private static void told(ClusterProcesses cluster, List<Long> regions) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       lines

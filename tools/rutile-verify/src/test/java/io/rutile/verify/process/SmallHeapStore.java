@@ -30,7 +30,7 @@ import java.util.Optional;
 import java.util.function.Function;
 import org.awaitility.Awaitility;
 
-/** A playground with a 512 MB heap, and the means to call it as clients do. Safe for any thread. */
+/** A playground with a 512 MB heap, and helpers that call it as clients do. Thread-safe. */
 final class SmallHeapStore implements AutoCloseable {
   static final Duration PATIENCE = Duration.ofMinutes(3);
 
@@ -42,7 +42,7 @@ final class SmallHeapStore implements AutoCloseable {
     this.playground = Playground.start(directory, Map.of("RUTILE_HEAP", "512m"));
     this.pd =
         GrpcPdClient.connect(channels, List.of(playground.pdEndpoint()), Clock.system(), PATIENCE);
-    // A split by load would halve a range that a test expects to be too large.
+    // A load-based split would halve a range that a test expects to be too large.
     DebugGrpc.newBlockingStub(channel())
         .modifyTikvConfig(
             ModifyTikvConfigRequest.newBuilder()

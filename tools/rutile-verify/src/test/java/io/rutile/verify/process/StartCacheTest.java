@@ -20,17 +20,14 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/**
- * The start-up caches of a distribution are a help, never a condition: one that Java cannot use is
- * passed over without a word.
- */
+/** Tests that the distribution's AOT caches are optional: an unusable one is silently ignored. */
 class StartCacheTest {
   private static final Instant BUILT = Instant.parse("2026-01-01T00:00:00Z");
 
   @TempDir Path directory;
   private Path home;
 
-  /** A distribution of its own, its scripts and jars, at a path with a space. */
+  /** Copies the distribution's scripts and jars to a path with a space. */
   @BeforeEach
   void copyDistribution() throws IOException {
     home = directory.resolve("my rutile");
@@ -60,11 +57,11 @@ class StartCacheTest {
 
     assertThat(run("", help)).isEqualTo(without);
     assertThat(without.text()).startsWith("Usage: rutile " + command);
-    // Java was given the cache, and would have refused to start if it had been told to insist.
+    // Proves that the JVM was given the cache: it refuses to start if the cache is mandatory.
     assertThat(run("-XX:AOTMode=on", help).exitCode()).isNotZero();
   }
 
-  /** Java would run the classes of such a cache in place of those in the jars. */
+  /** The JVM would run the classes in a stale cache instead of those in the jars. */
   @ParameterizedTest
   @ValueSource(ints = {60, -60})
   void aCacheOfOtherJarsIsNotGivenToJava(int secondsLater) throws Exception {
@@ -76,7 +73,7 @@ class StartCacheTest {
     assertThat(flagsOfJava()).doesNotContain("tools.aot");
   }
 
-  /** Java would run it on any CPU, whichever instructions the training machine had. */
+  /** The JVM would run cached machine code even on a CPU that lacks its instructions. */
   @Test
   void noCommandWritesOrLoadsMachineCode() throws Exception {
     for (String command : List.of("playground", "tikv-server", "pd-server", "pd-ctl")) {
@@ -111,7 +108,9 @@ class StartCacheTest {
     return run("-XX:+PrintCommandLineFlags", List.of("--version")).text();
   }
 
-  /** Leaves a cache with the time of the newest jar, which is the first, as training does. */
+  /**
+   * Writes a cache with the modification time of the newest jar, here the first, as training does.
+   */
   private void train(String cache, byte[] content) throws IOException {
     for (Path jar : jars()) {
       Files.setLastModifiedTime(jar, FileTime.from(BUILT.minusSeconds(3600)));
@@ -127,7 +126,7 @@ class StartCacheTest {
     }
   }
 
-  /** What a process wrote to both of its outputs. */
+  /** A process's exit code, and its combined stdout and stderr. */
   private record Output(int exitCode, String text) {}
 
   private Output run(String options, List<String> arguments)

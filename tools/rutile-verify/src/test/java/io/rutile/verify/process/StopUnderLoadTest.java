@@ -22,8 +22,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A server that is told to stop in the midst of transactions and of compactions that collect
- * garbage: it ends, soon and in good order, and no money is lost.
+ * Stops a server during transactions and GC compactions. It must exit promptly and cleanly, and the
+ * bank's total must be intact.
  */
 @Tag("night")
 class StopUnderLoadTest {
@@ -68,12 +68,15 @@ class StopUnderLoadTest {
         seed, stops, moves, TimeUnit.NANOSECONDS.toMillis(slowest));
   }
 
-  /** The store hears of the safe point when it starts; then nobody works below it any more. */
+  /**
+   * Advances the safe point to now. The store learns it at its next start, when no client reads
+   * below it any more.
+   */
   private static void collectWhatIsOver(PdClient pd) {
     PdClient.await(pd.updateGcSafePoint(PdClient.await(pd.tso())));
   }
 
-  /** Compacts again and again, until the store is gone. */
+  /** Compacts repeatedly until the store stops. */
   private static void compact(String store) {
     ManagedChannel channel = ManagedChannelBuilder.forTarget(store).usePlaintext().build();
     DebugGrpc.DebugBlockingStub debug = DebugGrpc.newBlockingStub(channel);

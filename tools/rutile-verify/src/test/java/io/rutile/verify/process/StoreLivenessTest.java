@@ -11,7 +11,10 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Failover between real processes, with a Raft election timeout too long to play a part. */
+/**
+ * Tests failover between real processes, with a Raft election timeout so long that only store
+ * liveness can trigger it.
+ */
 @Tag("night")
 class StoreLivenessTest {
   private static final int STORES = 3;

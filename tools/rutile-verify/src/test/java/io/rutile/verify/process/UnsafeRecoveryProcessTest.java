@@ -18,11 +18,10 @@ import org.junit.jupiter.api.io.CleanupMode;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * Two of three stores are lost for good, and with them the majority of every region. An operator
- * tells PD so by {@code pd-ctl unsafe remove-failed-stores}, or stops the third store and strikes
- * the lost ones off by {@code tikv-ctl unsafe-recover}; then what the third store had is read and
- * written again, raw keys and transactions. When two empty stores have joined, each region has
- * three replicas, none of them on a lost store.
+ * Tests unsafe recovery after the permanent loss of two of three stores: online with {@code pd-ctl
+ * unsafe remove-failed-stores}, and offline with {@code tikv-ctl unsafe-recover}. The surviving
+ * store's raw and transactional data must be readable and writable again. After two empty stores
+ * join, every region must have three replicas, none on a lost store.
  */
 class UnsafeRecoveryProcessTest {
   private static final int KEYS = 40;
@@ -63,7 +62,7 @@ class UnsafeRecoveryProcessTest {
       }
     }
 
-    /** What the third store had is read, and written again. */
+    /** Checks that the surviving store's data can be read and overwritten. */
     void goesOn() {
       for (byte[] key : keys) {
         assertThat(connections.raw().get(Bytes.of(key))).hasValue(Bytes.of(key));
@@ -77,7 +76,10 @@ class UnsafeRecoveryProcessTest {
       }
     }
 
-    /** Two empty stores join, and every region gets three replicas, none on a lost store. */
+    /**
+     * Adds two empty stores, and checks that every region gets three replicas, none on a lost
+     * store.
+     */
     long refill() {
       long from = System.nanoTime();
       cluster.addStore();
@@ -148,7 +150,7 @@ class UnsafeRecoveryProcessTest {
     }
   }
 
-  /** Runs a verb on the first store's data; returns what it printed. */
+  /** Runs a tikv-ctl subcommand on the first store's data, and returns its output. */
   private String tikvCtl(int exitCode, String... words) {
     List<String> command = new ArrayList<>();
     command.addAll(List.of("tikv-ctl", "--data-dir", directory.resolve("store-0").toString()));

@@ -155,7 +155,7 @@ class WatchFaultTest {
         .orElseThrow();
   }
 
-  /** Waits until writes that have yet to be made have been delivered. */
+  /** Waits until a number of further writes have been delivered. */
   private void awaitDelivery() {
     int target = acknowledged.size() + 100;
     await("seed " + seed).atMost(PATIENCE).until(() -> prompt.size() >= target);

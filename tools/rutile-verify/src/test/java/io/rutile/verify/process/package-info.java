@@ -1,2 +1,2 @@
-/** Faults of whole processes: kill -9 under load, restarts, and what must survive them. */
+/** Tests of real server processes: kills under load, restarts, scaling and large requests. */
 package io.rutile.verify.process;

@@ -5,7 +5,7 @@ import java.util.List;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The test of the test: each planted fault must be noticed by {@link RaftSim}. */
+/** Mutation tests: {@link RaftSim} must detect every mutant. */
 @Tag("night")
 class RaftMutantTest {
   private static final int SEEDS_MAX = 400;

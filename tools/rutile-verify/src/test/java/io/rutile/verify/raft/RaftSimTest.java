@@ -8,8 +8,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs seeds of {@link RaftSim}. {@code -Drutile.seed=N} repeats one seed, {@code -Drutile.from=N}
- * begins at another one, {@code -Drutile.seconds=N} goes on for longer.
+ * Runs seeds of {@link RaftSim}. {@code -Drutile.seed=N} replays one seed, {@code -Drutile.from=N}
+ * sets the first seed, and {@code -Drutile.seconds=N} sets the duration.
  */
 class RaftSimTest {
   private static final int TROUBLE_TICKS = 600;

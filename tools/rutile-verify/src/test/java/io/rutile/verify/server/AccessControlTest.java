@@ -108,7 +108,9 @@ class AccessControlTest {
     awaitFirstRegion();
   }
 
-  /** A new cluster splits by itself; all keys of these tests lie in the first region after that. */
+  /**
+   * A new cluster splits by itself. After that, all keys of these tests are in the first region.
+   */
   private static void awaitFirstRegion() throws Exception {
     var lookups = PDGrpc.newBlockingStub(cluster.as("alice").to(pd.clientUrl()));
     RequestHeader header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
@@ -516,7 +518,7 @@ class AccessControlTest {
     assertThat(kv(caller).kvPrewrite(request).getErrorsList()).isEmpty();
   }
 
-  /** Returns the least commit ts. */
+  /** Returns the min_commit_ts. */
   private static long prewriteAsync(
       String caller, String key, long startTs, long maxCommitTs, List<ByteString> secondaries)
       throws Exception {

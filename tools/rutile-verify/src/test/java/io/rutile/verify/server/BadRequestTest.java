@@ -38,15 +38,15 @@ import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
 /**
- * Requests that are wrong get an answer that says so; the connection they came on and everybody
- * else's go on. The store has a memory quota of one mebibyte for requests.
+ * Tests that an invalid request gets a clear error, and that its connection keeps working. The
+ * store has a memory quota of 1 MiB for requests.
  */
 class BadRequestTest {
   private static final byte[] GARBAGE = {(byte) 0xFF, (byte) 0xFF, 0x07, 0x41};
 
   @TempDir static Path directory;
 
-  /** What gRPC itself would write of such requests, with a stack trace each. */
+  /** The logger to which gRPC would write a stack trace for each such request. */
   private static final Logger GRPC = Logger.getLogger("io.grpc.internal.SerializingExecutor");
 
   private static final Traces TRACES = new Traces();

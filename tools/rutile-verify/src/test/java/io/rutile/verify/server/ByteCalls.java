@@ -7,7 +7,7 @@ import java.io.IOException;
 import java.io.InputStream;
 import java.io.UncheckedIOException;
 
-/** Methods whose messages are bytes as they are, for requests that no client would send. */
+/** gRPC method descriptors with raw bytes as messages, for sending malformed requests. */
 public final class ByteCalls {
   private static final MethodDescriptor.Marshaller<byte[]> BYTES =
       new MethodDescriptor.Marshaller<>() {

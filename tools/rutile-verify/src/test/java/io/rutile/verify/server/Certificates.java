@@ -50,7 +50,7 @@ public final class Certificates {
     return created;
   }
 
-  /** Files of an identity with that common name. */
+  /** Issues a certificate with this common name, and returns its files. */
   public TlsFiles issue(String commonName, String... allowedNames) throws Exception {
     issueInto(commonName, commonName);
     return new TlsFiles(
@@ -92,7 +92,7 @@ public final class Certificates {
     write(file, "CERTIFICATE", certificate.build(signer).getEncoded());
   }
 
-  /** Atomically, as certificate tools do. */
+  /** Writes a PEM file atomically, as certificate tools do. */
   private void write(String name, String type, byte[] der) throws IOException {
     String text = Base64.getMimeEncoder(64, new byte[] {'\n'}).encodeToString(der);
     String pem = "-----BEGIN " + type + "-----\n" + text + "\n-----END " + type + "-----\n";

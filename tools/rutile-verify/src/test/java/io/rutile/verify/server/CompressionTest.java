@@ -22,7 +22,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Clients and a store that compress what they send, also in frames of many requests. */
+/** Tests gzip compression between a client and a store, including in BatchCommands. */
 class CompressionTest {
   private static final int FRAMES = 20;
   private static final ByteString KEY = ByteString.copyFromUtf8("key");

@@ -56,7 +56,10 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Pushed-down queries against a running store: what of them is not in the evaluation of rows. */
+/**
+ * Tests the coprocessor's request handling against a running store. Row evaluation is tested
+ * elsewhere.
+ */
 class CoprocessorOverGrpcTest {
   private static final long TABLE = 100;
   private static final int BIGINT = 8;
@@ -140,7 +143,7 @@ class CoprocessorOverGrpcTest {
     return commitTs;
   }
 
-  /** Handles from 1 on, at most so many. */
+  /** A table scan of the handles in [from, to), with a limit. */
   private static Request.Builder query(long readTs, long from, long to, long limit) {
     DAGRequest plan =
         DAGRequest.newBuilder()
@@ -245,7 +248,7 @@ class CoprocessorOverGrpcTest {
     assertThat(record.getItems(0).getReadKeys()).isPositive().matches(keys -> keys % 5 == 0);
   }
 
-  /** The entries of an index that names its rows by number. */
+  /** The key of an index entry with an integer handle. */
   private static byte[] entry(long value, long handle) {
     return new ByteWriter()
         .writeByte('t')
@@ -259,7 +262,9 @@ class CoprocessorOverGrpcTest {
         .toByteArray();
   }
 
-  /** Of regions that this store leads, as it does all here. */
+  /**
+   * Index lookup pushdown needs the rows' region to have its leader on this store, as all do here.
+   */
   @Test
   void rowsAreLookedUpByTheEntriesOfAnIndex() throws Exception {
     for (long handle = 1; handle <= 3; handle++) {
@@ -300,7 +305,7 @@ class CoprocessorOverGrpcTest {
         .isEmpty();
   }
 
-  /** As old clients ask. */
+  /** Old clients use streaming requests. */
   @Test
   void anAnswerMayComeInParts() throws Exception {
     int count = 1000;
@@ -400,7 +405,7 @@ class CoprocessorOverGrpcTest {
     assertThat(answer.getBatchResponses(1).getRegionError().hasRegionNotFound()).isTrue();
   }
 
-  /** The client keeps an answer until something is written to the region. */
+  /** A client's cached response is valid until the next write to the region. */
   @Test
   void anAnswerIsGoodUntilTheNextWrite() throws Exception {
     Request.Builder request = query(timestamp(), 0, 6, 9).setIsCacheEnabled(true);

@@ -8,9 +8,9 @@ import java.io.StringWriter;
 import java.util.stream.Stream;
 
 /**
- * One run of {@code tikv-ctl}.
+ * The result of one {@code tikv-ctl} run.
  *
- * @param code how it ended
+ * @param code the exit code
  */
 record Ctl(int code, String out, String err) {
   static Ctl run(String... words) {
@@ -22,7 +22,7 @@ record Ctl(int code, String out, String err) {
     return new Ctl(code, lines(out), lines(err));
   }
 
-  /** What is printed by a run that does what it is asked for. */
+  /** Runs a command, which must succeed, and returns its output. */
   static String done(String... words) {
     Ctl run = run(words);
     assertThat(run.err).isEmpty();

@@ -42,13 +42,15 @@ import org.junit.jupiter.api.io.TempDir;
 import org.slf4j.LoggerFactory;
 
 /**
- * A store whose files were damaged while it was down does not start, and says which file it is. A
- * damage that only a read can find is an error of that read, and the store reports it.
+ * Tests that a store with corrupt files refuses to start, and names the file. Corruption that only
+ * a read can detect must fail that read and be logged.
  */
 class DamagedDataTest {
   private static final int KEYS = 200;
 
-  /** A compaction would replace the files that are to be damaged, or meet the damage first. */
+  /**
+   * A compaction would replace the files that are to be corrupted, or find the corruption first.
+   */
   private static final Map<String, String> NO_COMPACTIONS =
       Map.of(
           "rocksdb.defaultcf.disable-auto-compactions", "true",
@@ -61,7 +63,7 @@ class DamagedDataTest {
   private OneNode node;
   private Path data;
 
-  /** Leaves a store that is down, with data in a data file and in the Raft log. */
+  /** Leaves a stopped store with data in its engine and its Raft log. */
   @BeforeEach
   void write() {
     node = OneNode.start(directory, NO_COMPACTIONS);
@@ -187,7 +189,7 @@ class DamagedDataTest {
               .setKey(ByteString.copyFrom(key(0)))
               .build();
       TikvBlockingStub stub = TikvGrpc.newBlockingStub(client.channels.channel(store.address()));
-      // The log has a line a second at the most, and others may have met damage just before.
+      // The error is logged at most once a second, and another read may have just hit it.
       Awaitility.await()
           .untilAsserted(() -> {
             assertThat(stub.rawGet(get).getError()).contains("checksum", ".sst");
@@ -199,7 +201,7 @@ class DamagedDataTest {
     }
   }
 
-  /** Damages a file, sees the start refused with a text that names it, and puts it back. */
+  /** Corrupts a file, checks that startup fails with an error that names it, and restores it. */
   private void refused(Path file, Damage damage, String named) throws IOException {
     byte[] whole = Files.readAllBytes(file);
     damage.to(file);
@@ -246,7 +248,7 @@ class DamagedDataTest {
     }
   }
 
-  /** The one with the data; others have the store's own records. */
+  /** The largest SST has the user data; the others have the store's metadata. */
   private static Path largest(Set<Path> files) throws IOException {
     Path largest = files.iterator().next();
     for (Path file : files) {

@@ -6,11 +6,11 @@ import java.nio.file.Files;
 import java.nio.file.Path;
 import java.util.stream.Stream;
 
-/** Disk images of servers that are stopped. */
+/** Copies the data directories of stopped servers. */
 final class DirectoryCopies {
   private DirectoryCopies() {}
 
-  /** Makes {@code target} a copy of {@code source}, whatever it held. */
+  /** Replaces {@code target} with a copy of {@code source}. */
   static void replace(Path source, Path target) throws IOException {
     if (Files.exists(target)) {
       Directories.delete(target);

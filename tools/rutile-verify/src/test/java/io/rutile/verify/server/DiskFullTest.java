@@ -30,9 +30,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A store that has used up the capacity it was given: writes are refused with disk_full, first
- * those of new transactions, then all; reads go on; what was acknowledged is there, also after a
- * restart; and with more room it takes writes again.
+ * Tests a store that reaches its configured capacity. Writes must fail with disk_full, new
+ * transactions first, while reads continue. Acknowledged data must survive a restart, and writes
+ * must resume once there is space.
  */
 class DiskFullTest {
   private static final int VALUE_BYTES = 128 << 10;
@@ -74,8 +74,8 @@ class DiskFullTest {
   }
 
   /**
-   * Writes until there is no room, and again when compaction has made some, until transactions too
-   * are refused: they are refused earlier than raw writes.
+   * Writes until both raw writes and transactions are rejected, repeating if a compaction frees
+   * space. Transactions have the lower threshold.
    */
   private void fill(OneNode.Client client, Context context) {
     await()
@@ -88,7 +88,7 @@ class DiskFullTest {
         });
   }
 
-  /** Whether the write was taken; if not, it was refused for the right reason. */
+  /** Returns whether the write succeeded. A failure must be disk_full. */
   private boolean put(OneNode.Client client, Context context) {
     int i = acknowledged.size();
     byte[] value = new byte[VALUE_BYTES];
@@ -132,7 +132,7 @@ class DiskFullTest {
         .hasDiskFull();
   }
 
-  /** Lightning ends when it finds these words, and tries again for others. */
+  /** The error of an import. Lightning stops on DiskSpaceNotEnough, and retries other errors. */
   private static String importRefusal(OneNode.Client client, Context context) {
     CompletableFuture<String> refusal = new CompletableFuture<>();
     StreamObserver<WriteRequest> stream =

@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** With TLS, the servers judge the gateway's callers, whatever the gateway itself may do. */
+/**
+ * With TLS, the servers authorize the gateway's callers, regardless of the gateway's own rights.
+ */
 @Tag("night")
 class GatewayAccessTest {
   private static final Bytes OWN = Bytes.of("a/1");

@@ -43,9 +43,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * The golden scripts of the transaction layer once more, over gRPC to a running store. Left out is
- * what needs the inside of a store (writes held back, collections), what is not served, and what
- * depends on max_ts, which in a running store has come from its oracle.
+ * Runs the transaction layer's golden scripts over gRPC against a real store. It skips scenarios
+ * that need internal hooks (held writes, GC), use commands that are not served this way, or depend
+ * on max_ts, which a real store initializes from the TSO.
  */
 class GoldenScriptsOverGrpcTest {
   private static final Set<String> INSIDE_VERBS =
@@ -54,8 +54,8 @@ class GoldenScriptsOverGrpcTest {
   private static final List<String> MAX_TS_OPTIONS = List.of(" -async", " -onepc");
 
   /**
-   * Where PD splits the first region, at the raw keys of the default keyspace. The scripts keep to
-   * keys below.
+   * PD splits the first region here, at the raw keys of the default keyspace. The scripts use only
+   * smaller keys.
    */
   private static final String REGION_END = "r";
 
@@ -133,7 +133,7 @@ class GoldenScriptsOverGrpcTest {
     return "nothing";
   }
 
-  /** Sends each request; begins with an empty store. */
+  /** Executes a script's requests over gRPC, after emptying the store. */
   private record WireExecutor(TikvBlockingStub stub, Context region) implements ScriptExecutor {
     WireExecutor {
       DeleteRangeResponse response =

@@ -29,9 +29,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * A store that keeps no reserve, on a small file system in memory that somebody fills: writes are
- * refused with disk_full, reads go on, nothing acknowledged is lost, and with room again it takes
- * writes. Needs the right to mount a file system.
+ * Tests a store without reserved space on a small tmpfs that fills up. Writes must fail with
+ * disk_full while reads continue, no acknowledged write may be lost, and writes must resume once
+ * there is space. Needs permission to mount a file system.
  */
 @Tag("night")
 class NoSpaceLeftTest {
@@ -40,11 +40,10 @@ class NoSpaceLeftTest {
   private static final int VALUE_BYTES = 128 << 10;
   private static final int ANSWER_SECONDS_MAX = 5;
 
-  /** What became of a write. */
   private enum Fate {
     TAKEN,
     REFUSED,
-    /** It was under way when there was no more room. */
+    /** The write was in flight when the disk filled up. */
     WAITS
   }
 

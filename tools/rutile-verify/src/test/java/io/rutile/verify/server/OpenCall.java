@@ -12,7 +12,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.LinkedBlockingQueue;
 import java.util.concurrent.TimeUnit;
 
-/** A call to any RPC by name, which the test sends on and reads from as it likes. */
+/** A call to any RPC by name, on which a test can send and receive freely. */
 final class OpenCall extends ClientCall.Listener<byte[]> {
   private static final long PATIENCE_SECONDS = 60;
 
@@ -21,7 +21,7 @@ final class OpenCall extends ClientCall.Listener<byte[]> {
   private final CompletableFuture<Status> end = new CompletableFuture<>();
 
   /**
-   * @param headers names and values
+   * @param headers alternating names and values
    */
   OpenCall(Channel channel, String method, String... headers) {
     Metadata metadata = new Metadata();

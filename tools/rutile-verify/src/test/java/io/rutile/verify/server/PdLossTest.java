@@ -34,8 +34,9 @@ import org.junit.jupiter.api.io.TempDir;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * PD's data is copied, then the cluster gets access rules, a keyspace, a safe point, a setting, IDs
- * and timestamps far ahead of the clock, and then PD loses all that.
+ * Tests recovery from the loss of PD's data. After PD's directory is copied, the cluster gets
+ * access rules, a keyspace, a safe point, a setting, many IDs and timestamps far ahead of the
+ * clock. PD is then restored from the copy or rebuilt, and nothing may regress.
  */
 @Tag("night")
 class PdLossTest {

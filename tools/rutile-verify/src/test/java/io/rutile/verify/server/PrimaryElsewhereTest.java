@@ -20,10 +20,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/**
- * A prewrite's primary is a name, not a key to be written: it may belong to another region, as that
- * of every secondary elsewhere does. The keys to be written may not.
- */
+/** A prewrite's primary may belong to another region, but the keys that it writes may not. */
 class PrimaryElsewhereTest {
   private static final ByteString HERE = ByteString.copyFromUtf8("a");
   private static final ByteString ELSEWHERE = ByteString.copyFromUtf8("z");
@@ -50,7 +47,7 @@ class PrimaryElsewhereTest {
           GetRequest.newBuilder().setContext(here).setKey(HERE).setVersion(START_TS + 1).build();
       assertThat(client.tikv().kvGet(get).getError().getLocked().getPrimaryLock())
           .isEqualTo(ELSEWHERE);
-      // The primary was never locked: whoever looks it up there may decide that it never will be.
+      // The primary was never locked, so CheckTxnStatus may roll it back.
       CheckTxnStatusRequest status =
           CheckTxnStatusRequest.newBuilder()
               .setContext(elsewhere)

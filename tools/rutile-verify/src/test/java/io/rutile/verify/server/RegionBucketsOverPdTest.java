@@ -27,7 +27,7 @@ import org.awaitility.Awaitility;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store's buckets come to those who ask PD for a region with its buckets. */
+/** Tests that PD returns the region buckets that a store has reported. */
 class RegionBucketsOverPdTest {
   private static final int KEYS = 400;
   private static final byte[] VALUE = "v".repeat(200).getBytes(StandardCharsets.UTF_8);
@@ -82,7 +82,7 @@ class RegionBucketsOverPdTest {
     }
   }
 
-  /** A query of a client that knows that version of the buckets, or none. */
+  /** A checksum request with the client's buckets version, or 0 for none. */
   private static Request checksum(OneNode.Client client, long bucketsVersion) {
     return Request.newBuilder()
         .setContext(client.context(key(0)).toBuilder().setBucketsVersion(bucketsVersion))

@@ -46,7 +46,7 @@ final class SecuredCluster implements AutoCloseable {
   private final List<AutoCloseable> opened = new ArrayList<>();
   private final Map<String, Client> clients = new HashMap<>();
 
-  /** What one certificate name connects with. */
+  /** The connections of one certificate name. */
   record Client(TlsIdentity identity, ChannelPool channels, HttpClient http) {
     Channel to(String address) {
       return channels.channel(address);

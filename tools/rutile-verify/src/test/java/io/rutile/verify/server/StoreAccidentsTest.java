@@ -37,7 +37,9 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Stores that must not join are refused with the cause, and the others are not disturbed. */
+/**
+ * Tests that a store that must not join is rejected with the reason, without affecting the others.
+ */
 @Tag("night")
 class StoreAccidentsTest {
   private static final Duration PATIENCE = Duration.ofSeconds(90);

@@ -44,7 +44,10 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** One of three stores meets faults that must not empty it, and then one that must. */
+/**
+ * Subjects one of three stores to faults that must not trigger a rebuild, and then to one that
+ * must.
+ */
 @Tag("night")
 class StoreRebuildTest {
   private static final Duration PATIENCE = Duration.ofMinutes(2);
@@ -118,7 +121,7 @@ class StoreRebuildTest {
     assertThat(client.getStore(oldId).join().getPhysicallyDestroyed()).isTrue();
   }
 
-  /** What a mount hides is an old copy, which may have decayed. */
+  /** A missing mount exposes an old copy, which may be corrupt. */
   private void missingMountsAreRefused() throws IOException {
     Path hidden = directory.resolve("hidden");
     DirectoryCopies.replace(data, hidden);

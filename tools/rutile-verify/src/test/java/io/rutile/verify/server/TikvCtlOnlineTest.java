@@ -19,7 +19,7 @@ import org.junit.jupiter.api.BeforeAll;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** {@code tikv-ctl} on a store that runs. */
+/** Tests {@code tikv-ctl} against a running store. */
 class TikvCtlOnlineTest {
   private static final ByteString KEY = ByteString.copyFromUtf8("bank");
 
@@ -28,7 +28,10 @@ class TikvCtlOnlineTest {
   private static OneNode node;
   private static long region;
 
-  /** A raw key, and one that transaction 10 has committed at 20 and transaction 30 has locked. */
+  /**
+   * Writes a raw key, and a key that transaction 10 has committed at 20 and transaction 30 has
+   * locked.
+   */
   @BeforeAll
   static void start() {
     node = OneNode.start(directory, Map.of());

@@ -52,9 +52,9 @@ import org.tikv.txn.KVClient;
 import org.tikv.txn.TwoPhaseCommitter;
 
 /**
- * Servers among themselves, where everybody shows a certificate: PD's members replicate their
- * state, and a store sends another one a region, first as a snapshot, then as messages, while the
- * official client reads and writes. Whose certificate another authority signed is told nothing.
+ * Tests mutual TLS between servers. PD members replicate their state, and a store replicates a
+ * region to another by snapshot and by log, while TiKV's Java client reads and writes. Certificates
+ * from another CA are rejected.
  */
 @Tag("night")
 class TlsClusterTest {
@@ -103,7 +103,7 @@ class TlsClusterTest {
       raw.put(EARLY, ByteString.copyFrom(new byte[100_000]));
       StoreNode second = startStore("second", members.getFirst(), files);
       List<Long> both = List.of(first.storeId(), second.storeId());
-      // The new peer gets its vote when it has installed the snapshot and follows the log.
+      // The new peer becomes a voter once it has installed the snapshot and caught up.
       await().atMost(PATIENCE).until(() -> votersCaughtUp(pd).equals(both));
       raw.put(LATE, LATE); // needs both voters
       assertThat(raw.get(EARLY).orElseThrow().size()).isEqualTo(100_000);
@@ -118,7 +118,7 @@ class TlsClusterTest {
     strangersAreRefused(files, first.address());
   }
 
-  /** The page for people works on any member, which asks the store in the browser's place. */
+  /** The dashboard works on every member, which queries the store on the browser's behalf. */
   private static void everyMemberShowsTheStore(
       List<PdServer> members, StoreNode store, TlsFiles files) throws Exception {
     try (TlsIdentity identity = TlsIdentity.load(files);
@@ -135,7 +135,7 @@ class TlsClusterTest {
     }
   }
 
-  /** By whatever they do not share: who signed the client's certificate, or the server's. */
+  /** The handshake must fail if either the client's or the server's CA is not trusted. */
   private void strangersAreRefused(TlsFiles files, String storeAddress) throws Exception {
     TlsFiles strange = Certificates.create(directory.resolve("strangers")).issue("node", "node");
     TlsFiles impostor =
@@ -251,7 +251,7 @@ class TlsClusterTest {
             (reason, cause) -> fatal.add(reason + ": " + cause)));
   }
 
-  /** Stores whose peers of the first region vote and lack nothing, ascending. */
+  /** The sorted IDs of the stores that have a caught-up voter of the first region. */
   private static List<Long> votersCaughtUp(GrpcPdClient pd) throws Exception {
     RegionInfo region = pd.getRegion(EARLY.toByteArray()).get().orElseThrow();
     return region.region().getPeersList().stream()

@@ -44,8 +44,8 @@ import org.junit.jupiter.api.io.TempDir;
 import picocli.CommandLine;
 
 /**
- * A cluster in which everybody shows a certificate: clients, store and PD, on every port. One
- * authority signs all of them; only two names are admitted.
+ * Tests mutual TLS on every port of a store and PD. One CA signs all certificates, and only two
+ * common names are allowed.
  */
 class TlsTest {
   @TempDir Path directory;
@@ -118,7 +118,7 @@ class TlsTest {
     assertThat(node.fatal).isEmpty();
   }
 
-  /** How {@code pd-ctl} ends that is given these of the client's files. */
+  /** The exit code of {@code pd-ctl} when given these TLS flags. */
   private int pdCtl(String... options) {
     TlsFiles files = client.files();
     Map<String, Path> given =
@@ -182,7 +182,7 @@ class TlsTest {
         .hasMessageContaining(broken.toString());
   }
 
-  /** As Go's HTTP client, curl and Prometheus do. */
+  /** Go's HTTP client, curl and Prometheus all offer HTTP/2. */
   @Test
   void aClientThatWouldTakeHttp2GetsItsPageAsWell() throws Exception {
     try (HttpClient http = HttpClient.newBuilder().sslContext(client.httpClientContext()).build()) {
@@ -213,7 +213,7 @@ class TlsTest {
     return node.pd.clientUrl().substring("https://".length());
   }
 
-  /** The status line of an answer. */
+  /** The start of the response's status line. */
   private static String http(TlsIdentity identity, String address, String path) throws Exception {
     try (SSLSocket socket = connect(identity, address)) {
       String request = "GET " + path + " HTTP/1.1\r\nHost: x\r\nConnection: close\r\n\r\n";
@@ -222,7 +222,7 @@ class TlsTest {
     }
   }
 
-  /** Which certificate a server shows to a new connection. */
+  /** The serial number of the certificate that a server presents to a new connection. */
   private String serial(String address) {
     try (SSLSocket socket = connect(client, address)) {
       X509Certificate shown = (X509Certificate) socket.getSession().getPeerCertificates()[0];

@@ -63,7 +63,7 @@ class WatchAccessTest {
       db.update(txn -> txn.put(Bytes.of("a/2"), Bytes.of("after")));
       assertThat(own.take().key()).isEqualTo(Bytes.of("a/2"));
 
-      // A tenant may not hold back GC, and exports all the same.
+      // A tenant may not hold back GC, but can still export.
       Range prefix = Range.prefix(Bytes.of("a/"));
       assertThat(Bulk.of(db).exportTo(OutputStream.nullOutputStream(), prefix).entries())
           .isEqualTo(2);

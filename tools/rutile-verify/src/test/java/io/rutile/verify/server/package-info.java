@@ -1,5 +1,5 @@
 /**
- * Whole servers in this JVM, over real sockets and files, and what they do with input that is
- * wrong: certificates, requests, disks and data directories.
+ * Tests of whole servers in this JVM, over real sockets and files, including bad certificates,
+ * requests, disks and data directories.
  */
 package io.rutile.verify.server;

@@ -39,7 +39,8 @@ class Soak {
   private static final double MAX_GROWTH = 1.2;
 
   /**
-   * PD cuts its log and its region file at a few MiB each, which takes hours, so quarters differ.
+   * PD truncates its log and its region file at a few MiB each, which takes hours, so quarters
+   * differ.
    */
   private static final double MAX_PD_DISK_MIB = 16;
 

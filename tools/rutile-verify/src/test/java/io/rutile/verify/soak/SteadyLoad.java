@@ -127,7 +127,7 @@ final class SteadyLoad implements AutoCloseable {
     }
   }
 
-  /** Looks for the head from the start of the queue, across all that was ever deleted. */
+  /** Scans for the head from the start of the queue, across all deleted entries. */
   private void advanceQueue(long step) {
     long first = step * BATCH;
     db.update(txn -> {

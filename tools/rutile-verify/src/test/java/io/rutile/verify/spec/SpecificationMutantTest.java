@@ -111,7 +111,7 @@ class SpecificationMutantTest {
             assertThat(withoutRule("RangeRecovery", rule)).as("without \"%s\"", rule).isNotNull());
   }
 
-  /** A specification says why each of its rules is there: without it some promise is broken. */
+  /** Removing any rule from a specification must violate some property. */
   @Test
   void everyRuleIsNeeded() throws IOException {
     List<String> idle = new ArrayList<>();
@@ -148,7 +148,7 @@ class SpecificationMutantTest {
                 .contains("LeaseMeansNewest"));
   }
 
-  /** The promise that breaks first, in the smallest model that shows one; null for none. */
+  /** The first violated property, in the smallest model that has a violation; null for none. */
   private static @Nullable String withoutRule(String module, String rule) {
     for (String model : List.of("", "Rivals", "Night")) {
       String settings = module + model + ".cfg";

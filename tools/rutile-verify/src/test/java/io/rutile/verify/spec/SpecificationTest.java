@@ -6,8 +6,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Has TLC look at every state of the small models in {@code specs/}, and prints how many there are.
- * To run one: {@code -Pnight -Dtest=SpecificationTest#percolator}.
+ * Model-checks the specifications in {@code specs/} with TLC, and prints the state counts. To run
+ * one: {@code -Pnight -Dtest=SpecificationTest#percolator}.
  */
 @Tag("night")
 class SpecificationTest {

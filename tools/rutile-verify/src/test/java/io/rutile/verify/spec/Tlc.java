@@ -19,7 +19,7 @@ import java.util.stream.Collectors;
 import org.jspecify.annotations.Nullable;
 import tlc2.TLC;
 
-/** The model checker of TLA+, as a process of its own, with one worker and little memory. */
+/** Runs the TLA+ model checker in a separate process, with one worker and a small heap. */
 final class Tlc {
   static final Path SPECS = Path.of("../../specs");
 
@@ -33,13 +33,13 @@ final class Tlc {
   private static final Pattern PLACE = Pattern.compile("/\\\\ (run|step) = (\\d+)");
 
   /**
-   * What TLC found.
+   * The result of a TLC run.
    *
-   * @param broken the promise that does not hold, null when all do
-   * @param output everything that it printed
+   * @param broken the violated property, or null
+   * @param output everything that TLC printed
    */
   record Result(long distinct, int depth, double seconds, @Nullable String broken, String output) {
-    /** The number after a name in the last state that was printed. */
+    /** The value of a variable in the last state that was printed. */
     int last(String variable) {
       Matcher matcher = PLACE.matcher(output);
       int found = 0;
@@ -52,12 +52,12 @@ final class Tlc {
 
   private Tlc() {}
 
-  /** Checks a module with the settings of a file. */
+  /** Checks a module with the given {@code .cfg} file. */
   static Result check(String module, String settings) {
     return run(module, read(SPECS.resolve(settings)), Map.of());
   }
 
-  /** The same, with one of the rules left out that the specification lists as {@code Without}. */
+  /** Checks a module with one rule disabled through its {@code Without} constant. */
   static Result checkWithout(String rule, String module, String settings) {
     String text = read(SPECS.resolve(settings));
     String changed = text.replace("Without = {}", "Without = {\"" + rule + "\"}");
@@ -65,7 +65,7 @@ final class Tlc {
     return run(module, changed, Map.of());
   }
 
-  /** Asks whether all traces are behaviours of the specification. */
+  /** Checks that every trace is a behavior of the specification. */
   static Result follow(String module, List<Trace> traces) {
     String steps =
         traces.stream()
@@ -75,7 +75,7 @@ final class Tlc {
     return run(module, read(SPECS.resolve(module + ".cfg")), Map.of("Steps.tla", steps));
   }
 
-  /** In words, where TLC and the trace part; empty when they do not. */
+  /** Describes where a trace diverges from the specification; empty if none does. */
   static String refusal(Result result, List<Trace> traces) {
     if (result.broken() == null) {
       return "";

@@ -29,8 +29,8 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /**
- * What the production classes do in the simulators must be what the specifications allow; with a
- * fault planted in them it must not be.
+ * Validates simulator traces against the TLA+ specifications. Traces of the production classes must
+ * be accepted, and those of mutants rejected.
  */
 class TraceTest {
   private static final int TRANSACTIONS = 12;
@@ -76,7 +76,7 @@ class TraceTest {
   }
 
   /**
-   * In 167 a lost exclusive lock is taken again as a shared one; 294 flushes a pushed lock again.
+   * Seed 167 retakes a lost exclusive lock as a shared one; seed 294 flushes a pushed lock again.
    */
   @Test
   @Tag("night")
@@ -151,7 +151,7 @@ class TraceTest {
     refused("ResolvedTsTrace", clusterWith(fault, "keys"));
   }
 
-  /** Traces of a few clusters with a fault, in which other promises may break as well. */
+  /** Traces of a few cluster runs with a mutant, which may violate other invariants too. */
   private static List<Trace> clusterWith(Mutant fault, String which)
       throws ReflectiveOperationException {
     MutantLoader loader = new MutantLoader(fault, CLUSTER);

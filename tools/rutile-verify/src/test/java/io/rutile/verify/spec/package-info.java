@@ -1,4 +1,7 @@
-/** Holds the specifications in {@code specs/} against themselves, and the code against them. */
+/**
+ * Model checking of the specifications in {@code specs/}, and trace validation of the code against
+ * them.
+ */
 @NullMarked
 package io.rutile.verify.spec;
 

@@ -25,7 +25,7 @@ import tools.jackson.databind.JsonNode;
 import tools.jackson.databind.json.JsonMapper;
 
 /**
- * What an operator can see of a cluster and ask of it. Any request may fail under faults.
+ * An operator's view of a cluster, and its admin requests. Any request may fail under faults.
  * Thread-safe.
  */
 final class Admin implements AutoCloseable {
@@ -216,7 +216,7 @@ final class Admin implements AutoCloseable {
     return compact(store, CompactRequest.newBuilder());
   }
 
-  /** The same for the files that overlap a range of region keys. */
+  /** Compacts the files that overlap a range of region keys. */
   boolean compact(Server store, byte[] start, byte[] end) {
     return compact(
         store,

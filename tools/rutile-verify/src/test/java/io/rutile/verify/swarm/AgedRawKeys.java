@@ -32,7 +32,10 @@ final class AgedRawKeys implements Workload {
   private static final Duration SHORT_TTL = Duration.ofSeconds(1);
   private static final Duration LONG_TTL = Duration.ofDays(1);
 
-  /** Neighbors differ. API V1 has no TTLs, so there the last two keep their values. */
+  /**
+   * What happens to a key; adjacent keys differ. API V1 has no TTLs, so there the last two keep
+   * their values.
+   */
   private enum Fate {
     UNTOUCHED,
     OVERWRITTEN,
@@ -149,7 +152,7 @@ final class AgedRawKeys implements Workload {
     model.clear();
   }
 
-  /** Empty until the short TTLs are over. */
+  /** The read checks; empty until the short TTLs have expired. */
   private List<Runnable> reads(Aged keys) {
     if (System.nanoTime() - keys.expiredNanos() < 0) {
       return List.of();

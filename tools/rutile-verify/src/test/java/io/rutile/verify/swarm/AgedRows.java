@@ -30,7 +30,7 @@ import java.util.stream.IntStream;
  * earlier timestamps. Owned by: one client thread, then the verifier.
  */
 final class AgedRows implements Workload {
-  /** What each generation does to a row. Neighbors differ. */
+  /** What each generation does to a row; adjacent rows differ. */
   private enum Fate {
     OVERWRITTEN,
     LOCKED,

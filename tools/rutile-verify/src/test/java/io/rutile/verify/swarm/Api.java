@@ -12,7 +12,7 @@ import io.rutile.proto.metapb.Region;
 import java.util.Map;
 import java.util.stream.Collectors;
 
-/** The stores' API version, and what follows from it for configuration and keys. */
+/** The stores' API version, with its configuration and key encoding. */
 enum Api {
   V1(APIVersion.V1, Map.of()),
   /** Serves no transactions. */

@@ -25,7 +25,7 @@ final class Cluster implements AutoCloseable {
   final Links links = new Links();
   final Security security;
 
-  /** The founders, and then one that joins later. */
+  /** The initial members, and then any that joins later. */
   final List<Server> pds = new CopyOnWriteArrayList<>();
 
   /** By their numbers in the plan, including those that join later or have left. */

@@ -24,7 +24,7 @@ final class Corruption implements Fault {
   private final boolean blocks;
   private final SplittableRandom random;
 
-  /** The damage that an operator can undo, because the server was not running. */
+  /** Corruption that an operator can undo, because the server was not running. */
   private Optional<FileDamage.Hit> reversible = Optional.empty();
 
   private boolean needsRestart;
@@ -51,7 +51,7 @@ final class Corruption implements Fault {
     bed.supervisor()
         .allow(Duration.ofSeconds(3), () -> stores.stream().noneMatch(bed.admin()::isIntact));
     if (random.nextBoolean()) {
-      // The next step then meets a repair that is far advanced.
+      // Lets the repair get well ahead before the next step.
       bed.supervisor()
           .allow(Duration.ofSeconds(20), () -> victims.stream().allMatch(this::hasSettled));
     }

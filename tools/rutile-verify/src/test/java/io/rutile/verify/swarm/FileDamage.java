@@ -100,7 +100,7 @@ final class FileDamage {
     return damageFirst(files, mode, contents -> usedOffset(contents, random));
   }
 
-  /** Flips a bit of a value. Empty if no SST file holds it. */
+  /** Flips a bit of a value in its SST file. Returns empty if no SST holds it. */
   static Optional<Hit> inValue(Path data, Bytes value) throws IOException {
     String needle = new String(value.toByteArray(), value.size() / 2, 16, ISO_8859_1);
     return damageFirst(
@@ -136,7 +136,10 @@ final class FileDamage {
     return Optional.empty();
   }
 
-  /** Before the zeros of preallocation, and often near the end, where a torn write would be. */
+  /**
+   * Picks an offset before the zeros of preallocation, often near the end, where a torn write would
+   * be.
+   */
   private static int usedOffset(byte[] contents, SplittableRandom random) {
     int used = contents.length;
     while (used > 0 && contents[used - 1] == 0) {

@@ -93,7 +93,7 @@ final class Health {
         });
   }
 
-  /** Learners count against it, because PD may not have heard of a promotion. */
+  /** Impaired learners count too, because PD may not have learned of a promotion yet. */
   private boolean hasSoundMajority(Region region, Set<Server> impaired) {
     long unsound =
         region.getPeersList().stream()
@@ -156,7 +156,7 @@ final class Health {
   }
 
   /**
-   * @param seenWhole the regions that were whole at an earlier poll, which this one updates
+   * @param seenWhole the regions that were fully replicated at an earlier poll; updated by this one
    */
   private Optional<String> problem(Set<Long> seenWhole) {
     for (Server server : bed.cluster().all()) {
@@ -179,7 +179,7 @@ final class Health {
       if (info.leader() == null
           || region.getPeersCount() - count(region, PeerRole.Learner) < Admin.REPLICAS
           || !region.getPeersList().stream().allMatch(peer -> ids.contains(peer.getStoreId()))) {
-        // No move explains this.
+        // A replica move cannot explain this state.
         seenWhole.remove(region.getId());
       } else if (info.pendingPeers().isEmpty()
           && count(region, PeerRole.Voter) == Admin.REPLICAS
@@ -209,7 +209,7 @@ final class Health {
 
   /**
    * Returns whether all stores verified their files and compared their regions, and the cluster is
-   * still whole.
+   * still healthy.
    */
   private boolean scrub() throws IOException {
     long startMillis = System.currentTimeMillis();

@@ -37,17 +37,17 @@ import java.util.function.Supplier;
 import java.util.stream.IntStream;
 
 /**
- * Writes and deletes single rows through the loss of a majority, and works out which of them the
- * recovery owes. It asks the survivors' engines through the debug service, and so does not rely on
- * what they report to PD. Thread-safe.
+ * Writes and deletes single rows during the loss of a majority, and tracks which of them the
+ * recovery must restore ("owes"). It reads the survivors' engines through the debug service, and so
+ * does not rely on what they report to PD. Thread-safe.
  */
 final class Ledger {
-  /** Rows have one of so many prefixes, and regions split between those. */
+  /** The number of key prefixes. Regions split between them. */
   static final int BUCKETS = 16;
 
   private static final Duration TIMEOUT = Duration.ofSeconds(5);
 
-  /** Ends a key that is written after the key without it was deleted. */
+  /** The suffix of a marker key, which is written after the key without the suffix is deleted. */
   private static final Bytes DELETED = Bytes.of("~");
 
   private final Testbed bed;
@@ -64,7 +64,7 @@ final class Ledger {
 
   Ledger(Testbed bed) {
     this.bed = bed;
-    // In API V2, the engine's key for a raw row has a timestamp that the client is not told.
+    // In API V2, the engine's key for a raw row has a timestamp that the client does not know.
     raw = bed.plan().isRaw() && bed.api() != Api.V2;
     cold = Workloads.coldRows(bed.plan());
   }
@@ -83,7 +83,7 @@ final class Ledger {
     return prefix(bucket).concat(Bytes.of(serial.incrementAndGet() + "."));
   }
 
-  /** Gives every bucket a row that stays, and returns one each for {@link #delete}. */
+  /** Gives every bucket a permanent row, and returns another one each for {@link #delete}. */
   Queue<Bytes> fill() {
     Queue<Bytes> doomed = new ConcurrentLinkedQueue<>();
     IntStream.range(0, BUCKETS)
@@ -143,14 +143,14 @@ final class Ledger {
     }
   }
 
-  /** Every write that begins from now on and is acknowledged must last. */
+  /** From now on, every new write that is acknowledged must survive. */
   void onLoss() {
     afterLoss = true;
   }
 
   /**
-   * Owes what the store's peers hold. Rows that a peer left behind before the loss may be deleted
-   * at any time.
+   * Marks the rows that the store's peers hold as owed. Rows that a peer left behind before the
+   * loss may be deleted at any time.
    */
   void oweRowsOfPeers(Server store) {
     List<Region> regions = new ArrayList<>();
@@ -183,7 +183,7 @@ final class Ledger {
     }
   }
 
-  /** Owes all rows in the store's engine, whether or not a peer has them. */
+  /** Marks all rows in the store's engine as owed, whether or not a peer has them. */
   void oweAllRows(Server store) {
     owe(store, _ -> true);
   }

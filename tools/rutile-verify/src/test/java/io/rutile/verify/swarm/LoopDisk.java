@@ -48,7 +48,7 @@ final class LoopDisk implements AutoCloseable {
     mount();
   }
 
-  /** Why this machine has no loop disks, if so. */
+  /** The reason why loop disks are unavailable on this machine, if they are. */
   static Optional<String> unavailable(Path scratch) {
     try (LoopDisk disk = new LoopDisk(scratch)) {
       Path unsynced = Files.writeString(scratch.resolve("unsynced"), "lost");
@@ -134,7 +134,7 @@ final class LoopDisk implements AutoCloseable {
     }
   }
 
-  /** Thaws it for good, so that its server can be killed. */
+  /** Thaws the disk permanently, so that its server can be killed. */
   synchronized void release() throws IOException {
     setFrozen(false);
     released = true;

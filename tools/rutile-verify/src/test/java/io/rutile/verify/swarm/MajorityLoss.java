@@ -23,9 +23,9 @@ import java.util.stream.Collectors;
 import tools.jackson.databind.JsonNode;
 
 /**
- * Loses two or more stores for good at a random instant of a split, merge or move, and runs {@code
- * pd-ctl unsafe remove-failed-stores}. That one command must show its plan, and bring back every
- * row that a survivor had. With new stores, every region must then get three equal replicas.
+ * Permanently loses two or more stores at a random point of a split, merge or move, and runs {@code
+ * pd-ctl unsafe remove-failed-stores}. That one command must show its plan, and restore every row
+ * that a survivor had. With new stores, every region must then get three equal replicas.
  *
  * <p>Such a loss may break transactions, so it follows the checks of the workloads and has its own
  * {@link Ledger}. Owned by: the test thread.

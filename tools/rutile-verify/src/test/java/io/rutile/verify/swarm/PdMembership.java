@@ -9,9 +9,9 @@ import java.util.SplittableRandom;
 import java.util.stream.Stream;
 
 /**
- * Adds, removes or replaces a PD member, as the manual says. The member that leaves may be dead
- * already. Or another one is down throughout, and returns just as a founder dies, so that the
- * majority needs both it and the newcomer that it has never heard of.
+ * Adds, removes or replaces a PD member, following the manual. The departing member may already be
+ * dead. Alternatively, another member is down throughout, and returns just as an initial member
+ * dies, so that the majority needs both it and a new member that it has never seen.
  *
  * <p>No other fault of the round hits PD, so it keeps a majority and every step must succeed.
  */

@@ -26,7 +26,7 @@ final class Planner {
   private final Api api;
   private int pds;
 
-  /** PD's members change at most once, so that every store knows one that stays. */
+  /** PD's membership changes at most once, so that every store knows a member that stays. */
   private boolean pdsChanged;
 
   private int nextStore;

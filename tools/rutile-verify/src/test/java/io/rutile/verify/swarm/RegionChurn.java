@@ -16,7 +16,7 @@ import java.util.Optional;
 import java.util.SplittableRandom;
 import java.util.concurrent.TimeUnit;
 
-/** Asks for splits, merges, leader transfers and replica moves. Owned by: one thread. */
+/** Requests random splits, merges, leader transfers and replica moves. Owned by: one thread. */
 final class RegionChurn {
   enum Change {
     SPLIT,

@@ -16,11 +16,11 @@ import java.util.stream.Collectors;
 import java.util.stream.Stream;
 
 /**
- * Plays one round of overlapping faults, and tracks which servers they impair. Owned by: the test
+ * Runs one round of overlapping faults, and tracks which servers they impair. Owned by: the test
  * thread.
  */
 final class Round {
-  /** After this long, no leader can take a dead store for a live one. */
+  /** After this long, no leader can mistake a dead store for a live one. */
   private static final Duration CERTAINLY_DEAD = Duration.ofSeconds(3);
 
   /** These impair their servers until the round is over. */

@@ -10,7 +10,7 @@ import java.util.function.Function;
 
 /** A store or PD member, with the state that the swarm's faults keep about it. */
 final class Server extends ServerProcess {
-  /** Decides about an exit that the harness did not ask for. */
+  /** Decides whether an exit that the harness did not request is acceptable. */
   interface ExitPolicy {
     ExitPolicy NEVER = _ -> false;
 
@@ -39,7 +39,7 @@ final class Server extends ServerProcess {
     start(command.apply(this));
   }
 
-  /** The line in which a server says why it exits. */
+  /** The log line that gives a server's reason for exiting. */
   static Optional<String> exitReason(String log) {
     return log.lines()
         .filter(line -> line.startsWith("rutile") || line.contains("[FATAL]"))

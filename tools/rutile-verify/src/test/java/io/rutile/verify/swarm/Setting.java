@@ -5,7 +5,7 @@ import java.nio.file.Path;
 import java.util.Set;
 import java.util.stream.Collectors;
 
-/** A departure from the stores' defaults. Each seed draws a subset. */
+/** A non-default store setting. Each seed draws a subset. */
 enum Setting {
   TINY_MEMTABLES(
       60,

@@ -26,9 +26,9 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A client that never forgets a route. Whichever peer answers, under whichever old epoch, must know
- * every acknowledged write, and its own writes must last. Owned by: one client thread, then the
- * verifier.
+ * A client that keeps using stale routes. Whichever peer serves a request, under whichever old
+ * epoch, must return every acknowledged write, and its own writes must be durable. Owned by: one
+ * client thread, then the verifier.
  */
 final class StaleRoutes implements Workload {
   private static final int ROUTES_PER_STEP = 6;

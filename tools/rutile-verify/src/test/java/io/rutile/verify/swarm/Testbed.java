@@ -87,7 +87,8 @@ record Testbed(
   }
 
   /**
-   * Repeats a call until it succeeds. Gives up before the supervisor does, so as to show the cause.
+   * Retries a call until it succeeds. Gives up before the supervisor does, so that the cause is
+   * reported.
    */
   static void insist(Runnable call) {
     long deadline = System.nanoTime() + Supervisor.PATIENCE.minusMinutes(1).toNanos();

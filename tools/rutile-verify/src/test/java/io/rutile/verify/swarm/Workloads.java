@@ -37,7 +37,7 @@ final class Workloads implements AutoCloseable {
     this.bed = bed;
   }
 
-  /** Rows in every range that no client touches, so that they lie in files and not in caches. */
+  /** Rows in every range that no client touches, so that they are in files and not in caches. */
   static Batches.Shape coldRows(Plan plan) {
     return new Batches.Shape(
         "cold", plan.isRaw() ? Batches.Method.RAW : Batches.Method.ONE_PHASE, 400, 200, 1);

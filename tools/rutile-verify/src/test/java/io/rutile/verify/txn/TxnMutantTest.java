@@ -14,7 +14,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
-/** The test of the tests: each planted fault must be noticed by the scripts or by the model. */
+/** Mutation tests: the golden scripts or {@link TxnSim} must detect every mutant. */
 @Tag("night")
 class TxnMutantTest {
   private static final int TRANSACTIONS = 12;
@@ -26,17 +26,17 @@ class TxnMutantTest {
     hunt("TxnMutants", 0, 60);
   }
 
-  /** How far the model alone gets. */
+  /** Measures how many mutants the simulator detects by itself. */
   @Test
   void theModelAloneIsGivenTime() throws ReflectiveOperationException {
     hunt("TxnMutantsNight", Nightly.rounds(20, 500), 500);
   }
 
   /**
-   * Lets both look for every fault.
+   * Runs the scripts and the simulator against every mutant.
    *
-   * @param seeds how many the model gets where the scripts have found the fault
-   * @param seedsAlone how many it gets where they have not
+   * @param seeds the simulator's seeds for a mutant that the scripts have detected
+   * @param seedsAlone its seeds for one that they have not
    */
   private static void hunt(String name, int seeds, int seedsAlone)
       throws ReflectiveOperationException {
@@ -71,7 +71,7 @@ class TxnMutantTest {
     }
   }
 
-  /** Runs seeds until one breaks a promise; returns which, null when none did. */
+  /** Runs seeds until one has a violation, and describes it; null if none has. */
   private static @Nullable String model(MutantLoader loader, int seeds)
       throws ReflectiveOperationException {
     Class<?> sim = loader.loadClass(TxnSim.class.getName());

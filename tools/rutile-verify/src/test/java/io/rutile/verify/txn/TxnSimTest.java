@@ -11,8 +11,8 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 
 /**
- * Runs seeds of {@link TxnSim}. {@code -Drutile.seed=N} repeats one seed and tells what happens,
- * {@code -Drutile.from=N} begins at another one.
+ * Runs seeds of {@link TxnSim}. {@code -Drutile.seed=N} replays one seed with a debug log, and
+ * {@code -Drutile.from=N} sets the first seed.
  */
 @DrawsThresholds
 class TxnSimTest {
