@@ -107,7 +107,7 @@ public final class MetaStateProbe {
           .isEqualTo(lease.getTtlSeconds());
     }
     for (HistoryRecord history : snapshot.getHistoriesList()) {
-      goesOn(machine, history.getKey());
+      checkWritable(machine, history.getKey());
     }
     SnapshotCheck.checked(saved(machine));
   }
@@ -117,7 +117,7 @@ public final class MetaStateProbe {
         .collect(Collectors.toMap(HistoryRecord::getKey, HistoryRecord::getVersionsList));
   }
 
-  private static void goesOn(MetaMachine machine, ByteString key) {
+  private static void checkWritable(MetaMachine machine, ByteString key) {
     RangeRequest read = RangeRequest.newBuilder().setKey(key).build();
     long before = machine.state().revision();
     if (before == Long.MAX_VALUE) {

@@ -16,7 +16,7 @@ public final class MetaSteps implements MetaSim.Listener {
   private final Map<Long, Integer> numbers = new HashMap<>();
   private long term;
   private long bound;
-  private long giver;
+  private long allocator;
   private long first;
   private long last;
 
@@ -25,7 +25,7 @@ public final class MetaSteps implements MetaSim.Listener {
   public static Trace run(long seed, Path directory) {
     MetaSteps steps = new MetaSteps();
     MetaSim.run(seed, STEPS, directory, MetaSim.Bug.NONE, steps);
-    steps.tellGiven();
+    steps.flushAllocation();
     return steps.trace;
   }
 
@@ -37,7 +37,7 @@ public final class MetaSteps implements MetaSim.Listener {
         MetaSim.run(seed, STEPS, directory, MetaSim.Bug.NO_LEASES, steps);
       } catch (AssertionError broken) {
         System.out.println(broken.getMessage());
-        steps.tellGiven();
+        steps.flushAllocation();
         return steps.trace;
       }
     }
@@ -50,7 +50,7 @@ public final class MetaSteps implements MetaSim.Listener {
     if (now <= bound) {
       return; // a late acknowledgement of a deposed leader's write
     }
-    tellGiven();
+    flushAllocation();
     bound = now;
     boolean begins = inTerm > term;
     if (begins) {
@@ -63,9 +63,9 @@ public final class MetaSteps implements MetaSim.Listener {
   /** Consecutive allocations by one member form a single step. */
   @Override
   public void gave(long member, long from, long to) {
-    if (member != giver || from <= last) {
-      tellGiven();
-      giver = member;
+    if (member != allocator || from <= last) {
+      flushAllocation();
+      allocator = member;
       first = from;
     }
     last = to;
@@ -76,10 +76,11 @@ public final class MetaSteps implements MetaSim.Listener {
     return numbers.computeIfAbsent(member, _ -> numbers.size() + 1);
   }
 
-  private void tellGiven() {
-    if (giver != 0) {
-      trace.step("give", "member", number(giver), "first", new Time(first), "last", new Time(last));
-      giver = 0;
+  private void flushAllocation() {
+    if (allocator != 0) {
+      trace.step(
+          "give", "member", number(allocator), "first", new Time(first), "last", new Time(last));
+      allocator = 0;
     }
   }
 }

@@ -106,7 +106,7 @@ public final class LinearizabilityChecker<S, I, O> {
     }
   }
 
-  private record Moment<I, O>(long time, boolean isReturn, Event<I, O> event) {}
+  private record TimedEvent<I, O>(long time, boolean isReturn, Event<I, O> event) {}
 
   private final class Search {
     private final Event<I, O> head = new Event<>(-1, null, null);
@@ -116,26 +116,26 @@ public final class LinearizabilityChecker<S, I, O> {
 
     Search(List<Operation<I, O>> operations) {
       size = operations.size();
-      List<Moment<I, O>> moments = new ArrayList<>(2 * size);
+      List<TimedEvent<I, O>> timeline = new ArrayList<>(2 * size);
       int closed = 0;
       for (int id = 0; id < size; id++) {
         Operation<I, O> operation = operations.get(id);
         Event<I, O> end = new Event<>(id, operation, null);
-        moments.add(new Moment<>(operation.call(), false, new Event<>(id, operation, end)));
-        moments.add(new Moment<>(operation.returned(), true, end));
+        timeline.add(new TimedEvent<>(operation.call(), false, new Event<>(id, operation, end)));
+        timeline.add(new TimedEvent<>(operation.returned(), true, end));
         closed += operation.open() ? 0 : 1;
       }
       answered = closed;
       // At equal times calls sort first, so that such operations overlap.
-      moments.sort(
-          Comparator.<Moment<I, O>>comparingLong(Moment::time)
-              .thenComparing(Moment::isReturn)
-              .thenComparingInt(moment -> moment.event().id));
+      timeline.sort(
+          Comparator.<TimedEvent<I, O>>comparingLong(TimedEvent::time)
+              .thenComparing(TimedEvent::isReturn)
+              .thenComparingInt(timed -> timed.event().id));
       Event<I, O> last = head;
-      for (Moment<I, O> moment : moments) {
-        last.next = moment.event();
-        moment.event().previous = last;
-        last = moment.event();
+      for (TimedEvent<I, O> timed : timeline) {
+        last.next = timed.event();
+        timed.event().previous = last;
+        last = timed.event();
       }
     }
 

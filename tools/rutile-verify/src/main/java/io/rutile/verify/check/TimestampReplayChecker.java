@@ -97,13 +97,13 @@ public final class TimestampReplayChecker {
           .guards()
           .forEach((key, from) -> {
             TreeMap<Long, Transaction> writers = versions.get(key);
-            Map.Entry<Long, Transaction> intruder =
+            Map.Entry<Long, Transaction> conflicting =
                 writers == null ? null : writers.lowerEntry(transaction.commitTs());
-            if (intruder != null && Long.compareUnsigned(intruder.getKey(), from) > 0) {
+            if (conflicting != null && Long.compareUnsigned(conflicting.getKey(), from) > 0) {
               violations.add(
                   new Violation(
                       "first committer wins",
-                      key + " by " + intruder.getValue() + " and " + transaction));
+                      key + " by " + conflicting.getValue() + " and " + transaction));
             }
           });
     }

@@ -1,7 +1,7 @@
 package io.rutile.verify.cluster;
 
 import static io.rutile.verify.cluster.ClusterViolation.require;
-import static io.rutile.verify.cluster.SimClusterClient.persistently;
+import static io.rutile.verify.cluster.SimClusterClient.withRetries;
 
 import com.google.protobuf.InvalidProtocolBufferException;
 import io.rutile.backup.coordinator.BackupCoordinator;
@@ -206,7 +206,7 @@ final class BackupOperator {
   }
 
   /** Requests backups that must be refused. The cluster must be healthy. */
-  void askTooMuch() {
+  void checkRefusals() {
     rawBackups.forEach((table, base) -> {
       requireRefusal(
           "raw data has no history",
@@ -248,7 +248,7 @@ final class BackupOperator {
     long fromMillis = world.wallMillis();
     String folder = spec.storage().getLocal().getPath();
     Optional<Long> backupTs =
-        persistently(() ->
+        withRetries(() ->
             world.now() < deadline
                 ? Optional.of(runOrFind(coordinator, spec, folder))
                 : Optional.empty());
@@ -265,14 +265,14 @@ final class BackupOperator {
     long untilTs = Math.min(chains.getLast().backupTs(), audit.storedCheckpoint());
     if (untilTs > startTs) {
       ObjectStorage storage = source.bucket.opener(SimBucket.CLIENT).open(LOG);
-      truncatedTs = persistently(() -> LogTruncation.run(storage, untilTs)).truncatedTs();
+      truncatedTs = withRetries(() -> LogTruncation.run(storage, untilTs)).truncatedTs();
       world.probes.hit("log truncated");
     }
   }
 
   private void stop() {
     stopped = true;
-    persistently(() -> {
+    withRetries(() -> {
       admin.stop();
       return true;
     });
@@ -296,7 +296,7 @@ final class BackupOperator {
         "status",
         self -> {
           while (!stopped && audit.storedCheckpoint() < timestamp) {
-            LogTask task = persistently(admin::status).getFirst();
+            LogTask task = withRetries(admin::status).getFirst();
             if (hasFailed(task)) {
               return;
             }

@@ -35,7 +35,7 @@ final class BankClients implements SimGarbage.Clients {
   private static final String PADDING = ":" + "x".repeat(256);
 
   /** Roughly the duration of a prewrite. */
-  private static final long GLANCE_NANOS_MAX = 20 * SimWorld.MILLI;
+  private static final long READ_PAUSE_NANOS_MAX = 20 * SimWorld.MILLI;
 
   /** The start time of a historical read, which exempts it from the real-time check. */
   private static final long BEFORE_ALL = 0;
@@ -147,7 +147,7 @@ final class BankClients implements SimGarbage.Clients {
    * Starts a client that reads the accounts of a transfer during its commit. Its locks are then
    * briefly only in the leaders' memory, which follower reads must check.
    */
-  void startOnlooker(SplittableRandom random, long untilNanos) {
+  void startShortReads(SplittableRandom random, long untilNanos) {
     world.start(
         "bank-onlooker",
         self -> {
@@ -155,7 +155,7 @@ final class BankClients implements SimGarbage.Clients {
             self.await(() -> !committing.isEmpty(), untilNanos);
             List<String> accounts = committing;
             committing = List.of();
-            self.sleep(random.nextLong(GLANCE_NANOS_MAX));
+            self.sleep(random.nextLong(READ_PAUSE_NANOS_MAX));
             try {
               read(self, accounts, world.placement.timestamp(), world.now());
             } catch (TxnCalls.GivenUp e) {

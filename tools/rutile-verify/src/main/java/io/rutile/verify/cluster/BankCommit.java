@@ -201,7 +201,7 @@ final class BankCommit {
         continue;
       }
       if (response.getErrorsCount() > 0) {
-        calls.getPast(response.getErrors(0), untilNanos);
+        calls.resolveConflict(response.getErrors(0), untilNanos);
         continue;
       }
       if (response.getOnePcCommitTs() == 0) {
@@ -225,7 +225,7 @@ final class BankCommit {
       }
       PrewriteResponse response = calls.prewrite(request.build(), untilNanos);
       if (response.getErrorsCount() > 0) {
-        calls.getPast(response.getErrors(0), untilNanos);
+        calls.resolveConflict(response.getErrors(0), untilNanos);
         continue;
       }
       if (kind == Kind.ASYNC && response.getMinCommitTs() == 0) {

@@ -27,7 +27,7 @@ public final class ClusterMutants {
   private static final ClassDesc WRITE_TYPE = ClassDesc.of("io.rutile.txn.record.WriteType");
 
   /** The slot of the column family among the parameters of {@code SnapshotBuilder.write}. */
-  private static final int FAMILY_SLOT = 4;
+  private static final int CF_SLOT = 4;
 
   private ClusterMutants() {}
 
@@ -60,7 +60,7 @@ public final class ClusterMutants {
             STORE + "snapshot.SnapshotBuilder",
             "write",
             atStart(code ->
-                code.aload(FAMILY_SLOT)
+                code.aload(CF_SLOT)
                     .getstatic(CF, "WRITE", CF)
                     .ifThen(Opcode.IF_ACMPEQ, then -> then.aconst_null().areturn()))),
         new Mutant(

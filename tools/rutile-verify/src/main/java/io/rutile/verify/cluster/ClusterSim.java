@@ -89,7 +89,7 @@ public final class ClusterSim {
   private final @Nullable SimAccidents accidents;
   private final SimCluster cluster;
   private final ClusterChecker checker;
-  private final ClusterTrouble trouble;
+  private final ClusterFaults injector;
   private final RegisterClients registers;
   private final BankClients bank;
   private final SimGarbage garbage;
@@ -130,7 +130,7 @@ public final class ClusterSim {
         new SimWorld(
             cluster, placement, layers.uppers(), random.split(), random.nextInt(3) * 0.01, probes);
     checker = new ClusterChecker(cluster, placement, garbage);
-    trouble = new ClusterTrouble(world, random.split(), UnaryOperator.identity());
+    injector = new ClusterFaults(world, random.split(), UnaryOperator.identity());
     registers = new RegisterClients(world);
     bank = new BankClients(world, garbage);
     world.onStep(checker::everyStep);
@@ -177,49 +177,49 @@ public final class ClusterSim {
   /**
    * Runs a seed.
    *
-   * @param troubleSeconds the length of the fault phase, in virtual seconds
+   * @param faultSeconds the length of the fault phase, in virtual seconds
    * @throws ClusterViolation if an invariant is violated
    */
-  public static Outcome run(long seed, int troubleSeconds) {
+  public static Outcome run(long seed, int faultSeconds) {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.TROUBLE).live(seed, troubleSeconds));
+            new ClusterSim(seed, directory, null, Faults.TROUBLE).simulate(seed, faultSeconds));
   }
 
   /** Runs a seed, and records its traces for the TLA+ specifications. */
-  public static Outcome run(long seed, int troubleSeconds, ClusterSteps steps) {
+  public static Outcome run(long seed, int faultSeconds, ClusterSteps steps) {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, steps, Faults.TROUBLE).live(seed, troubleSeconds));
+            new ClusterSim(seed, directory, steps, Faults.TROUBLE).simulate(seed, faultSeconds));
   }
 
   /** Runs a seed with clock jumps, file corruption and disks that revert to old images. */
-  public static Outcome runWithAccidents(long seed, int troubleSeconds) {
+  public static Outcome runWithAccidents(long seed, int faultSeconds) {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.ACCIDENTS).live(seed, troubleSeconds));
+            new ClusterSim(seed, directory, null, Faults.ACCIDENTS).simulate(seed, faultSeconds));
   }
 
   /** Runs three to five stores through {@link OverlappingFaults}. */
-  public static Outcome runWithOverlaps(long seed, int troubleSeconds) {
+  public static Outcome runWithOverlaps(long seed, int faultSeconds) {
     return inDirectory(
         seed,
         directory ->
-            new ClusterSim(seed, directory, null, Faults.OVERLAPS).live(seed, troubleSeconds));
+            new ClusterSim(seed, directory, null, Faults.OVERLAPS).simulate(seed, faultSeconds));
   }
 
   private SimUpper.Extension extension(@Nullable ClusterSteps steps, int index, SimPlacement pd) {
     if (accidents != null) {
       return accidents.onStart(index, pd);
     }
-    return steps == null ? SimUpper.Extension.NONE : steps.new Life(index);
+    return steps == null ? SimUpper.Extension.NONE : steps.new Incarnation(index);
   }
 
   /** Runs a simulation in a temporary directory, and adds the seed to any failure. */
-  static <T> T inDirectory(long seed, Function<Path, T> life) {
+  static <T> T inDirectory(long seed, Function<Path, T> incarnation) {
     Path directory;
     try {
       directory = Files.createTempDirectory("cluster-sim-");
@@ -227,7 +227,7 @@ public final class ClusterSim {
       throw new UncheckedIOException(e);
     }
     try {
-      return life.apply(directory);
+      return incarnation.apply(directory);
     } catch (RuntimeException | AssertionError e) {
       throw new ClusterViolation(seed, e);
     } finally {
@@ -235,12 +235,13 @@ public final class ClusterSim {
     }
   }
 
-  private Outcome live(long seed, int troubleSeconds) {
+  private Outcome simulate(long seed, int faultSeconds) {
     try {
       bank.startOpening();
-      require(trouble.runUntilWhole(world.now() + CALM_NANOS), "the cluster is never founded");
+      require(
+          injector.runUntilReplicated(world.now() + CALM_NANOS), "the cluster is never founded");
       require(world.runToEnd(world.now() + CALM_NANOS), "the accounts are never opened");
-      long end = world.now() + troubleSeconds * SimWorld.SECOND;
+      long end = world.now() + faultSeconds * SimWorld.SECOND;
       for (int i = 0; i < REGISTER_CLIENTS; i++) {
         registers.start(i, random.split(), end);
       }
@@ -249,14 +250,14 @@ public final class ClusterSim {
       }
       bank.startSums(random.split(), end);
       bank.startOldSums(random.split(), end);
-      bank.startOnlooker(random.split(), end);
+      bank.startShortReads(random.split(), end);
       garbage.startKeeper(world, bank, random.split(), end);
       if (faults == Faults.OVERLAPS) {
-        new OverlappingFaults(world, trouble, random.split()).run(end);
+        new OverlappingFaults(world, injector, random.split()).run(end);
       } else if (accidents == null) {
-        trouble.run(end);
+        injector.run(end);
       } else {
-        accidents.run(world, trouble, end);
+        accidents.run(world, injector, end);
       }
       settle();
       judge();
@@ -276,8 +277,8 @@ public final class ClusterSim {
 
   /** After the faults, waits for the clients to finish and the cluster to converge. */
   private void settle() {
-    if (!trouble.runUntilWhole(world.now() + CALM_NANOS)) {
-      throw new ClusterViolation("regions do not become whole: " + trouble.unsettled());
+    if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
+      throw new ClusterViolation("regions do not become whole: " + injector.unsettled());
     }
     require(world.runToEnd(world.now() + CALM_NANOS), "clients get no answers");
     registers.startLastReads(REGISTER_CLIENTS);

@@ -36,7 +36,7 @@ public final class ClusterSteps {
   private final SafeSteps safe = new SafeSteps();
 
   /** The running stores, by ID. */
-  private final Map<Long, Life> running = new HashMap<>();
+  private final Map<Long, Incarnation> running = new HashMap<>();
 
   private @Nullable SimCluster cluster;
 
@@ -55,13 +55,13 @@ public final class ClusterSteps {
   }
 
   /** One incarnation of a store. */
-  final class Life implements SimUpper.Extension {
+  final class Incarnation implements SimUpper.Extension {
     private final int index;
     private final ResolvedTs resolved = new ResolvedTs(SETTINGS);
     private @Nullable Store store;
     private @Nullable KvEngine engine;
 
-    Life(int index) {
+    Incarnation(int index) {
       this.index = index;
     }
 
@@ -77,7 +77,7 @@ public final class ClusterSteps {
     public void onOpened(SimUpper.Parts parts) {
       store = parts.store();
       engine = parts.engine();
-      running.values().removeIf(life -> life.index == index);
+      running.values().removeIf(incarnation -> incarnation.index == index);
       running.put(parts.store().storeId(), this);
       resolved.start(
           new ResolvedTs.Parts(
@@ -130,7 +130,7 @@ public final class ClusterSteps {
 
   private void answer(
       long to, CheckLeaderRequest question, CompletableFuture<CheckLeaderResponse> answer) {
-    Life asked = running.get(to);
+    Incarnation asked = running.get(to);
     if (asked == null || !Objects.requireNonNull(cluster).isUp(asked.index)) {
       answer.completeExceptionally(new IllegalStateException("store " + to + " is down"));
       return;

@@ -46,7 +46,7 @@ final class CorruptSurvivor {
   }
 
   /** Whether that store's copy of the region has the unreadable row. */
-  boolean spoils(int holder, Region region) {
+  boolean isCorruptIn(int holder, Region region) {
     return holder == store
         && losesARow()
         && Bytes.inRange(
@@ -54,7 +54,7 @@ final class CorruptSurvivor {
   }
 
   /** Corrupts the file, and makes the running store detect it. */
-  void strike() {
+  void corruptFile() {
     KeyRange block = new KeyRange(DataKeys.of(badKey), Bytes.next(DataKeys.of(badKey)));
     var data = cluster.data(store);
     if (data.get(Cf.DEFAULT, block.start()) == null) {
@@ -88,7 +88,7 @@ final class CorruptSurvivor {
         cluster.store(store).regions().stream()
             .map(status -> status.region())
             .anyMatch(region ->
-                spoils(store, region)
+                isCorruptIn(store, region)
                     && region.getPeersList().stream().filter(RegionImage::isVoter).count() == 1);
     KeyRange row = new KeyRange(badKey, Bytes.next(badKey));
     if (alone && !cluster.store(store).quarantine().isIntact(cluster.engine(store), row)) {

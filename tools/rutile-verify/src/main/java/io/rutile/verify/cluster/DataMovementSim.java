@@ -74,7 +74,7 @@ public final class DataMovementSim {
   private static final long LULL_NANOS_MAX = 15 * SimWorld.SECOND;
   private static final long WARM_UP_NANOS_MAX = 5 * SimWorld.SECOND;
   private static final long LAST_WRITES_NANOS = 5 * SimWorld.SECOND;
-  private static final long RESTORE_TROUBLE_NANOS = 15 * SimWorld.SECOND;
+  private static final long RESTORE_FAULT_NANOS = 15 * SimWorld.SECOND;
 
   /**
    * Statistics of a run without violations.
@@ -131,29 +131,29 @@ public final class DataMovementSim {
   /**
    * Runs a seed.
    *
-   * @param troubleSeconds the length of the fault phase, in virtual seconds
+   * @param faultSeconds the length of the fault phase, in virtual seconds
    * @throws ClusterViolation if an invariant is violated
    */
-  public static Outcome run(long seed, int troubleSeconds) {
+  public static Outcome run(long seed, int faultSeconds) {
     return ClusterSim.inDirectory(
-        seed, directory -> new DataMovementSim(seed, directory).live(seed, troubleSeconds));
+        seed, directory -> new DataMovementSim(seed, directory).simulate(seed, faultSeconds));
   }
 
-  private Outcome live(long seed, int troubleSeconds) {
+  private Outcome simulate(long seed, int faultSeconds) {
     long lastTs;
     try (source) {
-      source.runUntilWhole();
+      source.runUntilReplicated();
       if (layout.api() == APIVersion.V2) {
         source.run("creating a keyspace", _ -> source.pd.createKeyspace(Layout.KEYSPACE));
       }
       long firstTs = world.placement.timestamp();
-      runWorkload(world.now() + troubleSeconds * SimWorld.SECOND);
+      runWorkload(world.now() + faultSeconds * SimWorld.SECOND);
       switch (random.nextInt(4)) {
         case 0 -> destroyTable();
         case 1 -> loseStores();
         default -> {}
       }
-      askTooMuch(firstTs);
+      checkRefusals(firstTs);
       catchUp();
       lastTs = world.placement.timestamp();
     }
@@ -180,7 +180,7 @@ public final class DataMovementSim {
     startWriters(end);
     reader.start(end);
     for (int i = random.nextInt(SPLITS_MAX); i >= 0; i--) {
-      source.trouble.split();
+      source.injector.split();
       world.run(world.now() + random.nextLong(WARM_UP_NANOS_MAX / SPLITS_MAX));
     }
     source.run("the first backup", _ -> backups.begin());
@@ -189,18 +189,18 @@ public final class DataMovementSim {
       admin.start(end);
     }
     source.garbage.startKeeper(world, writers, random.split(), end);
-    bucket.startTrouble(world, end);
+    bucket.startFaults(world, end);
     while (world.now() < end) {
-      source.trouble.run(Math.min(end, world.now() + random.nextLong(BURST_NANOS_MAX)));
+      source.injector.run(Math.min(end, world.now() + random.nextLong(BURST_NANOS_MAX)));
       world.run(Math.min(end, world.now() + random.nextLong(LULL_NANOS_MAX)));
     }
-    source.runUntilWhole();
+    source.runUntilReplicated();
     awaitClients();
   }
 
-  private FeedConsumer startFeed(KvAPI kind, long startTs, long troubleUntilNanos) {
+  private FeedConsumer startFeed(KvAPI kind, long startTs, long faultsUntilNanos) {
     FeedConsumer feed = new FeedConsumer(source, judge, kind, startTs, random.split());
-    feed.start(troubleUntilNanos);
+    feed.start(faultsUntilNanos);
     return feed;
   }
 
@@ -232,7 +232,7 @@ public final class DataMovementSim {
   private void loseStores() {
     int survivor = random.nextInt(STORES);
     if (random.nextBoolean()) {
-      source.trouble.crash(survivor);
+      source.injector.crash(survivor);
     }
     startWriters(world.now() + LAST_WRITES_NANOS);
     awaitClients();
@@ -253,14 +253,14 @@ public final class DataMovementSim {
   }
 
   /** Requests the views that the cluster must refuse. */
-  private void askTooMuch(long firstTs) {
+  private void checkRefusals(long firstTs) {
     source.run(
         "the last backups",
         _ -> {
           if (layout.rawTables().stream().anyMatch(table -> backups.rawBackup(table).isEmpty())) {
             backups.backUpRawKeys();
           }
-          backups.askTooMuch();
+          backups.checkRefusals();
         });
     if (layout.api() != APIVersion.V2 && !layout.rawTables().isEmpty()) {
       requireRefusedFeed(KvAPI.RawKV, world.placement.timestamp());
@@ -314,7 +314,7 @@ public final class DataMovementSim {
         new MovementCluster(
             TARGET_STORES, layout, random.split(), directory.resolve("target"), bucket, probes)) {
       new RestoreCheck(target, backups, history, judge, random.split(), sourceTs)
-          .run(random.nextInt(3) == 0 ? RESTORE_TROUBLE_NANOS : 0);
+          .run(random.nextInt(3) == 0 ? RESTORE_FAULT_NANOS : 0);
       return target.world.cluster.network().traceHash();
     }
   }

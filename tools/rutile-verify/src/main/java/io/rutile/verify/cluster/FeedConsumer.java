@@ -91,24 +91,24 @@ final class FeedConsumer {
   }
 
   /**
-   * @param troubleUntilNanos the time after which it no longer stalls
+   * @param faultsUntilNanos the time after which it no longer stalls
    */
-  void start(long troubleUntilNanos) {
+  void start(long faultsUntilNanos) {
     cluster.garbage.begin(heldTs);
     unsubscribed.add(new Span(Bytes.EMPTY, Bytes.EMPTY, startTs));
     world.startDaemon(
         "feed-consumer",
         self -> {
           while (!closed && refusal == null) {
-            boolean trouble = world.now() < troubleUntilNanos;
+            boolean injector = world.now() < faultsUntilNanos;
             for (int index : List.copyOf(streams.keySet())) {
-              poll(index, trouble && random.nextInt(DISCONNECTS_ONE_IN) == 0);
+              poll(index, injector && random.nextInt(DISCONNECTS_ONE_IN) == 0);
             }
             List<Span> open = List.copyOf(unsubscribed);
             unsubscribed.clear();
             open.forEach(this::subscribe);
             holdGc();
-            boolean stall = trouble && random.nextInt(STALLS_ONE_IN) == 0;
+            boolean stall = injector && random.nextInt(STALLS_ONE_IN) == 0;
             self.sleep(random.nextLong(stall ? STALL_NANOS_MAX : POLL_NANOS_MAX));
           }
           cluster.garbage.end(heldTs);

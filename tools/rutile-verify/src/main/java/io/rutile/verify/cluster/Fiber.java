@@ -47,10 +47,10 @@ final class Fiber {
     this.thread =
         Thread.ofVirtual()
             .name(name)
-            .start(() -> ScopedValue.where(CURRENT, this).run(() -> live(body)));
+            .start(() -> ScopedValue.where(CURRENT, this).run(() -> runBody(body)));
   }
 
-  private void live(Body body) {
+  private void runBody(Body body) {
     go.acquireUninterruptibly();
     try {
       requireAlive();

@@ -77,7 +77,7 @@ public final class MajorityLossSim {
   private final Probes probes = new Probes().declare(PROBES).declare(RARE_PROBES);
   private final SimWorld world;
   private final SimCluster cluster;
-  private final ClusterTrouble trouble;
+  private final ClusterFaults injector;
   private final ClusterChecker checker;
   private final List<Integer> lost = new ArrayList<>();
   private final Set<String> acknowledged = new TreeSet<>();
@@ -109,7 +109,7 @@ public final class MajorityLossSim {
     cluster = new SimCluster(random.nextLong(), stores, 0, config, directory, layers, layers);
     cluster.skipIdleStores();
     world = new SimWorld(cluster, layers.placement(), layers.uppers(), random.split(), 0, probes);
-    trouble = new ClusterTrouble(world, random.split(), UnaryOperator.identity());
+    injector = new ClusterFaults(world, random.split(), UnaryOperator.identity());
     checker = new ClusterChecker(cluster, world.placement, garbage);
     writer = new KeyWriter(world, layers.uppers(), random.split());
     world.onStep(checker::everyStep);
@@ -119,12 +119,14 @@ public final class MajorityLossSim {
    * @throws ClusterViolation if an invariant is violated
    */
   public static Probes run(long seed) {
-    return ClusterSim.inDirectory(seed, directory -> new MajorityLossSim(seed, directory).live());
+    return ClusterSim.inDirectory(
+        seed, directory -> new MajorityLossSim(seed, directory).simulate());
   }
 
-  private Probes live() {
+  private Probes simulate() {
     try {
-      require(trouble.runUntilWhole(world.now() + CALM_NANOS), "the cluster is never founded");
+      require(
+          injector.runUntilReplicated(world.now() + CALM_NANOS), "the cluster is never founded");
       churn();
       lose();
       recover();
@@ -148,7 +150,7 @@ public final class MajorityLossSim {
     for (int round = 5 + random.nextInt(40); round > 0; round--) {
       if (random.nextInt(8) == 0) {
         if (cluster.isUp(away)) {
-          trouble.crash(away);
+          injector.crash(away);
         } else {
           cluster.start(away);
           away = random.nextInt(cluster.size());
@@ -157,7 +159,7 @@ public final class MajorityLossSim {
       if (round == lateFrom) {
         cluster.network().delaySnapshots(60 * SECOND);
       }
-      trouble.reshape();
+      injector.reshape();
       pause(4 * SECOND);
     }
     for (int i = 0; i < cluster.size(); i++) {
@@ -165,7 +167,7 @@ public final class MajorityLossSim {
       cluster.latency(i).set(io, random.nextLong(1L << random.nextInt(20, 29)));
     }
     for (int i = random.nextInt(1, 6); i > 0; i--) {
-      trouble.reshape();
+      injector.reshape();
     }
     if (random.nextInt(3) == 0) {
       beginMerges();
@@ -200,7 +202,7 @@ public final class MajorityLossSim {
     Collections.shuffle(order, random);
     int count = random.nextInt(8) == 0 ? 1 : random.nextInt(2, cluster.size());
     lost.addAll(order.subList(0, count));
-    lost.forEach(trouble::crash);
+    lost.forEach(injector::crash);
     if (random.nextInt(5) < 2) {
       int store = order.getLast();
       corrupt =
@@ -214,7 +216,7 @@ public final class MajorityLossSim {
       noteCopies(store);
       cluster.latency(store).heal();
       if (random.nextInt(3) == 0) {
-        trouble.crash(store);
+        injector.crash(store);
       }
     }
     if (random.nextBoolean()) {
@@ -223,7 +225,7 @@ public final class MajorityLossSim {
     pause(5 * SECOND);
     survivors().stream().filter(store -> !cluster.isUp(store)).forEach(cluster::start);
     if (corrupt != null) {
-      corrupt.strike();
+      corrupt.corruptFile();
     }
     if (random.nextInt(6) == 0) {
       cluster.disk(order.get(count)).fill(DiskSpace.Usage.ALMOST_FULL);
@@ -243,7 +245,7 @@ public final class MajorityLossSim {
         RaftApplyState applied =
             Objects.requireNonNull(LocalRecords.applyState(engine, region.getId()));
         if (ApplyStates.durableIndex(applied) == applied.getAppliedIndex()
-            && (corrupt == null || !corrupt.spoils(store, region))) {
+            && (corrupt == null || !corrupt.isCorruptIn(store, region))) {
           owed.addAll(keys(engine, region));
         }
       }
@@ -262,7 +264,7 @@ public final class MajorityLossSim {
     if (random.nextInt(3) == 0) {
       pause(40 * SECOND);
       int store = survivors().get(random.nextInt(survivors().size()));
-      trouble.crash(store);
+      injector.crash(store);
       cluster.start(store);
     }
     if (random.nextInt(3) == 0) {
@@ -330,15 +332,15 @@ public final class MajorityLossSim {
     }
     await(
         () -> corrupt == null || corrupt.isRepaired(),
-        () -> "the corrupt file stays: " + trouble.unsettled());
+        () -> "the corrupt file stays: " + injector.unsettled());
     await(
         () ->
             world.clients.isEmpty()
-                && trouble.runUntilWhole(world.now())
+                && injector.runUntilReplicated(world.now())
                 && world.placement.regions().stream().allMatch(this::isOnLiveStores)
                 && world.placement.regions().stream().allMatch(this::isServing)
                 && checker.replicasEqual(),
-        () -> "regions do not become whole: " + trouble.unsettled() + checker.firstDifference());
+        () -> "regions do not become whole: " + injector.unsettled() + checker.firstDifference());
   }
 
   /** Just after a leader's crash, an acknowledged write may be only in the Raft logs. */

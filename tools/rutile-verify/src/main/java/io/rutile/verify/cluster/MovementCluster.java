@@ -35,7 +35,7 @@ final class MovementCluster implements AutoCloseable {
   final Layout layout;
   final SimWorld world;
   final SimGarbage garbage;
-  final ClusterTrouble trouble;
+  final ClusterFaults injector;
   final ClusterChecker checker;
   final SimRpc rpc;
   final SimPdClient pd;
@@ -94,7 +94,7 @@ final class MovementCluster implements AutoCloseable {
     rpc = new SimRpc(cluster, this::store);
     safePoints = new SimSafePoints(world.placement);
     garbage.use(safePoints);
-    trouble = new ClusterTrouble(world, random.split(), layout::boundary);
+    injector = new ClusterFaults(world, random.split(), layout::boundary);
     checker = new ClusterChecker(cluster, world.placement, garbage);
     world.onStep(() -> {
       checker.everyStep();
@@ -129,9 +129,9 @@ final class MovementCluster implements AutoCloseable {
   }
 
   /** Runs until every region has its three voters. */
-  void runUntilWhole() {
-    if (!trouble.runUntilWhole(world.now() + CALM_NANOS)) {
-      throw new ClusterViolation("regions do not become whole: " + trouble.unsettled());
+  void runUntilReplicated() {
+    if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
+      throw new ClusterViolation("regions do not become whole: " + injector.unsettled());
     }
   }
 

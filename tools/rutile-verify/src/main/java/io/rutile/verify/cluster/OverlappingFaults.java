@@ -27,17 +27,17 @@ final class OverlappingFaults {
 
   private final SimWorld world;
   private final SimCluster cluster;
-  private final ClusterTrouble trouble;
+  private final ClusterFaults injector;
   private final SplittableRandom random;
   private final AvailabilityChecker availability;
   private final SimCorruption corruption;
   private final List<Integer> down = new ArrayList<>();
   private @Nullable SimRebuild rebuild;
 
-  OverlappingFaults(SimWorld world, ClusterTrouble trouble, SplittableRandom random) {
+  OverlappingFaults(SimWorld world, ClusterFaults injector, SplittableRandom random) {
     this.world = world;
     this.cluster = world.cluster;
-    this.trouble = trouble;
+    this.injector = injector;
     this.random = random;
     this.availability = new AvailabilityChecker(world);
     this.corruption = new SimCorruption(cluster.size(), random.split(), world.probes);
@@ -56,7 +56,7 @@ final class OverlappingFaults {
         default -> corrupt();
       }
       if (random.nextBoolean()) {
-        trouble.reshape();
+        injector.reshape();
       }
       long pause = random.nextLong(random.nextInt(4) == 0 ? LONG_NANOS_MAX : BRIEF_NANOS_MAX);
       world.run(Math.min(untilNanos, world.now() + pause));
@@ -67,7 +67,7 @@ final class OverlappingFaults {
     long deadline = world.now() + REPAIR_NANOS;
     while (isRebuilding()) {
       if (world.now() >= deadline) {
-        throw new ClusterViolation("a rebuild does not finish: " + trouble.unsettled());
+        throw new ClusterViolation("a rebuild does not finish: " + injector.unsettled());
       }
       world.run(world.now() + SimWorld.SECOND);
     }
@@ -77,7 +77,7 @@ final class OverlappingFaults {
   private void crash(int store) {
     if (cluster.isUp(store)) {
       availability.beforeCrash();
-      trouble.crash(store);
+      injector.crash(store);
       down.add(store);
       if (down.size() > DOWN_MAX || (down.size() == DOWN_MAX && random.nextBoolean())) {
         restartOldest();
@@ -105,7 +105,7 @@ final class OverlappingFaults {
         world.probes.hit("rebuild beside a dead store");
       }
       availability.beforeCrash();
-      trouble.crash(store);
+      injector.crash(store);
       rebuild = new SimRebuild(world, store);
     }
   }

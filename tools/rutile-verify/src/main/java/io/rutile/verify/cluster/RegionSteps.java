@@ -82,7 +82,7 @@ final class RegionSteps {
       if (target != null
           && event.region().getPeersCount() == MEMBERS
           && known.add(event.region().getId() + "@" + order(event.region()))) {
-        merges.add(new Merge(event.region(), target).tell());
+        merges.add(new Merge(event.region(), target).toTrace());
       }
     }
     return merges;
@@ -133,7 +133,7 @@ final class RegionSteps {
       return has ? "merge" : "change";
     }
 
-    Trace tell() {
+    Trace toTrace() {
       boolean merged = false;
       for (Map.Entry<Long, String> entry : log.entrySet()) {
         if (merged) {

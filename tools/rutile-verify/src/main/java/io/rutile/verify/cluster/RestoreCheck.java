@@ -63,18 +63,18 @@ final class RestoreCheck {
   }
 
   /**
-   * @param troubleNanos how long faults are injected into the target and the storage; may be 0
+   * @param faultNanos how long faults are injected into the target and the storage; may be 0
    */
-  void run(long troubleNanos) {
+  void run(long faultNanos) {
     SimWorld world = target.world;
-    target.runUntilWhole();
+    target.runUntilReplicated();
     world.placement.raiseTimestamps(sourceTs);
-    long end = world.now() + troubleNanos;
-    target.bucket.startTrouble(world, end);
+    long end = world.now() + faultNanos;
+    target.bucket.startFaults(world, end);
     world.start(
         "restore",
         self -> {
-          self.sleep(random.nextLong(troubleNanos / 2 + 1));
+          self.sleep(random.nextLong(faultNanos / 2 + 1));
           if (target.layout.hasTransactions()) {
             restoreAnyPoint();
           }
@@ -83,7 +83,7 @@ final class RestoreCheck {
             requireKeyspace();
           }
         });
-    target.trouble.run(end);
+    target.injector.run(end);
     require(
         world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "the restore does not finish");
     target.awaitMemoryReleased();
@@ -102,7 +102,7 @@ final class RestoreCheck {
             1 + random.nextInt(CONCURRENCY_MAX),
             random.nextBoolean());
     SimClusterClient client = new SimClusterClient(cluster);
-    return SimClusterClient.persistently(
+    return SimClusterClient.withRetries(
             () -> new RestoreCoordinator(client, client.context(random.nextLong())).run(spec))
         .restoreTs();
   }
@@ -243,7 +243,7 @@ final class RestoreCheck {
 
   private void requireKeyspace() {
     List<Integer> ids =
-        SimClusterClient.persistently(target.pd::keyspaces).stream()
+        SimClusterClient.withRetries(target.pd::keyspaces).stream()
             .filter(keyspace -> keyspace.getName().equals(Layout.KEYSPACE.getName()))
             .map(KeyspaceMeta::getId)
             .toList();

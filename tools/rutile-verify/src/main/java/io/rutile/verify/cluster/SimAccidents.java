@@ -20,9 +20,9 @@ import java.util.SplittableRandom;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Injects operational accidents between periods of {@link ClusterTrouble}: the wall clock of a
- * store or of PD jumps, a store's disks revert to an earlier image, and {@linkplain SimCorruption
- * files are corrupted}.
+ * Injects operational accidents between periods of {@link ClusterFaults}: the wall clock of a store
+ * or of PD jumps, a store's disks revert to an earlier image, and {@linkplain SimCorruption files
+ * are corrupted}.
  *
  * <p>Each store checks and advances its {@link DiskGeneration} as a real one does, against the
  * simulated PD, whose responses are sometimes lost. An old image must never start, and a store's
@@ -34,7 +34,7 @@ final class SimAccidents {
       List.of(Duration.ofSeconds(2), Duration.ofMinutes(2), Duration.ofDays(365));
   private static final long REPAIR_NANOS = 600 * SimWorld.SECOND;
   private static final int CORRUPTION_ONE_IN = 3;
-  private static final int LOST_ANSWER_ONE_IN = 10;
+  private static final int LOST_RESPONSE_ONE_IN = 10;
 
   private final SplittableRandom random;
   private final Probes probes;
@@ -57,7 +57,7 @@ final class SimAccidents {
   }
 
   /** Injects faults and accidents until the deadline. */
-  void run(SimWorld world, ClusterTrouble trouble, long untilNanos) {
+  void run(SimWorld world, ClusterFaults injector, long untilNanos) {
     SimCluster cluster = world.cluster;
     while (world.now() < untilNanos) {
       int store = random.nextInt(cluster.size());
@@ -67,7 +67,7 @@ final class SimAccidents {
       if (random.nextInt(CORRUPTION_ONE_IN) == 0) {
         corruption.corruptFile(cluster);
       }
-      trouble.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
+      injector.run(Math.min(untilNanos, world.now() + random.nextLong(2 * STRETCH_NANOS)));
       // The disk may be one generation ahead of PD, so a more recent image may go undetected.
       if (disks.get(store).generation > generation + 1) {
         rollBack(cluster, store, image, generation);
@@ -109,12 +109,12 @@ final class SimAccidents {
   /** Called at each start of a store, before its peers are loaded. */
   SimUpper.Extension onStart(int index, SimPlacement placement) {
     Disk disk = disks.get(index);
-    Life checked = disk.storeId == 0 ? null : new Life(disk, placement);
+    Incarnation checked = disk.storeId == 0 ? null : new Incarnation(disk, placement);
     return new SimUpper.Extension() {
       @Override
       public void onOpened(SimUpper.Parts parts) {
         disk.storeId = parts.store().storeId();
-        (checked == null ? new Life(disk, placement) : checked).countLater(parts.timers());
+        (checked == null ? new Incarnation(disk, placement) : checked).countLater(parts.timers());
       }
     };
   }
@@ -135,12 +135,12 @@ final class SimAccidents {
   }
 
   /** One run of a store. Its start waits for a PD leader; later calls fail without one. */
-  private final class Life implements PdKeys {
+  private final class Incarnation implements PdKeys {
     private final SimPlacement placement;
     private final DiskGeneration generation;
     private boolean started;
 
-    Life(Disk disk, SimPlacement placement) {
+    Incarnation(Disk disk, SimPlacement placement) {
       this.placement = placement;
       var run = new DiskGeneration.Run(disk.storeId, random.nextLong(), "sim-" + disk.storeId);
       generation = new DiskGeneration(run, disk, this, placement.clock());
@@ -186,7 +186,7 @@ final class SimAccidents {
               .addSuccess(MetaKv.putOp(key, bytes(value)))
               .build();
       boolean done = meta().commit(write);
-      if (started && random.nextInt(LOST_ANSWER_ONE_IN) == 0) {
+      if (started && random.nextInt(LOST_RESPONSE_ONE_IN) == 0) {
         throw ClusterException.unknown("the answer was lost");
       }
       return done;

@@ -28,7 +28,7 @@ final class SimBucket {
   /** The caller index of a client that is not a store. */
   static final int CLIENT = -1;
 
-  private static final int EVERYBODY = -2;
+  private static final int ALL_CALLERS = -2;
   private static final long LATENCY_NANOS_MAX = 20 * SimWorld.MILLI;
   private static final long SLOW_NANOS_MAX = 6 * SimWorld.SECOND;
   private static final long OUTAGE_NANOS_MAX = 25 * SimWorld.SECOND;
@@ -45,7 +45,7 @@ final class SimBucket {
   private final Probes probes;
   private BiConsumer<String, byte[]> onStored = (name, content) -> {};
   private Health health = Health.HEALTHY;
-  private int affected = EVERYBODY;
+  private int affected = ALL_CALLERS;
   private boolean unreachable;
   private long traceHash;
 
@@ -84,13 +84,13 @@ final class SimBucket {
   }
 
   /** Injects outages until the deadline. */
-  void startTrouble(SimWorld world, long untilNanos) {
+  void startFaults(SimWorld world, long untilNanos) {
     world.start(
         "bucket-trouble",
         self -> {
           while (world.now() < untilNanos) {
             health = random.nextBoolean() ? Health.HEALTHY : Health.values()[random.nextInt(1, 4)];
-            affected = random.nextBoolean() ? EVERYBODY : random.nextInt(world.cluster.size());
+            affected = random.nextBoolean() ? ALL_CALLERS : random.nextInt(world.cluster.size());
             self.sleepBefore(random.nextLong(OUTAGE_NANOS_MAX), untilNanos);
           }
           health = Health.HEALTHY;
@@ -106,7 +106,7 @@ final class SimBucket {
 
   /** Simulates one direction of a request. */
   private void travel(int caller, String name) {
-    Health now = affected == EVERYBODY || affected == caller ? health : Health.HEALTHY;
+    Health now = affected == ALL_CALLERS || affected == caller ? health : Health.HEALTHY;
     if (now == Health.SLOW) {
       probes.hit("storage slow");
     }

@@ -58,7 +58,7 @@ record SimClusterClient(MovementCluster cluster) implements ClusterClient {
   }
 
   /** Reruns a tool whenever it fails with a transient error, as its error message advises. */
-  static <T> T persistently(Supplier<T> tool) {
+  static <T> T withRetries(Supplier<T> tool) {
     while (true) {
       try {
         return tool.get();

@@ -49,15 +49,15 @@ final class SimGarbage {
     }
   }
 
-  private enum Way {
-    NOT_AT_ALL,
+  private enum Mode {
+    DISABLED,
     COMPACTIONS,
     SWEEPS,
     MIXED
   }
 
   private final TreeMap<Long, Integer> open = new TreeMap<>();
-  private final Way way;
+  private final Mode mode;
   private final Duration pollInterval;
   private final Probes probes;
   private Registry registry = Registry.NONE;
@@ -66,7 +66,7 @@ final class SimGarbage {
   private long safePoint;
 
   SimGarbage(SplittableRandom random, Probes probes) {
-    this.way = Way.values()[random.nextInt(Way.values().length)];
+    this.mode = Mode.values()[random.nextInt(Mode.values().length)];
     this.pollInterval = Duration.ofMillis(500 + random.nextInt(5_000));
     this.probes = probes;
   }
@@ -91,12 +91,12 @@ final class SimGarbage {
   }
 
   boolean isCollected() {
-    return way != Way.NOT_AT_ALL;
+    return mode != Mode.DISABLED;
   }
 
   /** The GC settings of a store. */
   GcSettings settings(int store) {
-    boolean filter = way == Way.COMPACTIONS || (way == Way.MIXED && store % 2 == 0);
+    boolean filter = mode == Mode.COMPACTIONS || (mode == Mode.MIXED && store % 2 == 0);
     return new GcSettings(BATCH_KEYS, 3, 0, filter, 1.1, false, false, AT_ONCE, pollInterval);
   }
 

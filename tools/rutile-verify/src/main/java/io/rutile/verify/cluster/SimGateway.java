@@ -186,7 +186,7 @@ final class SimGateway implements PdGateway, OrderSink {
 
   @Override
   public void reportBuckets(RegionEpoch epoch, Buckets buckets) {
-    placement.tell(new ClusterCommand.BucketsReport(buckets));
+    placement.submit(new ClusterCommand.BucketsReport(buckets));
   }
 
   @Override

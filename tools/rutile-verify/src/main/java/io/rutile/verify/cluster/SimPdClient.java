@@ -30,7 +30,7 @@ final class SimPdClient implements TaskBoard {
   private static final long LATENCY_NANOS_MAX = 5 * SimWorld.MILLI;
 
   /** The real client retries for a while before it gives up. */
-  private static final long PATIENCE_NANOS = 3 * SimWorld.SECOND;
+  private static final long TIMEOUT_NANOS = 3 * SimWorld.SECOND;
 
   private final Supplier<SimPlacement> driver;
   private final SplittableRandom random;
@@ -50,7 +50,7 @@ final class SimPdClient implements TaskBoard {
     Fiber self = Fiber.current();
     self.sleep(random.nextLong(LATENCY_NANOS_MAX));
     if (!placement.hasLeader()) {
-      self.awaitAtMost(placement::hasLeader, PATIENCE_NANOS);
+      self.awaitAtMost(placement::hasLeader, TIMEOUT_NANOS);
     }
     requireLeader();
     T response = request.apply(placement.leading());

@@ -228,7 +228,7 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Describes the running operators. */
-  List<String> underWay() {
+  List<String> runningOperators() {
     return lead()
         .cluster()
         .schedule(
@@ -315,7 +315,7 @@ final class SimPlacement implements SimDriver {
   }
 
   /** Sends a command to PD's loop. Dropped while there is no leader. */
-  void tell(ClusterCommand command) {
+  void submit(ClusterCommand command) {
     LeaderSession now = session;
     if (now != null && now.isBootstrapped()) {
       now.cluster().loop().offer(command);

@@ -48,7 +48,7 @@ final class SimRpc {
    */
   <A> A call(long from, long to, long timeoutNanos, Function<MovementStore, A> handler) {
     int index = cluster.indexOf(to);
-    int life = cluster.starts(index);
+    int incarnation = cluster.starts(index);
     CompletableFuture<Reply<A>> reply = new CompletableFuture<>();
     deliver(
         from,
@@ -62,7 +62,7 @@ final class SimRpc {
                 }));
     Fiber self = Fiber.current();
     self.awaitAtMost(
-        () -> reply.isDone() || !cluster.isUp(index) || cluster.starts(index) != life,
+        () -> reply.isDone() || !cluster.isUp(index) || cluster.starts(index) != incarnation,
         timeoutNanos);
     if (!reply.isDone()) {
       self.sleep(RESET_NANOS);
@@ -115,8 +115,8 @@ final class SimRpc {
   }
 
   private void deliver(long from, long to, Consumer<MovementStore> request) {
-    MovementStore life = stores.apply(cluster.indexOf(to));
+    MovementStore incarnation = stores.apply(cluster.indexOf(to));
     // A stopped incarnation never runs again, so a request to it is lost.
-    cluster.network().fly(from, to, () -> request.accept(life), () -> {});
+    cluster.network().fly(from, to, () -> request.accept(incarnation), () -> {});
   }
 }

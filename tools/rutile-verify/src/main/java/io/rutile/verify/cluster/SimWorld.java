@@ -33,15 +33,15 @@ final class SimWorld {
   private static final long ATTEMPT_NANOS = 4 * SECOND;
 
   /** A longer timeout, which outlasts a leader's isolation. */
-  private static final long PATIENT_ATTEMPT_NANOS = 40 * SECOND;
+  private static final long LONG_ATTEMPT_NANOS = 40 * SECOND;
 
   /** One in this many attempts uses the longer timeout. */
-  private static final int PATIENT_ONE_IN = 4;
+  private static final int LONG_ATTEMPT_ONE_IN = 4;
 
   /** One in this many reads, or writes, goes to a random peer. */
-  private static final int ASTRAY_READ_ONE_IN = 3;
+  private static final int MISROUTED_READ_ONE_IN = 3;
 
-  private static final int ASTRAY_WRITE_ONE_IN = 20;
+  private static final int MISROUTED_WRITE_ONE_IN = 20;
 
   /** One in this many attempts uses stale region metadata. */
   private static final int OUTDATED_ONE_IN = 8;
@@ -199,13 +199,13 @@ final class SimWorld {
     if (where == null || leader == null || random.nextDouble() < lostCalls) {
       return new Outcome<>(null, false);
     }
-    Peer asked = whomToAsk(where, leader, repeatable);
+    Peer asked = choosePeer(where, leader, repeatable);
     int store = cluster.indexOf(asked.getStoreId());
     self.sleep(random.nextLong(MAX_DELAY_NANOS));
     if (!cluster.isUp(store)) {
       return new Outcome<>(null, false);
     }
-    int life = cluster.starts(store);
+    int incarnation = cluster.starts(store);
     Context context = context(where, asked, key);
     List<CompletionStage<A>> submitted = new ArrayList<>(1);
     RequestScope.run(
@@ -215,8 +215,8 @@ final class SimWorld {
         () -> submitted.add(request.apply(uppers[store].storage(), context)));
     CompletableFuture<A> answer = submitted.getFirst().toCompletableFuture();
     self.awaitAtMost(
-        () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != life,
-        random.nextInt(PATIENT_ONE_IN) == 0 ? PATIENT_ATTEMPT_NANOS : ATTEMPT_NANOS);
+        () -> answer.isDone() || !cluster.isUp(store) || cluster.starts(store) != incarnation,
+        random.nextInt(LONG_ATTEMPT_ONE_IN) == 0 ? LONG_ATTEMPT_NANOS : ATTEMPT_NANOS);
     if (!answer.isDone() || random.nextDouble() < lostCalls) {
       return new Outcome<>(null, true);
     }
@@ -260,8 +260,8 @@ final class SimWorld {
     return now;
   }
 
-  private Peer whomToAsk(RegionInfo where, Peer leader, boolean repeatable) {
-    if (random.nextInt(repeatable ? ASTRAY_READ_ONE_IN : ASTRAY_WRITE_ONE_IN) != 0) {
+  private Peer choosePeer(RegionInfo where, Peer leader, boolean repeatable) {
+    if (random.nextInt(repeatable ? MISROUTED_READ_ONE_IN : MISROUTED_WRITE_ONE_IN) != 0) {
       return leader;
     }
     List<Peer> peers = where.peers();

@@ -48,7 +48,7 @@ final class StoreLoss {
     for (int i = 0; i < stores.size(); i++) {
       if (i != survivor && i != second) {
         lost.add(stores.storeId(i));
-        cluster.trouble.crash(i);
+        cluster.injector.crash(i);
       }
     }
     if (!stores.isUp(survivor)) {

@@ -117,14 +117,14 @@ final class TableReader {
         slice -> {
           Context.Builder context = contextFor(view, slice).addAllResolvedLocks(pushed);
           try {
-            look(view, rpc, new SliceReads(cluster, slice, context.build(), readTs, random));
+            readSlice(view, rpc, new SliceReads(cluster, slice, context.build(), readTs, random));
             return true;
           } catch (SliceReads.Failed failed) {
             if (!held && failed.error.getAbort().contains("below the GC safe point")) {
               judge.refused(Change.GC_PAST_READER, view);
               return true;
             }
-            getPast(failed.error, held ? readTs : 0, pushed);
+            resolveConflict(failed.error, held ? readTs : 0, pushed);
             return false;
           }
         });
@@ -146,7 +146,7 @@ final class TableReader {
     };
   }
 
-  private void look(View view, View rpc, SliceReads reads) {
+  private void readSlice(View view, View rpc, SliceReads reads) {
     List<String> keys = reads.slice().keys();
     if (keys.isEmpty()) {
       return;
@@ -177,7 +177,7 @@ final class TableReader {
    * @param readTs 0 for a reader that must not push a transaction's commit ts
    * @param pushed receives the transactions that will commit after the snapshot
    */
-  private void getPast(KeyError error, long readTs, List<Long> pushed) {
+  private void resolveConflict(KeyError error, long readTs, List<Long> pushed) {
     if (!error.hasLocked()) {
       require(error.equals(KeyError.getDefaultInstance()), "a read failed: " + error);
     } else if (readTs != 0 && cluster.push(error.getLocked(), readTs)) {
@@ -220,7 +220,7 @@ final class TableReader {
             rows.putAll(new SliceReads(cluster, slice, slice.context(), readTs, random).scan());
             return true;
           } catch (SliceReads.Failed failed) {
-            getPast(failed.error, 0, new ArrayList<>());
+            resolveConflict(failed.error, 0, new ArrayList<>());
             return false;
           }
         });

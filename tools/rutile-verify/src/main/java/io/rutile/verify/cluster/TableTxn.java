@@ -29,7 +29,7 @@ import org.jspecify.annotations.Nullable;
  * client may die at any step. Used once, by one client.
  */
 final class TableTxn {
-  static final List<Change> WAYS =
+  static final List<Change> PROTOCOLS =
       List.of(
           Change.TWO_PHASE_COMMIT,
           Change.ASYNC_COMMIT,
@@ -52,7 +52,7 @@ final class TableTxn {
   private final MovementCluster cluster;
   private final SimWorld world;
   private final SplittableRandom random;
-  private final Change way;
+  private final Change protocol;
   private final TxnCalls calls;
   private final long untilNanos;
   private final boolean mostlyLong;
@@ -72,24 +72,24 @@ final class TableTxn {
   TableTxn(
       MovementCluster cluster,
       SplittableRandom random,
-      Change way,
+      Change protocol,
       Table table,
       List<String> keys,
       long startTs) {
     this.cluster = cluster;
     this.world = cluster.world;
     this.random = random;
-    this.way = way;
+    this.protocol = protocol;
     this.table = table;
     this.startTs = startTs;
     this.calls = new TxnCalls(world, Fiber.current());
     this.untilNanos = world.now() + TXN_NANOS;
     this.mostlyLong = random.nextBoolean();
     for (String key :
-        way == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, KEYS_MAX)) {
+        protocol == Change.LARGE_TRANSACTION ? keys : Draws.someOf(random, keys, KEYS_MAX)) {
       writes.put(key, anyValue(key));
     }
-    if (way == Change.SHARED_LOCK) {
+    if (protocol == Change.SHARED_LOCK) {
       shared.addAll(Draws.someOf(random, keys, KEYS_MAX));
       shared.removeAll(writes.keySet());
     }
@@ -112,7 +112,7 @@ final class TableTxn {
    * TxnCalls.GivenUp}, {@link TxnCalls.Refused} or {@link BankCommit.Died}.
    */
   long decide() {
-    return switch (way) {
+    return switch (protocol) {
       case ASYNC_COMMIT -> committer(BankCommit.Kind.ASYNC).decide();
       case ONE_PHASE_COMMIT -> committer(BankCommit.Kind.ONE_PHASE).decide();
       case PESSIMISTIC -> {
@@ -155,17 +155,19 @@ final class TableTxn {
 
   void record(History history, long commitTs) {
     boolean fellBack =
-        (way == Change.ASYNC_COMMIT || way == Change.ONE_PHASE_COMMIT)
+        (protocol == Change.ASYNC_COMMIT || protocol == Change.ONE_PHASE_COMMIT)
             && Objects.requireNonNull(commit).hasChangedKind();
     Change change =
-        fellBack ? Change.TWO_PHASE_COMMIT : way == Change.SHARED_LOCK ? Change.PESSIMISTIC : way;
+        fellBack
+            ? Change.TWO_PHASE_COMMIT
+            : protocol == Change.SHARED_LOCK ? Change.PESSIMISTIC : protocol;
     history.add(change, commitTs, commitTs, writes);
     shared.forEach(key -> history.addSharedLock(key, commitTs));
   }
 
   /** Commits the secondary keys, unless the client dies. */
   void finish(long commitTs) {
-    if (way == Change.PIPELINED) {
+    if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setCommitTs(commitTs));
     }
     Objects.requireNonNull(commit).finish(commitTs);
@@ -174,13 +176,14 @@ final class TableTxn {
   private BankCommit committer(BankCommit.Kind kind) {
     SequencedMap<String, Optional<String>> all = new LinkedHashMap<>(writes);
     shared.forEach(key -> all.put(key, Optional.empty()));
-    var plan = new BankCommit.Plan(kind, startTs, all, untilNanos, way != Change.LARGE_TRANSACTION);
+    var plan =
+        new BankCommit.Plan(kind, startTs, all, untilNanos, protocol != Change.LARGE_TRANSACTION);
     commit = new BankCommit(world, Fiber.current(), random, plan, this::amend);
     return commit;
   }
 
   private void amend(PrewriteRequest.Builder request) {
-    if (way == Change.LARGE_TRANSACTION) {
+    if (protocol == Change.LARGE_TRANSACTION) {
       request.setMinCommitTs(startTs + 1).setLockTtl(ttlMillis()); // so that readers can push it
     } else if (forUpdateTs != 0) {
       request.setForUpdateTs(forUpdateTs).setLockTtl(ttlMillis());
@@ -237,7 +240,7 @@ final class TableTxn {
         return;
       }
       if (!response.getErrors(0).hasConflict() || world.now() >= untilNanos) {
-        calls.getPast(response.getErrors(0), untilNanos);
+        calls.resolveConflict(response.getErrors(0), untilNanos);
       }
     }
   }
@@ -276,7 +279,7 @@ final class TableTxn {
       if (response.getErrorsCount() == 0) {
         return;
       }
-      calls.getPast(response.getErrors(0), untilNanos);
+      calls.resolveConflict(response.getErrors(0), untilNanos);
     }
   }
 
@@ -285,7 +288,7 @@ final class TableTxn {
    * resolved ts advance.
    */
   private void keepAlive() {
-    long minCommitTs = way == Change.PIPELINED ? world.placement.timestamp() : 0;
+    long minCommitTs = protocol == Change.PIPELINED ? world.placement.timestamp() : 0;
     TxnHeartBeatRequest.Builder request =
         TxnHeartBeatRequest.newBuilder()
             .setPrimaryLock(Latin1.wire(primary()))
@@ -301,7 +304,7 @@ final class TableTxn {
     if (response.hasError()) {
       throw new TxnCalls.Refused(response.getError().toString());
     }
-    if (way == Change.PIPELINED) {
+    if (protocol == Change.PIPELINED) {
       broadcast(TxnStatus.newBuilder().setMinCommitTs(minCommitTs));
     }
     Fiber.current().sleep(random.nextLong(PAUSE_NANOS_MAX));

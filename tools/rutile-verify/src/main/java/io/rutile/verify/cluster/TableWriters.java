@@ -55,8 +55,8 @@ final class TableWriters implements SimGarbage.Clients {
       case 0 -> rollBack(twoPhases(random, table, table.keys(), startTs));
       case 1 -> overlap(random, twoPhases(random, table, table.keys(), startTs));
       default -> {
-        Change way = Draws.oneOf(random, TableTxn.WAYS);
-        commit(new TableTxn(cluster, random, way, table, table.keys(), startTs));
+        Change protocol = Draws.oneOf(random, TableTxn.PROTOCOLS);
+        commit(new TableTxn(cluster, random, protocol, table, table.keys(), startTs));
       }
     }
     garbage.end(startTs);

@@ -38,7 +38,7 @@ public final class TwoSitesSim {
   private static final String LABEL = "zone";
   private static final int WRITERS = 3;
   private static final byte[] MIDDLE = {'m'};
-  private static final int PATIENCE_SECONDS = 25;
+  private static final int TIMEOUT_SECONDS = 25;
   private static final long CALM_NANOS = 600 * SimWorld.SECOND;
 
   /** PD changes no state until it has been the leader for this long. */
@@ -120,7 +120,7 @@ public final class TwoSitesSim {
             "dr-replicas",
             west,
             "wait-store-timeout",
-            PATIENCE_SECONDS + "s");
+            TIMEOUT_SECONDS + "s");
     return PdConfig.DEFAULT.with(
         Map.of(
             "replication",
@@ -132,27 +132,27 @@ public final class TwoSitesSim {
   /**
    * Runs a seed.
    *
-   * @param troubleSeconds the maximum length of the fault phase, in virtual seconds
+   * @param faultSeconds the maximum length of the fault phase, in virtual seconds
    * @throws ClusterViolation if an invariant is violated
    */
-  public static Outcome run(long seed, int troubleSeconds) {
+  public static Outcome run(long seed, int faultSeconds) {
     return ClusterSim.inDirectory(
-        seed, directory -> new TwoSitesSim(seed, directory).live(seed, troubleSeconds));
+        seed, directory -> new TwoSitesSim(seed, directory).simulate(seed, faultSeconds));
   }
 
-  private Outcome live(long seed, int troubleSeconds) {
+  private Outcome simulate(long seed, int faultSeconds) {
     try {
-      require(runUntil(this::isWhole), "regions do not become whole");
+      require(runUntil(this::isReplicated), "regions do not become whole");
       split();
       require(runUntil(() -> placement.regions().size() > 1), "the region does not split");
       world.onStep(this::watch);
-      long end = world.now() + SETTLE_NANOS + random.nextLong(troubleSeconds * SimWorld.SECOND);
+      long end = world.now() + SETTLE_NANOS + random.nextLong(faultSeconds * SimWorld.SECOND);
       for (int i = 0; i < WRITERS; i++) {
         startWriter(i);
       }
       while (world.now() < end) {
         world.run(world.now() + random.nextLong(4 * SimWorld.SECOND));
-        play(random.nextInt(12));
+        injectOne(random.nextInt(12));
       }
       loseEast();
       DRAutoSyncState last = state;
@@ -177,7 +177,7 @@ public final class TwoSitesSim {
     return true;
   }
 
-  private boolean isWhole() {
+  private boolean isReplicated() {
     List<RegionInfo> regions = placement.regions();
     return !regions.isEmpty()
         && regions.stream()
@@ -252,7 +252,7 @@ public final class TwoSitesSim {
 
   // Faults.
 
-  private void play(int kind) {
+  private void injectOne(int kind) {
     int store = random.nextInt(cluster.size());
     switch (kind) {
       case 0 -> {
@@ -267,13 +267,13 @@ public final class TwoSitesSim {
             cluster.crash(i);
           }
         }
-        world.run(world.now() + random.nextLong(3 * PATIENCE_SECONDS * SimWorld.SECOND));
+        world.run(world.now() + random.nextLong(3 * TIMEOUT_SECONDS * SimWorld.SECOND));
       }
       case 3, 4, 5, 6 -> {
         cluster.network().heal();
         startAll(0);
       }
-      default -> handOver();
+      default -> transferLeader();
     }
   }
 
@@ -293,7 +293,7 @@ public final class TwoSitesSim {
     }
   }
 
-  private void handOver() {
+  private void transferLeader() {
     List<RegionInfo> regions = placement.regions();
     if (!regions.isEmpty()) {
       long to = cluster.storeId(random.nextInt(cluster.size()));
@@ -306,7 +306,7 @@ public final class TwoSitesSim {
   private void loseEast() {
     if (random.nextBoolean()) {
       cutSites();
-      handOver();
+      transferLeader();
       world.run(world.now() + random.nextLong(CUT_NANOS_MAX));
     }
     world.abandon();
@@ -327,7 +327,7 @@ public final class TwoSitesSim {
       lost.add(cluster.storeId(i));
     }
     world.onStep(() -> {});
-    world.run(world.now() + 2 * PATIENCE_SECONDS * SimWorld.SECOND);
+    world.run(world.now() + 2 * TIMEOUT_SECONDS * SimWorld.SECOND);
     var recovery = placement.lead().cluster().recovery();
     recovery.begin(lost, CALM_NANOS / SimWorld.SECOND, false);
     require(runUntil(() -> !recovery.isRunning()), "the recovery does not end");
@@ -350,18 +350,18 @@ public final class TwoSitesSim {
   private void read(Fiber self, List<String> writes, List<String> wrong) {
     String missing = null;
     for (String key : writes) {
-      boolean there = isThere(self, key);
-      if (!there && promised.contains(key)) {
+      boolean found = exists(self, key);
+      if (!found && promised.contains(key)) {
         wrong.add(key);
       }
-      if (there && missing != null && caughtUp) {
+      if (found && missing != null && caughtUp) {
         wrong.add(missing + ", but not " + key);
       }
-      missing = there ? missing : key;
+      missing = found ? missing : key;
     }
   }
 
-  private boolean isThere(Fiber self, String key) {
+  private boolean exists(Fiber self, String key) {
     ByteString bytes = ByteString.copyFromUtf8(key);
     var answer =
         world

@@ -291,7 +291,7 @@ final class TxnCalls {
    *
    * @throws Refused for any other error
    */
-  void getPast(KeyError error, long untilNanos) {
+  void resolveConflict(KeyError error, long untilNanos) {
     if (!error.hasLocked()) {
       if (error.hasConflict()) {
         world.probes.hit("write conflict");

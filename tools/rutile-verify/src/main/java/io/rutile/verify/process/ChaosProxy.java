@@ -25,7 +25,7 @@ import java.util.function.IntFunction;
 public final class ChaosProxy implements AutoCloseable {
   private static final int CHUNK_BYTES = 64 * 1024;
   private static final int CONNECT_MILLIS = 2_000;
-  private static final long LOOK_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
+  private static final long POLL_NANOS = TimeUnit.MILLISECONDS.toNanos(5);
 
   private final String server;
   private volatile int serverPort;
@@ -92,7 +92,7 @@ public final class ChaosProxy implements AutoCloseable {
     Connection connection = new Connection(from, client, target);
     connections.add(connection);
     while (links.state(from, server) == Links.State.STALL && !client.isClosed()) {
-      LockSupport.parkNanos(LOOK_NANOS);
+      LockSupport.parkNanos(POLL_NANOS);
     }
     if (links.state(from, server) == Links.State.CUT) {
       connection.close();
@@ -166,7 +166,7 @@ public final class ChaosProxy implements AutoCloseable {
         LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(delay));
       }
       while (links.state(from, server) == Links.State.STALL && !client.isClosed()) {
-        LockSupport.parkNanos(LOOK_NANOS);
+        LockSupport.parkNanos(POLL_NANOS);
       }
     }
 

@@ -36,7 +36,7 @@ final class ClassArchive {
         // The lock lasts until the channel is closed.
         if (channel.tryLock() == null) {
           return ""; // Another JVM is writing the archive. Starting without it is faster than
-                     // waiting.
+          // waiting.
         }
         make(archive);
       }

@@ -119,7 +119,7 @@ public final class ClusterProcesses implements AutoCloseable {
       for (int i = 0; i < pdCount; i++) {
         restartPd(i);
       }
-      await("PD serves", () -> answers(pdEndpoint(), "/pd/api/v1/leader"));
+      await("PD serves", () -> responds(pdEndpoint(), "/pd/api/v1/leader"));
       for (int i = 0; i < storeCount; i++) {
         launchNext();
       }
@@ -327,7 +327,8 @@ public final class ClusterProcesses implements AutoCloseable {
   /** Waits until PD and all running stores are serving. */
   public void awaitServing() {
     await(
-        "PD serves", () -> pdEndpoints().stream().anyMatch(pd -> answers(pd, "/pd/api/v1/leader")));
+        "PD serves",
+        () -> pdEndpoints().stream().anyMatch(pd -> responds(pd, "/pd/api/v1/leader")));
     for (int i = 0; i < stores.size(); i++) {
       if (alive(i)) {
         awaitServing(i);
@@ -354,7 +355,7 @@ public final class ClusterProcesses implements AutoCloseable {
         });
   }
 
-  private boolean answers(String endpoint, String path) {
+  private boolean responds(String endpoint, String path) {
     try {
       return http.fetch("GET", endpoint, path).statusCode() == 200;
     } catch (IOException e) {
@@ -366,8 +367,8 @@ public final class ClusterProcesses implements AutoCloseable {
     await(what, START_MAX, condition);
   }
 
-  public void await(String what, Duration patience, BooleanSupplier condition) {
-    long deadline = System.nanoTime() + patience.toNanos();
+  public void await(String what, Duration timeout, BooleanSupplier condition) {
+    long deadline = System.nanoTime() + timeout.toNanos();
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
         throw new IllegalStateException(

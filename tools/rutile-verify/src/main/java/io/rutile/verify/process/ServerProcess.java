@@ -84,7 +84,7 @@ public class ServerProcess {
    * @param url turns a port into a URL
    */
   public List<String> pdCommand(
-      Path config, List<? extends ServerProcess> founders, IntFunction<String> url) {
+      Path config, List<? extends ServerProcess> initialMembers, IntFunction<String> url) {
     return List.of(
         "pd-server",
         "--name=" + name,
@@ -94,11 +94,11 @@ public class ServerProcess {
         "--advertise-client-urls=" + url.apply(advertisedPort),
         "--peer-urls=" + url.apply(secondPort),
         "--advertise-peer-urls=" + url.apply(advertisedPeerPort),
-        founders.contains(this)
-            ? founders.stream()
+        initialMembers.contains(this)
+            ? initialMembers.stream()
                 .map((ServerProcess pd) -> pd.name + "=" + url.apply(pd.advertisedPeerPort))
                 .collect(joining(",", "--initial-cluster=", ""))
-            : founders.stream()
+            : initialMembers.stream()
                 .map((ServerProcess pd) -> url.apply(pd.advertisedPort))
                 .collect(joining(",", "--join=", "")));
   }

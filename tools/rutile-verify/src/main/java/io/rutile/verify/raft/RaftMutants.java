@@ -29,7 +29,7 @@ public final class RaftMutants {
         new Mutant(
             "vote not persisted", CORE + "ReadyAssembler", "voteChanged", returnBoolean(false)),
         new Mutant(
-            "promises sent before the write", CORE + "Outbox", "sendAfterWrite", sendAtOnce()),
+            "promises sent before the write", CORE + "Outbox", "sendAfterWrite", sendImmediately()),
         new Mutant(
             "own log counted before the write",
             "io.rutile.raft.log.RaftLogView",
@@ -129,7 +129,7 @@ public final class RaftMutants {
             lossy()));
   }
 
-  private static CodeTransform sendAtOnce() {
+  private static CodeTransform sendImmediately() {
     return replaceBody(code ->
         code.aload(0)
             .aload(1)

@@ -51,13 +51,13 @@ public final class RaftSim {
   final SimChecker checker;
   final RandomGenerator random;
   private final long seed;
-  private final SimTrouble trouble;
+  private final FaultInjector faults;
   private long events;
   private long traceHash;
   private long requests;
   private long snapshots;
   private boolean calm;
-  private boolean clientsGone;
+  private boolean clientsStopped;
 
   private RaftSim(long seed) {
     this.seed = seed;
@@ -70,13 +70,13 @@ public final class RaftSim {
       members.addVoters(id);
     }
     for (long id = 1; id <= options.voters() + options.spares(); id++) {
-      SimDisk disk = id <= options.voters() ? SimDisk.founding(members.build()) : new SimDisk();
+      SimDisk disk = id <= options.voters() ? SimDisk.bootstrapped(members.build()) : new SimDisk();
       // Clock rates differ by up to 8 percent, which leases must tolerate.
       int interval = SimOptions.TICK * (96 + random.nextInt(9)) / 100;
       nodes.add(new SimNode(id, disk, interval, options, source.split()));
     }
     this.checker = new SimChecker(nodes);
-    this.trouble = new SimTrouble(this);
+    this.faults = new FaultInjector(this);
   }
 
   /**
@@ -85,10 +85,10 @@ public final class RaftSim {
    * @param faultTicks the length of the fault phase
    * @throws SimViolation if an invariant is violated
    */
-  public static Result run(long seed, int troubleTicks) {
+  public static Result run(long seed, int faultTicks) {
     RaftSim sim = new RaftSim(seed);
     try {
-      return sim.run(troubleTicks);
+      return sim.run(faultTicks);
     } catch (SimViolation violation) {
       throw new SimViolation(sim.describe(violation), violation);
     } catch (RuntimeException broken) {
@@ -109,13 +109,13 @@ public final class RaftSim {
     return text.toString();
   }
 
-  private Result run(int troubleTicks) {
+  private Result run(int faultTicks) {
     nodes.forEach(node -> clock.after(random.nextInt(node.tickInterval), () -> tick(node)));
-    trouble.begin();
+    faults.begin();
     clock.after(1, this::client);
-    runUntil(clock.now() + (long) troubleTicks * SimOptions.TICK);
-    long electionTicks = calmDown();
-    agree();
+    runUntil(clock.now() + (long) faultTicks * SimOptions.TICK);
+    long electionTicks = stopFaultsAndElect();
+    awaitConvergence();
     return new Result(
         seed,
         events,
@@ -123,10 +123,10 @@ public final class RaftSim {
         checker.highestCommit(),
         checker.terms(),
         checker.reads(),
-        trouble.crashes(),
-        trouble.confChanges(),
+        faults.crashes(),
+        faults.confChanges(),
         snapshots,
-        trouble.transfers(),
+        faults.transfers(),
         electionTicks);
   }
 
@@ -142,9 +142,9 @@ public final class RaftSim {
   }
 
   /** Stops all faults and waits for a leader. */
-  private long calmDown() {
+  private long stopFaultsAndElect() {
     calm = true;
-    trouble.end();
+    faults.end();
     network.calm();
     for (SimNode node : nodes) {
       node.pausedUntil = 0;
@@ -179,11 +179,11 @@ public final class RaftSim {
   }
 
   /** Waits until every member has applied all committed entries. */
-  private void agree() {
+  private void awaitConvergence() {
     runUntil(clock.now() + (long) CALM_WORK_TICKS * SimOptions.TICK);
-    clientsGone = true;
+    clientsStopped = true;
     long start = clock.now();
-    while (!agreed()) {
+    while (!hasConverged()) {
       runUntil(clock.now() + SimOptions.TICK);
       SimChecker.require(
           clock.now() - start < (long) AGREEMENT_TICKS_MAX * SimOptions.TICK,
@@ -191,7 +191,7 @@ public final class RaftSim {
     }
   }
 
-  private boolean agreed() {
+  private boolean hasConverged() {
     SimNode leader = leader();
     if (leader == null || leader.machine().index() < checker.highestCommit()) {
       return false;
@@ -228,12 +228,12 @@ public final class RaftSim {
   }
 
   /** Runs {@code work} on the node, later if it is paused, never if it has crashed by then. */
-  private void onNode(SimNode node, int life, Runnable work) {
-    if (!node.isUp() || node.life != life) {
+  private void onNode(SimNode node, int incarnation, Runnable work) {
+    if (!node.isUp() || node.incarnation != incarnation) {
       return;
     }
     if (isPaused(node)) {
-      clock.after(node.pausedUntil - clock.now(), () -> onNode(node, life, work));
+      clock.after(node.pausedUntil - clock.now(), () -> onNode(node, incarnation, work));
       return;
     }
     // Deliver the ticks missed during a pause first, because leases depend on them.
@@ -246,11 +246,11 @@ public final class RaftSim {
   /** Handles the node's Readys, either now or after a short delay. */
   void pump(SimNode node) {
     checker.onStep(node);
-    node.keepLease(clock.now());
+    node.updateLease(clock.now());
     checker.checkLeases(clock.now());
     if (random.nextInt(4) == 0) {
-      int life = node.life;
-      clock.after(random.nextInt(100), () -> onNode(node, life, () -> takeReadys(node)));
+      int incarnation = node.incarnation;
+      clock.after(random.nextInt(100), () -> onNode(node, incarnation, () -> takeReadys(node)));
     } else {
       takeReadys(node);
     }
@@ -273,8 +273,8 @@ public final class RaftSim {
         node.disk.flush(node.machine());
       }
       if (node.disk.isFetching()) {
-        int life = node.life;
-        clock.after(1 + random.nextInt(300), () -> onNode(node, life, () -> fetch(node)));
+        int incarnation = node.incarnation;
+        clock.after(1 + random.nextInt(300), () -> onNode(node, incarnation, () -> fetch(node)));
       }
       checker.onStep(node);
     }
@@ -289,11 +289,11 @@ public final class RaftSim {
   }
 
   private void scheduleWrite(SimNode node) {
-    int life = node.life;
+    int incarnation = node.incarnation;
     boolean slow = node.nextWrite().hasWrites();
     int max = calm ? Math.min(options.diskDelayMax(), SimOptions.TICK / 4) : options.diskDelayMax();
     long delay = slow ? Math.max(1 + random.nextInt(max), node.diskHangsUntil - clock.now()) : 0;
-    clock.after(delay, () -> onNode(node, life, () -> write(node)));
+    clock.after(delay, () -> onNode(node, incarnation, () -> write(node)));
   }
 
   private void write(SimNode node) {
@@ -305,9 +305,10 @@ public final class RaftSim {
       scheduleWrite(node);
     }
     // The node may be notified of the write after its persisted messages have been sent.
-    int life = node.life;
+    int incarnation = node.incarnation;
     if (written.snapshot() == null && random.nextInt(4) == 0) {
-      clock.after(random.nextInt(200), () -> onNode(node, life, () -> reportWritten(node, number)));
+      clock.after(
+          random.nextInt(200), () -> onNode(node, incarnation, () -> reportWritten(node, number)));
     } else {
       reportWritten(node, number);
       if (written.snapshot() != null) {
@@ -325,8 +326,8 @@ public final class RaftSim {
   }
 
   private void scheduleApply(SimNode node) {
-    int life = node.life;
-    clock.after(1 + random.nextInt(300), () -> onNode(node, life, () -> apply(node)));
+    int incarnation = node.incarnation;
+    clock.after(1 + random.nextInt(300), () -> onNode(node, incarnation, () -> apply(node)));
   }
 
   private void apply(SimNode node) {
@@ -361,7 +362,7 @@ public final class RaftSim {
     }
     onNode(
         node,
-        node.life,
+        node.incarnation,
         () -> {
           trace(5, hash(message));
           node.raft().step(message);
@@ -398,7 +399,7 @@ public final class RaftSim {
   /** Reports to every node, once it is no longer paused. Only a leader acts on the report. */
   private void reportSnapshot(long peer, boolean ok) {
     for (SimNode node : nodes) {
-      onNode(node, node.life, () -> node.raft().reportSnapshot(peer, ok));
+      onNode(node, node.incarnation, () -> node.raft().reportSnapshot(peer, ok));
     }
   }
 
@@ -407,10 +408,10 @@ public final class RaftSim {
   private void client() {
     clock.after(1 + random.nextInt(calm ? 5 * SimOptions.TICK : 600), this::client);
     SimNode node = nodes.get(random.nextInt(nodes.size()));
-    if (!node.isUp() || isPaused(node) || clientsGone) {
+    if (!node.isUp() || isPaused(node) || clientsStopped) {
       return;
     }
-    onNode(node, node.life, () -> request(node));
+    onNode(node, node.incarnation, () -> request(node));
   }
 
   private void request(SimNode node) {

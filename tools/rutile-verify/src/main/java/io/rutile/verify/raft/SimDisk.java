@@ -30,8 +30,8 @@ final class SimDisk implements RaftStorage {
    */
   record Machine(long index, long term, long hash, ConfState confState) {}
 
-  static final long FOUNDING_INDEX = 5;
-  private static final long FOUNDING_TERM = 5;
+  static final long INITIAL_INDEX = 5;
+  private static final long INITIAL_TERM = 5;
 
   private final List<Entry> entries = new ArrayList<>();
   private long truncatedIndex;
@@ -54,13 +54,12 @@ final class SimDisk implements RaftStorage {
    * Creates the disk of an initial member. As in TiKV, its log starts at a later index: no entry
    * holds the initial configuration, so new members must get it from a snapshot.
    */
-  static SimDisk founding(ConfState members) {
+  static SimDisk bootstrapped(ConfState members) {
     SimDisk disk = new SimDisk();
-    disk.truncatedIndex = FOUNDING_INDEX;
-    disk.truncatedTerm = FOUNDING_TERM;
-    disk.machine = new Machine(FOUNDING_INDEX, FOUNDING_TERM, FOUNDING_INDEX, members);
-    disk.hardState =
-        HardState.newBuilder().setTerm(FOUNDING_TERM).setCommit(FOUNDING_INDEX).build();
+    disk.truncatedIndex = INITIAL_INDEX;
+    disk.truncatedTerm = INITIAL_TERM;
+    disk.machine = new Machine(INITIAL_INDEX, INITIAL_TERM, INITIAL_INDEX, members);
+    disk.hardState = HardState.newBuilder().setTerm(INITIAL_TERM).setCommit(INITIAL_INDEX).build();
     disk.syncedHardState = disk.hardState;
     return disk;
   }

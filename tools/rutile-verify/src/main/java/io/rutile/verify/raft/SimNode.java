@@ -25,7 +25,7 @@ final class SimNode {
   private final RandomGenerator random;
 
   /** Incremented by each crash, so that events for an earlier incarnation are ignored. */
-  int life;
+  int incarnation;
 
   long pausedUntil;
   long diskHangsUntil;
@@ -102,7 +102,7 @@ final class SimNode {
     proposals.clear();
     lease.revoke();
     raft = null;
-    life++;
+    incarnation++;
   }
 
   Ready takeReady(long now) {
@@ -127,7 +127,7 @@ final class SimNode {
   }
 
   /** Updates the lease from the Raft state, as a store does. */
-  void keepLease(long now) {
+  void updateLease(long now) {
     RaftNode node = raft();
     if (!node.isLeader()) {
       lease.revoke();

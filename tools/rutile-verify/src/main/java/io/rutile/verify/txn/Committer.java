@@ -66,10 +66,10 @@ final class Committer {
       // failed.
       kind = Kind.TWO_PHASES;
     }
-    Kind asked = kind;
+    Kind requested = kind;
     return txn.session
         .forAll(groups, group -> prewrite(group, TRIES))
-        .thenCompose(done -> txn.mayOversleep())
+        .thenCompose(done -> txn.maybeStall())
         .thenCompose(done ->
             switch (kind) {
               case ONE_PHASE -> {
@@ -83,7 +83,7 @@ final class Committer {
                 yield commitAll(groups, minCommitTs);
               }
               case TWO_PHASES -> {
-                sim.fallBacks += asked == kind ? 0 : 1;
+                sim.fallBacks += requested == kind ? 0 : 1;
                 yield commitPrimary(sim.oracle.next(), TRIES)
                     .thenCompose(commitTs -> commitAll(groups, commitTs));
               }
@@ -101,13 +101,13 @@ final class Committer {
 
   private void acknowledge(long commitTs) {
     sim.history.acknowledge(txn.startTs, commitTs, sim.timers.monotonicNanos());
-    sim.steps.told(txn.startTs, commitTs);
+    sim.steps.acknowledged(txn.startTs, commitTs);
   }
 
   // ---- prewrite ----
 
   private CompletableFuture<Void> prewrite(List<ByteString> keys, int tries) {
-    return txn.mayOversleep()
+    return txn.maybeStall()
         .thenCompose(awake ->
             txn.session.<PrewriteResponse>call(
                 prewriteOf(keys), keys.getFirst().toStringUtf8(), txn.startTs))
@@ -123,7 +123,7 @@ final class Committer {
             return cleared.thenCompose(done -> prewrite(keys, tries - 1));
           }
           return kind != Kind.TWO_PHASES
-                  && response.getErrorsList().stream().allMatch(Committer::mayPass)
+                  && response.getErrorsList().stream().allMatch(Committer::isBlockedByLock)
               ? TxnRun.giveUp("undetermined")
               : rollBackAfter(keys).thenCompose(done -> TxnRun.giveUp("not prewritten"));
         });
@@ -133,7 +133,7 @@ final class Committer {
    * Whether another lock blocks the prewrite. Once it is gone, a delayed duplicate of the prewrite
    * could still commit.
    */
-  private static boolean mayPass(KeyError error) {
+  private static boolean isBlockedByLock(KeyError error) {
     return error.hasLocked() || error.getAbort().contains("TsMismatch");
   }
 

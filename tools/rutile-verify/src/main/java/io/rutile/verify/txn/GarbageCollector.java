@@ -21,7 +21,7 @@ import java.util.concurrent.CompletableFuture;
  */
 final class GarbageCollector {
   /** The start ts of a request that belongs to no transaction, and so does not hold back GC. */
-  private static final long NOBODY = Long.MAX_VALUE;
+  private static final long NO_TXN = Long.MAX_VALUE;
 
   private static final int SCANS_MAX = 6;
 
@@ -43,13 +43,14 @@ final class GarbageCollector {
   }
 
   CompletableFuture<Void> round() {
-    long point = Math.min(sim.open.oldest().orElse(NOBODY) - 1, sim.oracle.last());
+    long point = Math.min(sim.open.oldest().orElse(NO_TXN) - 1, sim.oracle.last());
     if (point <= sim.safePoint) {
       return CompletableFuture.completedFuture(null);
     }
     running = true;
     Session session = new Session(sim, 0, () -> {});
-    return Session.inTurn(sim.regions(), region -> resolveLocks(session, region, point, SCANS_MAX))
+    return Session.sequentially(
+            sim.regions(), region -> resolveLocks(session, region, point, SCANS_MAX))
         .thenRun(() -> collectUpTo(point))
         .whenComplete((done, failure) -> {
           session.end();
@@ -65,23 +66,23 @@ final class GarbageCollector {
     LockResolver resolver = new LockResolver(sim, session);
     return session
         .<ScanLockResponse>call(
-            ScanLockRequest.newBuilder().setMaxVersion(point).build(), region, NOBODY)
+            ScanLockRequest.newBuilder().setMaxVersion(point).build(), region, NO_TXN)
         .thenCompose(found -> {
           if (!found.hasError() && found.getLocksCount() == 0) {
             return CompletableFuture.completedFuture(null);
           }
-          return Session.inTurn(found.getLocksList(), lock -> end(resolver, lock))
+          return Session.sequentially(found.getLocksList(), lock -> end(resolver, lock))
               .thenCompose(done -> session.pause())
               .thenCompose(done -> resolveLocks(session, region, point, scansLeft - 1));
         });
   }
 
   private static CompletableFuture<Void> end(LockResolver resolver, LockInfo lock) {
-    return resolver.resolve(lock, 0, -1).thenApply(fate -> null);
+    return resolver.resolve(lock, 0, -1).thenApply(outcome -> null);
   }
 
   private void collectUpTo(long point) {
-    if (sim.isCalm() || sim.open.oldest().orElse(NOBODY) <= point) {
+    if (sim.isCalm() || sim.open.oldest().orElse(NO_TXN) <= point) {
       return;
     }
     sim.safePoint = point;

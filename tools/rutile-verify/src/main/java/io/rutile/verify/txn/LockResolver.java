@@ -22,23 +22,23 @@ import org.jspecify.annotations.Nullable;
 /** Checks the status of a lock's transaction and resolves the lock, as a client does. */
 final class LockResolver {
   /** The status of the transaction that holds a blocking lock. */
-  sealed interface Fate {
-    record Alive() implements Fate {}
+  sealed interface TxnStatus {
+    record Alive() implements TxnStatus {}
 
     /**
      * It will commit above the caller's start ts or not at all, so a reader may bypass the lock.
      */
-    record Passable() implements Fate {}
+    record Passable() implements TxnStatus {}
 
     /** Rolled back; the lock is resolved, or is being resolved. */
-    record RolledBack() implements Fate {}
+    record RolledBack() implements TxnStatus {}
 
     /** Committed; the lock is resolved, or is being resolved. */
-    record Committed(long commitTs) implements Fate {}
+    record Committed(long commitTs) implements TxnStatus {}
   }
 
-  private static final Fate ALIVE = new Fate.Alive();
-  private static final Fate ROLLED_BACK = new Fate.RolledBack();
+  private static final TxnStatus ALIVE = new TxnStatus.Alive();
+  private static final TxnStatus ROLLED_BACK = new TxnStatus.RolledBack();
 
   private final TxnSim sim;
   private final Session session;
@@ -54,11 +54,11 @@ final class LockResolver {
    * @param caller the start_ts of the blocked transaction, or 0
    * @param current the timestamp for the TTL check; the maximum expires every lock
    */
-  CompletableFuture<Fate> resolve(LockInfo lock, long caller, long current) {
+  CompletableFuture<TxnStatus> resolve(LockInfo lock, long caller, long current) {
     if (lock.getSharedLockInfosCount() > 0) {
-      return Session.inTurn(
+      return Session.sequentially(
               lock.getSharedLockInfosList(),
-              sharer -> resolve(sharer, caller, current).thenApply(fate -> null))
+              sharer -> resolve(sharer, caller, current).thenApply(outcome -> null))
           .thenApply(done -> ALIVE);
     }
     long startTs = lock.getLockVersion();
@@ -67,10 +67,10 @@ final class LockResolver {
     }
     session.open(startTs);
     return resolve(lock, caller, current, false)
-        .whenComplete((fate, failure) -> session.close(startTs));
+        .whenComplete((outcome, failure) -> session.close(startTs));
   }
 
-  private CompletableFuture<Fate> resolve(
+  private CompletableFuture<TxnStatus> resolve(
       LockInfo lock, long caller, long current, boolean forceSync) {
     CheckTxnStatusRequest request =
         CheckTxnStatusRequest.newBuilder()
@@ -95,8 +95,8 @@ final class LockResolver {
             < TimeStamp.physicalMillis(current);
   }
 
-  private CompletableFuture<Fate> onStatus(
-      LockInfo lock, CheckTxnStatusRequest asked, CheckTxnStatusResponse status) {
+  private CompletableFuture<TxnStatus> onStatus(
+      LockInfo lock, CheckTxnStatusRequest request, CheckTxnStatusResponse status) {
     if (status.hasError()) {
       if (!status.getError().hasTxnNotFound()) {
         sim.history.violation("status of " + lock + ": " + status);
@@ -107,24 +107,28 @@ final class LockResolver {
       LockInfo primary = status.getLockInfo();
       boolean decidedBySecondaries =
           primary.getUseAsyncCommit()
-              && !asked.getForceSyncCommit()
-              && isExpired(primary, asked.getCurrentTs());
+              && !request.getForceSyncCommit()
+              && isExpired(primary, request.getCurrentTs());
       if (decidedBySecondaries && lock.getLockType() != Op.PessimisticLock) {
-        return checkSecondaries(lock, primary, asked);
+        return checkSecondaries(lock, primary, request);
       }
-      Fate fate =
-          status.getAction() == Action.MinCommitTSPushed ? new Fate.Passable() : new Fate.Alive();
-      return decidedBySecondaries ? dropPessimistic(lock) : CompletableFuture.completedFuture(fate);
+      TxnStatus outcome =
+          status.getAction() == Action.MinCommitTSPushed
+              ? new TxnStatus.Passable()
+              : new TxnStatus.Alive();
+      return decidedBySecondaries
+          ? dropPessimistic(lock)
+          : CompletableFuture.completedFuture(outcome);
     }
-    sim.history.onStatus(lock, asked, status);
+    sim.history.onStatus(lock, request, status);
     return lock.getLockType() == Op.PessimisticLock
         ? dropPessimistic(lock)
         : finish(lock, List.of(lock.getKey()), status.getCommitVersion());
   }
 
   /** An expired async commit transaction is committed if all of its locks exist. */
-  private CompletableFuture<Fate> checkSecondaries(
-      LockInfo lock, LockInfo primary, CheckTxnStatusRequest asked) {
+  private CompletableFuture<TxnStatus> checkSecondaries(
+      LockInfo lock, LockInfo primary, CheckTxnStatusRequest request) {
     sim.asyncResolved++;
     Verdict verdict = new Verdict(primary.getMinCommitTs());
     return session
@@ -133,7 +137,7 @@ final class LockResolver {
             keys -> checkSecondaries(keys, lock.getLockVersion(), verdict))
         .thenCompose(all -> {
           if (verdict.notAsync && verdict.decided == null) {
-            return resolve(lock, asked.getCallerStartTs(), asked.getCurrentTs(), true);
+            return resolve(lock, request.getCallerStartTs(), request.getCurrentTs(), true);
           }
           long commitTs = verdict.decided == null ? verdict.minCommitTs : verdict.decided;
           sim.history.verdict(lock.getLockVersion(), commitTs);
@@ -178,17 +182,17 @@ final class LockResolver {
   }
 
   /** Commits or rolls back the keys. The caller does not always wait for the result. */
-  private CompletableFuture<Fate> finish(LockInfo lock, List<ByteString> keys, long commitTs) {
+  private CompletableFuture<TxnStatus> finish(LockInfo lock, List<ByteString> keys, long commitTs) {
     long startTs = lock.getLockVersion();
-    Fate fate = commitTs == 0 ? ROLLED_BACK : new Fate.Committed(commitTs);
+    TxnStatus outcome = commitTs == 0 ? ROLLED_BACK : new TxnStatus.Committed(commitTs);
     session.open(startTs);
     CompletableFuture<Void> work =
         session
             .forAll(sim.byRegion(keys), group -> resolveKeys(group, startTs, commitTs))
             .whenComplete((done, failure) -> session.close(startTs));
     return sim.random.nextInt(3) == 0
-        ? CompletableFuture.completedFuture(fate)
-        : work.thenApply(done -> fate);
+        ? CompletableFuture.completedFuture(outcome)
+        : work.thenApply(done -> outcome);
   }
 
   private CompletableFuture<Void> resolveKeys(List<ByteString> keys, long startTs, long commitTs) {
@@ -210,7 +214,7 @@ final class LockResolver {
         });
   }
 
-  private CompletableFuture<Fate> dropPessimistic(LockInfo lock) {
+  private CompletableFuture<TxnStatus> dropPessimistic(LockInfo lock) {
     return session
         .<PessimisticRollbackResponse>call(
             PessimisticRollbackRequest.newBuilder()

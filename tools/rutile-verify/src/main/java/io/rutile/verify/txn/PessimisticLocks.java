@@ -44,7 +44,7 @@ final class PessimisticLocks {
         txn.shared.add(change.key());
       }
     }
-    return Session.inTurn(
+    return Session.sequentially(
         locked,
         change ->
             lock(change, TRIES)

@@ -37,7 +37,7 @@ final class PipelinedWrites {
     sim.pipelined++;
     List<Long> generations =
         IntStream.rangeClosed(1, 1 + sim.random.nextInt(3)).mapToObj(Long::valueOf).toList();
-    return Session.inTurn(generations, this::flush)
+    return Session.sequentially(generations, this::flush)
         .thenCompose(done -> readBack())
         .thenCompose(done -> {
           txn.changes.clear();
@@ -65,7 +65,7 @@ final class PipelinedWrites {
     }
     txn.changes.clear();
     txn.changes.addAll(flushed.values());
-    return Session.inTurn(
+    return Session.sequentially(
         sim.byRegion(keys.stream().sorted().map(ByteString::copyFromUtf8).toList()),
         group -> flush(group, generation, TRIES));
   }
@@ -105,7 +105,7 @@ final class PipelinedWrites {
   private CompletableFuture<Void> readBack() {
     List<ByteString> keys = new ArrayList<>();
     flushed.keySet().forEach(key -> keys.add(ByteString.copyFromUtf8(key)));
-    return Session.inTurn(
+    return Session.sequentially(
         sim.byRegion(keys),
         group ->
             txn.session

@@ -130,7 +130,7 @@ final class Session {
   }
 
   /** Runs the steps sequentially. */
-  static <T> CompletableFuture<Void> inTurn(
+  static <T> CompletableFuture<Void> sequentially(
       List<T> items, Function<T, CompletableFuture<Void>> step) {
     CompletableFuture<Void> done = CompletableFuture.completedFuture(null);
     for (T item : items) {
@@ -142,7 +142,7 @@ final class Session {
   /** Runs the steps either concurrently or sequentially, at random. */
   <T> CompletableFuture<Void> forAll(List<T> items, Function<T, CompletableFuture<Void>> step) {
     return sim.random.nextBoolean()
-        ? inTurn(items, step)
+        ? sequentially(items, step)
         : CompletableFuture.allOf(items.stream().map(step).toArray(CompletableFuture<?>[]::new));
   }
 }

@@ -28,7 +28,7 @@ final class Settlement {
   }
 
   void begin() {
-    Session.inTurn(sim.regions(), this::endLocks)
+    Session.sequentially(sim.regions(), this::endLocks)
         .thenCompose(ended -> readAll())
         .whenComplete((all, failure) -> {
           done = true;
@@ -46,18 +46,18 @@ final class Settlement {
           if (!found.hasError() && found.getLocksCount() == 0) {
             return CompletableFuture.completedFuture(null);
           }
-          return Session.inTurn(found.getLocksList(), this::end)
+          return Session.sequentially(found.getLocksList(), this::end)
               .thenCompose(ended -> session.pause())
               .thenCompose(ended -> endLocks(region));
         });
   }
 
   private CompletableFuture<Void> end(LockInfo lock) {
-    return resolver.resolve(lock, 0, -1).thenApply(fate -> null);
+    return resolver.resolve(lock, 0, -1).thenApply(outcome -> null);
   }
 
   private CompletableFuture<Void> readAll() {
-    return Session.inTurn(
+    return Session.sequentially(
         IntStream.range(0, sim.options.keys()).mapToObj(sim::key).toList(), this::read);
   }
 

@@ -11,7 +11,7 @@ import java.util.random.RandomGenerator;
  * @param latePercent the share of requests with a delayed duplicate
  * @param deathPerMille the chance that a client crashes at a request
  * @param lockTtlMillis the minimum lock TTL
- * @param troubleNanos the mean time between leader changes or crashes; 0 for none
+ * @param faultIntervalNanos the mean time between leader changes or crashes; 0 for none
  * @param slowPercent how often a client sleeps beyond its lock TTL
  * @param oracleStepMillis the granularity of the TSO's physical time
  * @param collectNanos the GC interval
@@ -28,7 +28,7 @@ record SimOptions(
     int latePercent,
     int deathPerMille,
     int lockTtlMillis,
-    long troubleNanos,
+    long faultIntervalNanos,
     int slowPercent,
     long oracleStepMillis,
     long collectNanos,

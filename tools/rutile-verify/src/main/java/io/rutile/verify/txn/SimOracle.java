@@ -12,7 +12,7 @@ import java.util.Map;
 final class SimOracle {
   private final Clock clock;
   private final long stepMillis;
-  private final Map<Long, Long> givenAtNanos = new HashMap<>();
+  private final Map<Long, Long> allocatedAtNanos = new HashMap<>();
   private long last;
 
   SimOracle(Clock clock, long stepMillis) {
@@ -23,7 +23,7 @@ final class SimOracle {
   long next() {
     long millis = clock.wallMillis() / stepMillis * stepMillis;
     last = Math.max(last + 1, TimeStamp.compose(millis, 0));
-    givenAtNanos.put(last, clock.monotonicNanos());
+    allocatedAtNanos.put(last, clock.monotonicNanos());
     return last;
   }
 
@@ -32,7 +32,7 @@ final class SimOracle {
   }
 
   /** When a timestamp was allocated, or 0 if it never was. */
-  long givenAtNanos(long timestamp) {
-    return givenAtNanos.getOrDefault(timestamp, 0L);
+  long allocatedAtNanos(long timestamp) {
+    return allocatedAtNanos.getOrDefault(timestamp, 0L);
   }
 }

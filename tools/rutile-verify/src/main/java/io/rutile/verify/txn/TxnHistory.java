@@ -52,7 +52,7 @@ final class TxnHistory {
 
   private final SimOracle oracle;
   private final Map<Long, Intent> intents = new HashMap<>();
-  private final Map<Long, Long> leastTtlMillis = new HashMap<>();
+  private final Map<Long, Long> minTtlMillis = new HashMap<>();
   private final Map<Long, Long> committed = new HashMap<>();
   private final Map<Long, Set<String>> committedKeys = new HashMap<>();
   private final Map<Long, Answer> acknowledged = new HashMap<>();
@@ -76,7 +76,7 @@ final class TxnHistory {
 
   /** Records the minimum TTL of a transaction's locks. */
   void begun(long startTs, long ttlMillis) {
-    leastTtlMillis.put(startTs, ttlMillis);
+    minTtlMillis.put(startTs, ttlMillis);
   }
 
   void read(long timestamp, Map<String, Optional<String>> values) {
@@ -86,7 +86,7 @@ final class TxnHistory {
             0,
             Map.copyOf(values),
             Map.of(),
-            oracle.givenAtNanos(timestamp),
+            oracle.allocatedAtNanos(timestamp),
             Operation.OPEN));
   }
 
@@ -104,17 +104,17 @@ final class TxnHistory {
   }
 
   /** Checks and records the outcome that CheckTxnStatus reported. */
-  void onStatus(LockInfo lock, CheckTxnStatusRequest asked, CheckTxnStatusResponse status) {
-    long startTs = asked.getLockTs();
+  void onStatus(LockInfo lock, CheckTxnStatusRequest request, CheckTxnStatusResponse status) {
+    long startTs = request.getLockTs();
     boolean expiry =
         status.getAction() == Action.TTLExpireRollback
             || status.getAction() == Action.TTLExpirePessimisticRollback;
-    long ttl = leastTtlMillis.getOrDefault(startTs, 0L);
-    long current = asked.getCurrentTs();
+    long ttl = minTtlMillis.getOrDefault(startTs, 0L);
+    long current = request.getCurrentTs();
     if (expiry
         && !TimeStamp.isMax(current)
         && TimeStamp.physicalMillis(startTs) + ttl >= TimeStamp.physicalMillis(current)) {
-      violation(startTs + " was rolled back before its time was over: " + asked);
+      violation(startTs + " was rolled back before its time was over: " + request);
     }
     boolean open =
         lock.getLockType() == Op.PessimisticLock
@@ -234,7 +234,7 @@ final class TxnHistory {
         absent,
         intent.writes(),
         intent.guards(),
-        oracle.givenAtNanos(startTs),
+        oracle.allocatedAtNanos(startTs),
         answer == null ? Operation.OPEN : answer.atNanos());
   }
 }

@@ -55,7 +55,7 @@ final class TxnReader {
             .mapToObj(sim::key)
             .toList();
     return switch (sim.random.nextInt(4)) {
-      case 0 -> Session.inTurn(sim.regions(), region -> scan(region, TRIES));
+      case 0 -> Session.sequentially(sim.regions(), region -> scan(region, TRIES));
       case 1 ->
           session.forAll(
               sim.byRegion(keys.stream().map(ByteString::copyFromUtf8).toList()),
@@ -177,13 +177,13 @@ final class TxnReader {
     }
     return resolver
         .resolve(error.getLocked(), startTs, sim.oracle.next())
-        .thenCompose(fate -> {
+        .thenCompose(outcome -> {
           long lock = error.getLocked().getLockVersion();
-          return switch (fate) {
-            case LockResolver.Fate.Alive _ -> session.pause();
-            case LockResolver.Fate.Passable _ -> note(passable, lock);
-            case LockResolver.Fate.RolledBack _ -> maybeNote(passable, lock);
-            case LockResolver.Fate.Committed(long commitTs) ->
+          return switch (outcome) {
+            case LockResolver.TxnStatus.Alive _ -> session.pause();
+            case LockResolver.TxnStatus.Passable _ -> note(passable, lock);
+            case LockResolver.TxnStatus.RolledBack _ -> maybeNote(passable, lock);
+            case LockResolver.TxnStatus.Committed(long commitTs) ->
                 maybeNote(commitTs <= startTs ? readThrough : passable, lock);
           };
         })

@@ -173,12 +173,12 @@ final class TxnRun {
     return session
         .forAll(
             locks,
-            lock -> resolver.resolve(lock, caller, sim.oracle.next()).thenApply(fate -> null))
+            lock -> resolver.resolve(lock, caller, sim.oracle.next()).thenApply(outcome -> null))
         .thenCompose(done -> session.pause());
   }
 
   /** Sometimes sleeps beyond the lock TTL, so that other clients consider this one dead. */
-  CompletableFuture<Void> mayOversleep() {
+  CompletableFuture<Void> maybeStall() {
     return sim.random.nextInt(100) < sim.options.slowPercent()
         ? session.sleep((lockTtlMillis + sim.random.nextInt(200)) * SimOptions.MILLI)
         : CompletableFuture.completedFuture(null);

@@ -59,7 +59,7 @@ public final class TxnSim {
       List<String> violations) {}
 
   private static final long START_MILLIS = 1_700_000_000_000L;
-  private static final long TROUBLE_MAX_NANOS = 120_000 * SimOptions.MILLI;
+  private static final long FAULT_PHASE_MAX_NANOS = 120_000 * SimOptions.MILLI;
   private static final long CALM_MAX_NANOS = 60_000 * SimOptions.MILLI;
 
   final ManualTimers timers = new ManualTimers(START_MILLIS);
@@ -150,7 +150,7 @@ public final class TxnSim {
 
   private Result run() {
     try {
-      live();
+      runWithFaults();
       settle();
     } catch (RuntimeException broken) {
       history.violation("broke: " + broken + " " + List.of(broken.getStackTrace()));
@@ -184,30 +184,30 @@ public final class TxnSim {
         violations);
   }
 
-  private void live() {
+  private void runWithFaults() {
     clients.forEach(client -> after(random.nextLong(SimOptions.MILLI * 20), client::begin));
-    if (options.troubleNanos() > 0) {
-      after(random.nextLong(2 * options.troubleNanos()), this::trouble);
+    if (options.faultIntervalNanos() > 0) {
+      after(random.nextLong(2 * options.faultIntervalNanos()), this::injectFault);
     }
     after(options.collectNanos(), this::collect);
-    long deadline = timers.monotonicNanos() + TROUBLE_MAX_NANOS;
+    long deadline = timers.monotonicNanos() + FAULT_PHASE_MAX_NANOS;
     while (clients.stream().anyMatch(client -> !client.isDone())) {
       advance(deadline, "clients that get nowhere");
     }
   }
 
-  private void advance(long deadline, String complaint) {
+  private void advance(long deadline, String timeoutMessage) {
     timers.advanceNanos(SimOptions.MILLI);
     if (timers.monotonicNanos() > deadline) {
-      throw new IllegalStateException(complaint + ": " + network.unanswered());
+      throw new IllegalStateException(timeoutMessage + ": " + network.unanswered());
     }
   }
 
-  private void trouble() {
+  private void injectFault() {
     if (calm) {
       return;
     }
-    after(random.nextLong(2 * options.troubleNanos()), this::trouble);
+    after(random.nextLong(2 * options.faultIntervalNanos()), this::injectFault);
     if (random.nextInt(4) == 0) {
       crash(random.nextInt(stores.size()));
     } else {

@@ -139,7 +139,7 @@ final class TxnTrace {
     step("quit", "txn", new Time(startTs), "refused", keys);
   }
 
-  void told(long startTs, long commitTs) {
+  void acknowledged(long startTs, long commitTs) {
     step("told", "txn", new Time(startTs), "ts", new Time(commitTs));
   }
 

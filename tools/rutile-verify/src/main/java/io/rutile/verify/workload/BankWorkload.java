@@ -58,7 +58,7 @@ public final class BankWorkload {
   /** Creates the accounts and starts the clients. The cluster must be healthy. */
   public void start(long seed) {
     long unused =
-        Connections.patiently(() -> {
+        Connections.withRetries(() -> {
           Transaction opening = connections.db().begin();
           for (int i = 0; i < ACCOUNTS; i++) {
             opening.put(account(i), Bytes.of(Long.toString(START_BALANCE)));
@@ -103,7 +103,7 @@ public final class BankWorkload {
     try {
       action.run();
     } catch (RutileClientException e) {
-      if (!Clients.bearable(e) && !(e instanceof SnapshotTooOldException)) {
+      if (!Clients.isTolerable(e) && !(e instanceof SnapshotTooOldException)) {
         throw e;
       }
       failed.incrementAndGet();

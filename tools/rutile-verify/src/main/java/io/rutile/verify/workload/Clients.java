@@ -80,7 +80,7 @@ public final class Clients {
   }
 
   /** Whether a client must expect this failure while faults are injected. */
-  public static boolean bearable(RuntimeException failure) {
+  public static boolean isTolerable(RuntimeException failure) {
     return failure instanceof ConflictException
         || failure instanceof UnavailableException
         || failure instanceof UndeterminedException

@@ -78,7 +78,7 @@ public final class ClusterFollower implements AutoCloseable {
       synchronized (ClusterFollower.this) {
         isOver = true;
         feeds.values().remove(this);
-        lost.addAll(spans.values());
+        uncovered.addAll(spans.values());
         spans.clear();
       }
     }
@@ -92,10 +92,10 @@ public final class ClusterFollower implements AutoCloseable {
   private final PdClient pd;
   private final Function<String, Channel> channels;
   private final Map<Long, Feed> feeds = new HashMap<>();
-  private final List<Span> lost = new ArrayList<>();
+  private final List<Span> uncovered = new ArrayList<>();
   private final TreeMap<Long, Map<ByteString, Row>> commits = new TreeMap<>();
   private final List<String> wrong = new ArrayList<>();
-  private final Thread looking;
+  private final Thread subscriber;
   private long nextRequest = 1;
   private long taken;
 
@@ -108,16 +108,16 @@ public final class ClusterFollower implements AutoCloseable {
   public ClusterFollower(PdClient pd, Function<String, Channel> channels) {
     this.pd = pd;
     this.channels = channels;
-    lost.add(new Span(Bytes.EMPTY, Bytes.EMPTY, 0));
-    looking = Thread.ofPlatform().daemon().name("follower").start(this::look);
+    uncovered.add(new Span(Bytes.EMPTY, Bytes.EMPTY, 0));
+    subscriber = Thread.ofPlatform().daemon().name("follower").start(this::subscribeLoop);
   }
 
-  private void look() {
+  private void subscribeLoop() {
     try {
       while (true) {
         List<Span> open;
         synchronized (this) {
-          open = List.copyOf(lost);
+          open = List.copyOf(uncovered);
         }
         open.forEach(this::follow);
         TimeUnit.MILLISECONDS.sleep(PAUSE_MILLIS);
@@ -139,7 +139,7 @@ public final class ClusterFollower implements AutoCloseable {
     }
     synchronized (this) {
       byte[] from = span.start;
-      lost.remove(span);
+      uncovered.remove(span);
       for (RegionInfo region : regions) {
         byte[] start = region.region().getStartKey().toByteArray();
         byte[] end = region.region().getEndKey().toByteArray();
@@ -162,7 +162,7 @@ public final class ClusterFollower implements AutoCloseable {
           return;
         }
       }
-      lost.add(new Span(from, span.end, span.matcher.resolvedTs()));
+      uncovered.add(new Span(from, span.end, span.matcher.resolvedTs()));
     }
   }
 
@@ -177,7 +177,7 @@ public final class ClusterFollower implements AutoCloseable {
             });
     if (feed.isOver) {
       feeds.remove(storeId);
-      lost.add(span);
+      uncovered.add(span);
       return;
     }
     long request = nextRequest++;
@@ -208,7 +208,7 @@ public final class ClusterFollower implements AutoCloseable {
     }
     if (event.hasError()) {
       feed.spans.remove(event.getRequestId());
-      lost.add(span);
+      uncovered.add(span);
       return;
     }
     event.getEntries().getEntriesList().forEach(span.matcher::onRow);
@@ -221,7 +221,7 @@ public final class ClusterFollower implements AutoCloseable {
   /** The minimum resolved ts over all ranges. */
   public synchronized long resolved() {
     long least = Long.MAX_VALUE;
-    for (Span span : lost) {
+    for (Span span : uncovered) {
       least = Math.min(least, span.matcher.resolvedTs());
     }
     for (Feed feed : feeds.values()) {
@@ -256,6 +256,6 @@ public final class ClusterFollower implements AutoCloseable {
 
   @Override
   public void close() {
-    looking.interrupt();
+    subscriber.interrupt();
   }
 }

@@ -30,7 +30,7 @@ import java.util.function.Supplier;
 
 /** A client's connections to one cluster. Thread-safe. */
 public final class Connections implements AutoCloseable {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration CONNECT_TIMEOUT = Duration.ofSeconds(60);
   private static final long SPLIT_SECONDS_MAX = 10;
 
   private final ChannelPool channels;
@@ -47,17 +47,18 @@ public final class Connections implements AutoCloseable {
 
   public Connections(List<String> pdEndpoints, ChannelOptions transport, ClientOptions options) {
     this.channels = new ChannelPool(transport);
-    this.pd = GrpcPdClient.connect(channels, pdEndpoints, Clock.system(), PATIENCE);
-    this.db = Rutile.connect(String.join(",", pdEndpoints), options.withConnectTimeout(PATIENCE));
+    this.pd = GrpcPdClient.connect(channels, pdEndpoints, Clock.system(), CONNECT_TIMEOUT);
+    this.db =
+        Rutile.connect(String.join(",", pdEndpoints), options.withConnectTimeout(CONNECT_TIMEOUT));
   }
 
   /** Retries a call for as long as it fails with errors that faults or CPU starvation can cause. */
-  public static <T> T patiently(Supplier<T> call) {
+  public static <T> T withRetries(Supplier<T> call) {
     while (true) {
       try {
         return call.get();
       } catch (RuntimeException e) {
-        if (!Clients.bearable(e)) {
+        if (!Clients.isTolerable(e)) {
           throw e;
         }
       }

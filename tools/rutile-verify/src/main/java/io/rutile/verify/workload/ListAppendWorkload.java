@@ -1,6 +1,6 @@
 package io.rutile.verify.workload;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 
 import io.rutile.client.Bytes;
 import io.rutile.client.Rutile;
@@ -109,7 +109,7 @@ public final class ListAppendWorkload {
     } catch (UndeterminedException e) {
       trial.commitTs = UNDETERMINED;
     } catch (RutileClientException e) {
-      if (!Clients.bearable(e)) {
+      if (!Clients.isTolerable(e)) {
         throw e;
       }
     }
@@ -161,11 +161,11 @@ public final class ListAppendWorkload {
     Set<String> keys = new TreeSet<>();
     history.forEach(trial -> keys.addAll(trial.reads.keySet()));
     // A write to every key settles the transactions whose requests may still be in flight.
-    patiently(() ->
+    withRetries(() ->
         db.run(
             TransactionOptions.PESSIMISTIC,
             txn -> txn.getAll(keys.stream().map(Bytes::of).toList())));
-    long now = patiently(db::timestamp);
+    long now = withRetries(db::timestamp);
     Map<String, List<String>> finalLists = new HashMap<>();
     keys.forEach(key -> finalLists.put(key, listAt(key, now)));
     List<Trial> undetermined = history.stream().filter(r -> r.commitTs == UNDETERMINED).toList();
@@ -200,7 +200,7 @@ public final class ListAppendWorkload {
   }
 
   private List<String> listAt(String key, long timestamp) {
-    return parse(patiently(() -> db.snapshot(timestamp).get(Bytes.of(key))));
+    return parse(withRetries(() -> db.snapshot(timestamp).get(Bytes.of(key))));
   }
 
   private static Attempt asAttempt(Trial trial) {

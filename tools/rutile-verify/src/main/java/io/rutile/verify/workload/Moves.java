@@ -21,7 +21,7 @@ public final class Moves {
   private final Map<Long, Long> leaders = new TreeMap<>();
 
   /** Samples all regions. Each new peer ID counts as a move. */
-  public void look(List<RegionInfo> regions) {
+  public void sample(List<RegionInfo> regions) {
     replicas.clear();
     leaders.clear();
     for (RegionInfo region : regions) {
@@ -51,7 +51,7 @@ public final class Moves {
   }
 
   /** The greatest number of moves of one region. */
-  public int mostOfOneRegion() {
+  public int maxPerRegion() {
     return arrivals.values().stream().mapToInt(Integer::intValue).max().orElse(0);
   }
 

@@ -53,11 +53,11 @@ public final class PutLatency {
   }
 
   /** Writes incompressible values next to each key, to give its region some size. */
-  public void fill(int valuesOfEach, int valueBytes, long seed) {
+  public void fill(int valuesPerKey, int valueBytes, long seed) {
     SplittableRandom random = new SplittableRandom(seed);
     for (byte[] key : keys) {
       Map<Bytes, Bytes> values = new HashMap<>();
-      for (int i = 0; i < valuesOfEach; i++) {
+      for (int i = 0; i < valuesPerKey; i++) {
         byte[] value = new byte[valueBytes];
         random.nextBytes(value);
         values.put(Bytes.of(Keys.text(key) + "/" + i), Bytes.of(value));
@@ -82,7 +82,7 @@ public final class PutLatency {
       int slot = into.puts.getAndIncrement();
       into.nanos[slot % SAMPLES_MAX] = System.nanoTime() - from;
     } catch (RutileClientException e) {
-      if (!Clients.bearable(e)) {
+      if (!Clients.isTolerable(e)) {
         throw e;
       }
       into.failed.getAndIncrement();

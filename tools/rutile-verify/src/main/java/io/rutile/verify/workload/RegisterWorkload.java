@@ -88,7 +88,7 @@ public final class RegisterWorkload {
     for (String key : callsByKey.keySet()) {
       Call read = new Call.Get(key);
       long from = System.nanoTime();
-      Answer answer = Connections.patiently(() -> last.ask(read));
+      Answer answer = Connections.withRetries(() -> last.execute(read));
       history.add(new Operation<>(CLIENTS, read, from, answer, System.nanoTime()));
     }
     List<Operation<Call, Answer>> calls = List.copyOf(history);
@@ -141,7 +141,7 @@ public final class RegisterWorkload {
     Optional<String> call(Call call) {
       long from = System.nanoTime();
       try {
-        Answer answer = ask(call);
+        Answer answer = execute(call);
         history.add(new Operation<>(id, call, from, answer, System.nanoTime()));
         return answer.value();
       } catch (RutileClientException e) {
@@ -149,14 +149,14 @@ public final class RegisterWorkload {
         if (e instanceof UndeterminedException && changes) {
           history.add(new Operation<>(id, call, from, Answer.DONE, Operation.OPEN));
           callsByKey.merge(call.key(), UNDETERMINED_WEIGHT, Integer::sum);
-        } else if (!Clients.bearable(e)) {
+        } else if (!Clients.isTolerable(e)) {
           throw e;
         }
         return Optional.empty();
       }
     }
 
-    private Answer ask(Call call) {
+    private Answer execute(Call call) {
       RawKv raw = connections.raw().atomic();
       Bytes key = Bytes.of(call.key());
       return switch (call) {

@@ -55,22 +55,22 @@ public final class SkewWorkload {
     SplittableRandom seeds = new SplittableRandom(seed);
     for (int client = 0; client < CLIENTS; client++) {
       SplittableRandom random = seeds.split();
-      clients.start("skew-" + client, () -> bearing(() -> transact(random)));
+      clients.start("skew-" + client, () -> tolerating(() -> transact(random)));
     }
     SplittableRandom random = seeds.split();
     clients.start(
         "skew-crashing",
         () -> {
-          bearing(() -> crash(random));
+          tolerating(() -> crash(random));
           Thread.sleep(LOCK_TTL.multipliedBy(2));
         });
   }
 
-  private static void bearing(Clients.Step step) throws InterruptedException {
+  private static void tolerating(Clients.Step step) throws InterruptedException {
     try {
       step.run();
     } catch (RuntimeException e) {
-      if (!(Futures.unwrap(e) instanceof RuntimeException cause && Clients.bearable(cause))) {
+      if (!(Futures.unwrap(e) instanceof RuntimeException cause && Clients.isTolerable(cause))) {
         throw e;
       }
     }
@@ -105,9 +105,9 @@ public final class SkewWorkload {
 
   /** A closed client sends nothing more, so its locks stay as a crash would leave them. */
   private void crash(RandomGenerator random) throws InterruptedException {
-    try (Rutile doomed = Rutile.connect(pdEndpoint)) {
+    try (Rutile crashing = Rutile.connect(pdEndpoint)) {
       long begunNanos = System.nanoTime();
-      Transaction txn = doomed.begin(options(false, serializable));
+      Transaction txn = crashing.begin(options(false, serializable));
       SkewTransaction record = new SkewTransaction(txn, keys, false, begunNanos);
       long readNanos = System.nanoTime();
       record.read(random);
@@ -154,7 +154,7 @@ public final class SkewWorkload {
   public List<TimestampReplayChecker.Violation> end() {
     clients.end();
     undetermined.forEach(this::settle);
-    committed.add(Connections.patiently(this::readAll));
+    committed.add(Connections.withRetries(this::readAll));
     return TimestampReplayChecker.check(
         committed.stream().flatMap(txn -> txn.toReplay(serializable).stream()).toList());
   }
@@ -171,7 +171,7 @@ public final class SkewWorkload {
   /** The commit ts is the first timestamp at which the receipt exists. */
   private void settle(SkewTransaction txn) {
     long absent = txn.startTs();
-    long present = Connections.patiently(db::timestamp);
+    long present = Connections.withRetries(db::timestamp);
     if (!hasReceipt(txn, present)) {
       return;
     }
@@ -188,7 +188,7 @@ public final class SkewWorkload {
   }
 
   private boolean hasReceipt(SkewTransaction txn, long timestamp) {
-    return Connections.patiently(() -> db.snapshot(timestamp).get(txn.receipt()).isPresent());
+    return Connections.withRetries(() -> db.snapshot(timestamp).get(txn.receipt()).isPresent());
   }
 
   @Override

@@ -39,10 +39,11 @@ record Recorded(long start, ByteString prefix) {
   /** Numbers above this are timestamps. */
   private static final long TIMESTAMPS_FROM = 1L << 50;
 
-  private static final Set<String> LEFT_OUT =
+  private static final Set<String> IGNORED_FIELDS =
       Set.of("exec_details", "exec_details_v2", "duration_to_last_update_ms", "debug_info");
   private static final Set<String> TEXTS = Set.of("retryable", "abort");
-  private static final Set<String> OF_A_LOCK = Set.of("type", "start_ts", "primary", "short_value");
+  private static final Set<String> LOCK_FIELDS =
+      Set.of("type", "start_ts", "primary", "short_value");
   private static final Set<String> HINTS = Set.of("last_change_ts", "versions_to_last_change");
 
   /** Fills a message from its recorded fields. */
@@ -104,8 +105,8 @@ record Recorded(long start, ByteString prefix) {
         .getAllFields()
         .forEach((field, value) -> {
           String name = field.getName();
-          if (LEFT_OUT.contains(name)
-              || (type.equals("MvccLock") && !OF_A_LOCK.contains(name))
+          if (IGNORED_FIELDS.contains(name)
+              || (type.equals("MvccLock") && !LOCK_FIELDS.contains(name))
               || (type.equals("MvccWrite") && HINTS.contains(name))) {
             return;
           }
@@ -184,7 +185,7 @@ record Recorded(long start, ByteString prefix) {
    * reports the user key instead of the engine key, because clients display it. And a long value
    * that a pipelined transaction has overwritten is not left behind.
    */
-  static Object normal(Object recorded) {
+  static Object normalize(Object recorded) {
     return switch (recorded) {
       case Map<?, ?> map when map.get("v") instanceof String text && isVersion(text) -> {
         String key =
@@ -193,7 +194,7 @@ record Recorded(long start, ByteString prefix) {
       }
       case Map<?, ?> map -> {
         Map<Object, Object> all = new HashMap<>();
-        map.forEach((name, value) -> all.put(name, normal(value)));
+        map.forEach((name, value) -> all.put(name, normalize(value)));
         if (all.containsKey("writes") || all.containsKey("lock")) {
           all.computeIfPresent("values", (name, values) -> owned((List<?>) values, all));
         }
@@ -201,7 +202,7 @@ record Recorded(long start, ByteString prefix) {
       }
       case List<?> list -> {
         List<Object> all = new ArrayList<>();
-        list.forEach(one -> all.add(normal(one)));
+        list.forEach(one -> all.add(normalize(one)));
         yield all;
       }
       case Integer number -> number.longValue();

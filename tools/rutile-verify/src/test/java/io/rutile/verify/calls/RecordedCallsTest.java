@@ -50,7 +50,7 @@ class RecordedCallsTest {
   private static final long START_MILLIS = 1_800_000_000_000L;
 
   /** Calls use timestamps up to 20 ms after the start of their sequence. */
-  private static final long APART_MILLIS = 25;
+  private static final long SEQUENCE_INTERVAL_MILLIS = 25;
 
   private static final int KINDS_SHOWN = 30;
   private static final JsonMapper JSON = new JsonMapper();
@@ -67,7 +67,7 @@ class RecordedCallsTest {
               engine,
               count ->
                   CompletableFuture.completedFuture(
-                      TimeStamp.compose(clock.wallMillis() + APART_MILLIS, 0)),
+                      TimeStamp.compose(clock.wallMillis() + SEQUENCE_INTERVAL_MILLIS, 0)),
               DeadlockTransport.NONE,
               clock,
               clock,
@@ -91,13 +91,13 @@ class RecordedCallsTest {
   }
 
   @Test
-  void everyCallIsAnsweredAsByTikv() throws Exception {
+  void everyResponseMatchesTikv() throws Exception {
     addCalls(RawKv.class, storage.raw());
     addCalls(TxnKv.class, storage.txn());
     List<String> sequences = sequences();
     int same = 0;
     for (int i = 0; i < sequences.size(); i++) {
-      clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(APART_MILLIS));
+      clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(SEQUENCE_INTERVAL_MILLIS));
       Recorded form =
           new Recorded(
               TimeStamp.compose(clock.wallMillis(), 0),
@@ -109,7 +109,7 @@ class RecordedCallsTest {
     storage.close();
     String result = "%d of %d sequences".formatted(same, sequences.size());
     System.out.println(result);
-    assertThat(same).as("%s%n%s", result, shown()).isEqualTo(sequences.size());
+    assertThat(same).as("%s%n%s", result, summary()).isEqualTo(sequences.size());
   }
 
   private static List<String> sequences() throws IOException {
@@ -124,9 +124,9 @@ class RecordedCallsTest {
 
   private void addCalls(Class<?> type, Object target) throws ReflectiveOperationException {
     for (Method method : type.getMethods()) {
-      Class<?>[] takes = method.getParameterTypes();
-      if (takes.length == 1 && Message.class.isAssignableFrom(takes[0])) {
-        Message request = (Message) takes[0].getMethod("getDefaultInstance").invoke(null);
+      Class<?>[] parameters = method.getParameterTypes();
+      if (parameters.length == 1 && Message.class.isAssignableFrom(parameters[0])) {
+        Message request = (Message) parameters[0].getMethod("getDefaultInstance").invoke(null);
         calls.put(request.getDescriptorForType().getFullName(), new Call(target, method, request));
       }
     }
@@ -146,8 +146,8 @@ class RecordedCallsTest {
         form.read(
             (Map<?, ?>) recorded.get(2), request.getFieldBuilder(type.findFieldByName("context")));
       }
-      Object expected = Recorded.normal(recorded.getLast());
-      Object answer = Recorded.normal(form.write(call.answer(request.build())));
+      Object expected = Recorded.normalize(recorded.getLast());
+      Object answer = Recorded.normalize(form.write(call.answer(request.build())));
       if (!answer.equals(expected)) {
         same = false;
         note(method, line, i, recorded, (Map<?, ?>) expected, (Map<?, ?>) answer);
@@ -180,7 +180,7 @@ class RecordedCallsTest {
                     answer));
   }
 
-  private String shown() {
+  private String summary() {
     StringBuilder text = new StringBuilder();
     differences.entrySet().stream()
         .sorted((a, b) -> b.getValue().size() - a.getValue().size())

@@ -24,14 +24,14 @@ import org.junit.jupiter.params.provider.ValueSource;
  */
 class KnownHistoriesTest {
   private static final int KEYS = 10;
-  private static final int CALLS_OF_ONE = 40;
+  private static final int CALLS_PER_CLIENT = 40;
 
   private final LinearizabilityChecker<String, Call, Answer> checker =
       new LinearizabilityChecker<>(new TextModel(), 50_000_000);
 
   @Test
   @EnabledIfSystemProperty(named = "rutile.porcupine", matches = ".+")
-  void publishedOnes() throws Exception {
+  void matchesPorcupinesVerdicts() throws Exception {
     PublishedHistories published =
         new PublishedHistories(Path.of(System.getProperty("rutile.porcupine")));
     Map<Path, Boolean> verdicts = published.verdicts();
@@ -60,7 +60,7 @@ class KnownHistoriesTest {
    */
   @ParameterizedTest
   @ValueSource(ints = {1, 10, 50})
-  void appendsOfManyClients(int clients) {
+  void detectsAStaleReadAmongConcurrentAppends(int clients) {
     for (long seed = 0; seed < 5; seed++) {
       List<Operation<Call, Answer>> history = appends(clients, new Random(seed));
       assertThat(checker.check(history).verdict())
@@ -76,15 +76,15 @@ class KnownHistoriesTest {
     Map<String, String> texts = new HashMap<>();
     long[] free = new long[clients];
     List<Operation<Call, Answer>> history = new ArrayList<>();
-    for (int i = 0; i < clients * CALLS_OF_ONE; i++) {
+    for (int i = 0; i < clients * CALLS_PER_CLIENT; i++) {
       // The client that has been idle longest makes the next call, which takes effect at 100 * i.
       int client = 0;
       for (int other = 1; other < clients; other++) {
         client = free[other] < free[client] ? other : client;
       }
-      long moment = 100L * i;
-      long begun = Math.max(free[client] + 1, moment - random.nextInt(30 * clients));
-      long returned = moment + random.nextInt(30 * clients);
+      long effectiveAt = 100L * i;
+      long begun = Math.max(free[client] + 1, effectiveAt - random.nextInt(30 * clients));
+      long returned = effectiveAt + random.nextInt(30 * clients);
       free[client] = returned;
       String key = Integer.toString(random.nextInt(KEYS));
       String text = texts.getOrDefault(key, "");
@@ -94,7 +94,7 @@ class KnownHistoriesTest {
           new Operation<>(
               client,
               new Call(read ? Kind.READ : Kind.APPEND, key, read ? "" : appended, ""),
-              Math.min(begun, moment),
+              Math.min(begun, effectiveAt),
               new Answer(read ? text : "", true),
               returned));
       if (!read) {
@@ -113,7 +113,7 @@ class KnownHistoriesTest {
     List<Operation<Call, Answer>> changed = new ArrayList<>(history);
     for (int i = 0; i < history.size(); i++) {
       Operation<Call, Answer> read = history.get(i);
-      String forgotten = read.input().kind() == Kind.READ ? answeredBefore(history, read) : "";
+      String forgotten = read.input().kind() == Kind.READ ? lastAppendBefore(history, read) : "";
       if (!forgotten.isEmpty()) {
         String text = read.output().text();
         changed.set(
@@ -131,7 +131,7 @@ class KnownHistoriesTest {
   }
 
   /** The last text whose append completed before {@code read} began, or "". */
-  private static String answeredBefore(
+  private static String lastAppendBefore(
       List<Operation<Call, Answer>> history, Operation<Call, Answer> read) {
     return history.stream()
         .filter(append -> append.input().kind() == Kind.APPEND)
@@ -147,7 +147,7 @@ class KnownHistoriesTest {
    * Then adds a read of a value that was overwritten before the read began.
    */
   @Test
-  void aRegisterWithLostAnswers() {
+  void detectsAStaleReadDespiteLostResponses() {
     for (long seed = 0; seed < 30; seed++) {
       List<Operation<Call, Answer>> history = register(new Random(seed));
       assertThat(checker.check(history).verdict())
@@ -175,9 +175,9 @@ class KnownHistoriesTest {
     List<Operation<Call, Answer>> history = new ArrayList<>();
     String text = "";
     for (int i = 0; i < 60; i++) {
-      long moment = 10L * i;
-      long call = moment - random.nextInt(20);
-      long returned = random.nextInt(20) == 0 ? Operation.OPEN : moment + random.nextInt(20);
+      long effectiveAt = 10L * i;
+      long call = effectiveAt - random.nextInt(20);
+      long returned = random.nextInt(20) == 0 ? Operation.OPEN : effectiveAt + random.nextInt(20);
       String value = Integer.toString(random.nextInt(5));
       Call input =
           switch (random.nextInt(3)) {
@@ -188,7 +188,7 @@ class KnownHistoriesTest {
       boolean hit = input.kind() != Kind.SWAP || input.expected().equals(text);
       Answer answer = new Answer(input.kind() == Kind.READ ? text : "", hit);
       if (input.kind() == Kind.READ) {
-        returned = Math.min(returned, moment + 20);
+        returned = Math.min(returned, effectiveAt + 20);
       } else if (hit) {
         text = value;
       }

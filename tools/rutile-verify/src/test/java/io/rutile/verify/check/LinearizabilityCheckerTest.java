@@ -35,7 +35,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void aStaleReadAfterAnAnsweredWriteIsFound() {
+  void detectsAStaleReadAfterAnAcknowledgedWrite() {
     put(0, "k", "a", 0, 10);
     get(1, "k", null, 11, 12);
     assertThat(verdict()).isEqualTo(Verdict.NOT_LINEARIZABLE);
@@ -52,7 +52,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void anOpenWriteThatNobodySawIsNoViolation() {
+  void anUnobservedOpenWriteIsAllowed() {
     history.add(new Operation<>(0, new Call.Put("k", "a"), 0, Answer.DONE, Operation.OPEN));
     get(1, "k", null, 10, 20);
     assertThat(verdict()).isEqualTo(Verdict.LINEARIZABLE);
@@ -74,7 +74,7 @@ class LinearizabilityCheckerTest {
   }
 
   @Test
-  void aBudgetThatIsUsedUpIsNotAVerdict() {
+  void anExhaustedBudgetGivesAnUnknownVerdict() {
     put(0, "k", "a", 0, 10);
     put(1, "k", "b", 0, 10);
     get(2, "k", "c", 0, 10);
@@ -114,9 +114,9 @@ class LinearizabilityCheckerTest {
     Optional<String> value = Optional.empty();
     int operations = 5 + random.nextInt(60);
     for (int i = 0; i < operations; i++) {
-      long moment = 10L * i;
-      long call = moment - random.nextInt(40);
-      long returned = moment + random.nextInt(40);
+      long effectiveAt = 10L * i;
+      long call = effectiveAt - random.nextInt(40);
+      long returned = effectiveAt + random.nextInt(40);
       switch (random.nextInt(3)) {
         case 0 -> {
           value = Optional.of("v" + i);

@@ -52,7 +52,7 @@ class TimestampReplayCheckerTest {
   }
 
   @Test
-  void aStartTimestampThatIsTooOldForItsTimeIsFound() {
+  void detectsARealTimeViolation() {
     assertThat(
             rules(
                 txn(1, 10, Map.of(), Map.of("k", "a"), 0, 1), txn(9, 0, Map.of(), Map.of(), 5, 6)))
@@ -76,12 +76,12 @@ class TimestampReplayCheckerTest {
       List<Transaction> history = record(random);
       assertThat(TimestampReplayChecker.check(history)).as("seed %d", seed).isEmpty();
       int victim = random.nextInt(history.size());
-      Transaction honest = history.get(victim);
-      Map<String, Optional<String>> reads = new HashMap<>(honest.reads());
+      Transaction original = history.get(victim);
+      Map<String, Optional<String>> reads = new HashMap<>(original.reads());
       reads.put("k0", Optional.of("never written"));
       history.set(
           victim,
-          new Transaction(honest.startTs(), honest.commitTs(), reads, honest.writes(), 0, 0));
+          new Transaction(original.startTs(), original.commitTs(), reads, original.writes(), 0, 0));
       assertThat(TimestampReplayChecker.check(history)).as("seed %d", seed).isNotEmpty();
     }
   }

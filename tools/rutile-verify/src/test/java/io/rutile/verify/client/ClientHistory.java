@@ -122,7 +122,7 @@ final class ClientHistory implements AutoCloseable {
     }
     long safePoint = Math.min(candidates.remove(), watchedTs);
     txns.safePoint.accumulateAndGet(safePoint, Math::max);
-    Connections.patiently(() -> PdClient.await(pd.updateGcSafePoint(safePoint)));
+    Connections.withRetries(() -> PdClient.await(pd.updateGcSafePoint(safePoint)));
   }
 
   static void pause(Duration time) {

@@ -95,7 +95,7 @@ class ClientHistoryTest {
         history.awaitProgress();
         for (ClusterFault fault : faults) {
           String key = RecordedTxn.KEYS.get(random.nextInt(RecordedTxn.KEYS.size()));
-          int victim = Connections.patiently(() -> leader(cluster, connections, encoded(key)));
+          int victim = Connections.withRetries(() -> leader(cluster, connections, encoded(key)));
           System.out.println(
               "RESULT client history fault " + fault + ", leader on store " + victim);
           fault.inject(cluster, victim, history::awaitProgress);

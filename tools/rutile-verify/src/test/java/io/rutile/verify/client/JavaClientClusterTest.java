@@ -55,7 +55,7 @@ class JavaClientClusterTest {
   private void run(int kills) throws Exception {
     try (Playground playground = Playground.start(directory, 3)) {
       TiConfiguration configuration =
-          JavaClients.patient(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+          JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
       configuration.setRawKVWriteTimeoutInMS(2_000);
       try (Connections connections = new Connections(playground.pdEndpoint());
           TiSession session = TiSession.create(configuration)) {
@@ -85,7 +85,7 @@ class JavaClientClusterTest {
       System.out.printf(
           "RESULT official-client kills=%d acknowledged=%d lost=0 refused=%d%n",
           kills, acknowledged.size(), refused.get());
-      noStoreOutlives(playground);
+      assertStoresExitWithPlayground(playground);
     }
   }
 
@@ -95,7 +95,7 @@ class JavaClientClusterTest {
   }
 
   /** If the playground itself is killed, its stores must exit and release their ports and files. */
-  private static void noStoreOutlives(Playground playground) throws Exception {
+  private static void assertStoresExitWithPlayground(Playground playground) throws Exception {
     List<ProcessHandle> stores = playground.stores();
     ProcessHandle.of(playground.process().pid()).orElseThrow().destroyForcibly();
     for (ProcessHandle store : stores) {

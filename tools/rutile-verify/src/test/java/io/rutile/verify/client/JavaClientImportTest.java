@@ -21,7 +21,7 @@ import org.tikv.shade.com.google.protobuf.ByteString;
 /** TiKV's Java client ingests SSTs into three stores. The data must survive the loss of a store. */
 @Tag("night")
 class JavaClientImportTest {
-  private static final int PAIRS = 100_000;
+  private static final int ENTRIES = 100_000;
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -31,22 +31,23 @@ class JavaClientImportTest {
   }
 
   @Test
-  void everyStoreHasTheFiles() throws Exception {
+  void ingestedDataSurvivesTheLossOfAStore() throws Exception {
     List<Pair<ByteString, ByteString>> pairs = new ArrayList<>();
-    for (int i = 0; i < PAIRS; i++) {
+    for (int i = 0; i < ENTRIES; i++) {
       pairs.add(Pair.create(bytes("key-%06d", i), bytes("value-%d", i)));
     }
     try (Playground playground = Playground.start(directory, 3);
         Connections connections = new Connections(playground.pdEndpoint());
         TiSession session =
             TiSession.create(
-                JavaClients.patient(TiConfiguration.createRawDefault(playground.pdEndpoint())));
+                JavaClients.withLongTimeouts(
+                    TiConfiguration.createRawDefault(playground.pdEndpoint())));
         RawKVClient raw = session.createRawClient()) {
       playground.await("three replicas", () -> connections.replicated(3));
       raw.ingest(pairs);
-      assertThat(raw.scanPrefix(ByteString.copyFromUtf8("key-"))).hasSize(PAIRS);
+      assertThat(raw.scanPrefix(ByteString.copyFromUtf8("key-"))).hasSize(ENTRIES);
       playground.stores().getFirst().destroyForcibly();
-      for (int i = 0; i < PAIRS; i += PAIRS / 10) {
+      for (int i = 0; i < ENTRIES; i += ENTRIES / 10) {
         assertThat(raw.get(pairs.get(i).first)).hasValue(pairs.get(i).second);
       }
     }

@@ -47,7 +47,7 @@ abstract class JavaClientRawCases {
         Playground.start(
             directory, 1, "--api-version", apiVersion == ApiVersion.V2 ? "2" : "1", "--enable-ttl");
     TiConfiguration configuration =
-        JavaClients.patient(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+        JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
     configuration.setApiVersion(apiVersion);
     configuration.setEnableAtomicForCAS(true);
     session = TiSession.create(configuration);

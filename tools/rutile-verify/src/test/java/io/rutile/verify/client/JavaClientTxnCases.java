@@ -62,7 +62,7 @@ abstract class JavaClientTxnCases {
                 ? Map.of("storage.api-version", "2", "storage.enable-ttl", "true")
                 : Map.of());
     TiConfiguration configuration =
-        JavaClients.patient(TiConfiguration.createDefault(node.endpoint()));
+        JavaClients.withLongTimeouts(TiConfiguration.createDefault(node.endpoint()));
     configuration.setApiVersion(apiVersion);
     session = TiSession.create(configuration);
     client = session.createKVClient();
@@ -181,7 +181,7 @@ abstract class JavaClientTxnCases {
     String prefix = prefix();
     put(prefix, 1, "");
     AtomicInteger committed = new AtomicInteger();
-    ConcurrentLinkedQueue<Throwable> surprises = new ConcurrentLinkedQueue<>();
+    ConcurrentLinkedQueue<Throwable> unexpected = new ConcurrentLinkedQueue<>();
     List<Thread> threads = new ArrayList<>();
     for (int t = 0; t < 4; t++) {
       threads.add(
@@ -194,7 +194,7 @@ abstract class JavaClientTxnCases {
                   } catch (GaveUpException e) {
                     // A conflict: this attempt wrote nothing.
                   } catch (Throwable e) {
-                    surprises.add(e);
+                    unexpected.add(e);
                   }
                 }
               }));
@@ -202,7 +202,7 @@ abstract class JavaClientTxnCases {
     for (Thread thread : threads) {
       thread.join();
     }
-    assertThat(surprises).isEmpty();
+    assertThat(unexpected).isEmpty();
     assertThat(committed.get()).isPositive();
     assertThat(read(prefix + 0, timestamp())).hasSize(committed.get());
   }

@@ -4,7 +4,7 @@ import org.tikv.common.TiConfiguration;
 
 /** Settings of the official Java client. */
 public final class JavaClients {
-  private static final int PATIENCE_MILLIS = 60_000;
+  private static final int TIMEOUT_MILLIS = 60_000;
 
   private JavaClients() {}
 
@@ -12,12 +12,12 @@ public final class JavaClients {
    * Raises the RawKV timeouts. The default of two seconds is too short on a machine that is also
    * compiling and running other tests.
    */
-  public static TiConfiguration patient(TiConfiguration configuration) {
-    configuration.setRawKVReadTimeoutInMS(PATIENCE_MILLIS);
-    configuration.setRawKVWriteTimeoutInMS(PATIENCE_MILLIS);
-    configuration.setRawKVBatchReadTimeoutInMS(PATIENCE_MILLIS);
-    configuration.setRawKVBatchWriteTimeoutInMS(PATIENCE_MILLIS);
-    configuration.setRawKVScanTimeoutInMS(PATIENCE_MILLIS);
+  public static TiConfiguration withLongTimeouts(TiConfiguration configuration) {
+    configuration.setRawKVReadTimeoutInMS(TIMEOUT_MILLIS);
+    configuration.setRawKVWriteTimeoutInMS(TIMEOUT_MILLIS);
+    configuration.setRawKVBatchReadTimeoutInMS(TIMEOUT_MILLIS);
+    configuration.setRawKVBatchWriteTimeoutInMS(TIMEOUT_MILLIS);
+    configuration.setRawKVScanTimeoutInMS(TIMEOUT_MILLIS);
     return configuration;
   }
 }

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.io.TempDir;
 class SerializableHistoryTest {
   private static final int STORES = 3;
   private static final int UPDATES_PER_STEP = 30;
-  private static final Duration PATIENCE = Duration.ofMinutes(3);
+  private static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   private final long seed = FirstSeed.get();
 
@@ -54,7 +54,7 @@ class SerializableHistoryTest {
     try {
       cluster.await(
           "write skew and a phantom",
-          PATIENCE,
+          TIMEOUT,
           () -> workload.updates() > 0 && anomalies(workload).containsAll(expected));
     } finally {
       violations = workload.end();
@@ -86,7 +86,7 @@ class SerializableHistoryTest {
       }
       cluster.awaitServing();
     }
-    cluster.await("client crashes", PATIENCE, () -> workload.crashes() >= 3);
+    cluster.await("client crashes", TIMEOUT, () -> workload.crashes() >= 3);
 
     List<Violation> violations = workload.end();
     System.out.println("RESULT serializable " + workload + " cycles=" + workload.cycles().count());
@@ -100,7 +100,7 @@ class SerializableHistoryTest {
 
   private static void awaitUpdates(ClusterProcesses cluster, SkewWorkload workload) {
     int target = workload.updates() + UPDATES_PER_STEP;
-    cluster.await("commits", PATIENCE, () -> workload.updates() >= target);
+    cluster.await("commits", TIMEOUT, () -> workload.updates() >= target);
   }
 
   private static int leader(ClusterProcesses cluster, Connections connections, byte[] key) {

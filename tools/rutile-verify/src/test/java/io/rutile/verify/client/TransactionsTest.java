@@ -460,7 +460,7 @@ class TransactionsTest {
   }
 
   @Test
-  void aClockTimeOrTheZeroOfAReadOnlyCommitIsNoTimestamp() {
+  void wallClockTimesAndZeroAreRejectedAsTimestamps() {
     long millis = db.timestamp() >> 18;
     for (long time : List.of(millis / 1000, millis, millis * 1000, millis * 1_000_000)) {
       assertThatIllegalArgumentException().isThrownBy(() -> db.snapshot(time));
@@ -534,9 +534,9 @@ class TransactionsTest {
       List<Transaction> waiters = Stream.generate(() -> db.begin(LASTING)).limit(4).toList();
       List<CompletableFuture<?>> granted = new ArrayList<>();
       waiters.forEach(txn -> granted.add(txn.getAsync(left).whenComplete((_, _) -> txn.close())));
-      Transaction hasty = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)));
+      Transaction impatient = db.begin(LASTING.withTimeout(Duration.ofSeconds(1)));
 
-      assertThatThrownBy(() -> hasty.get(left))
+      assertThatThrownBy(() -> impatient.get(left))
           .isInstanceOfSatisfying(
               UnavailableException.class, e -> assertThat(e.key()).contains(left));
       holder.rollback();
@@ -662,7 +662,7 @@ class TransactionsTest {
   }
 
   @Test
-  void theListenerHearsOfRetriesAndCannotFailATransaction() {
+  void theListenerSeesRetriesAndCannotFailATransaction() {
     Recorder recorder = new Recorder();
     AtomicInteger attempts = new AtomicInteger();
     try (Rutile client = cluster.connect(OneNode.PATIENT.withListener(recorder))) {

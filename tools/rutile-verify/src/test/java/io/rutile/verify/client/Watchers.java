@@ -53,7 +53,7 @@ final class Watchers {
         taken.add(change);
         if (change.lastInCommit() && random.nextInt(COMMITS_PER_REOPENING) == 0) {
           reopened.close();
-          reopened = Connections.patiently(() -> db.watch(PREFIX, reopened.checkpoint()));
+          reopened = Connections.withRetries(() -> db.watch(PREFIX, reopened.checkpoint()));
         }
       }
     } catch (InterruptedException e) {

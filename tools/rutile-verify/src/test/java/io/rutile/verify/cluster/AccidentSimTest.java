@@ -12,16 +12,16 @@ import org.junit.jupiter.api.Test;
  * Runs seeds of {@link ClusterSim} with {@link SimAccidents}; options as in {@link ClusterSimTest}.
  */
 class AccidentSimTest {
-  private static final int TROUBLE_SECONDS = 120;
+  private static final int FAULT_SECONDS = 120;
 
   @Test
-  void promisesHoldThroughCorruptionClockJumpsAndOldImages() {
+  void invariantsHoldThroughCorruptionClockJumpsAndOldImages() {
     run(SeedRange.of(1), List.of());
   }
 
   @Test
   @Tag("night")
-  void promisesHoldAllNight() {
+  void invariantsHoldForManySeeds() {
     run(
         SeedRange.nightly(10, Duration.ofMinutes(5)),
         List.of(
@@ -35,7 +35,7 @@ class AccidentSimTest {
     Probes probes = new Probes();
     int seeds =
         range.forEach(
-            seed -> probes.add(ClusterSim.runWithAccidents(seed, TROUBLE_SECONDS).probes()),
+            seed -> probes.add(ClusterSim.runWithAccidents(seed, FAULT_SECONDS).probes()),
             () -> probes.missed(required).isEmpty());
     System.out.printf(
         "RESULT AccidentSim seeds=%d violations=0 refused=%d corrupted=%d%n",

@@ -9,7 +9,7 @@ import org.junit.jupiter.api.Test;
 @Tag("night")
 class ClusterMutantTest {
   private static final int SEEDS_MAX = Integer.getInteger("rutile.seeds", 150);
-  private static final int TROUBLE_SECONDS = 120;
+  private static final int FAULT_SECONDS = 120;
   private static final List<String> UNDER_TEST =
       List.of(
           "io.rutile.raft.",
@@ -21,13 +21,13 @@ class ClusterMutantTest {
 
   @Test
   void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, TROUBLE_SECONDS)
+    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_SECONDS)
         .catchAll("ClusterMutants", ClusterMutants.all());
   }
 
   @Test
   void twoRangesForOneEpochAreCaught() throws ReflectiveOperationException {
-    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, TROUBLE_SECONDS)
+    new SeedHunt(ClusterSim.class, ClusterViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_SECONDS)
         .catchAll("PdMutants", List.of(ClusterMutants.trimmedRegions()));
   }
 
@@ -38,7 +38,7 @@ class ClusterMutantTest {
             ClusterViolation.class,
             UNDER_TEST,
             SEEDS_MAX,
-            TwoSitesSimTest.TROUBLE_SECONDS)
+            TwoSitesSimTest.FAULT_SECONDS)
         .catchAll("TwoSitesMutants", ClusterMutants.ofTwoSites());
   }
 }

@@ -17,7 +17,7 @@ import org.junit.jupiter.api.Test;
  * -Drutile.from=N} sets the first seed, and {@code -Drutile.seconds=N} sets the duration.
  */
 class ClusterSimTest {
-  private static final int TROUBLE_SECONDS = 120;
+  private static final int FAULT_SECONDS = 120;
   private static final int FEW = 4;
   private static final int MANY = 60;
 
@@ -42,26 +42,26 @@ class ClusterSimTest {
   private static final Map<Long, ClusterSim.Outcome> FIRST = new HashMap<>();
 
   @Test
-  void promisesHoldForTheFirstSeeds() {
+  void invariantsHoldForTheFirstSeeds() {
     run("ClusterSim", SeedRange.of(FEW), _ -> EVERY_RUN);
   }
 
   @Test
   @Tag("night")
-  void promisesHoldAllNight() {
+  void invariantsHoldForManySeeds() {
     run("ClusterSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(20)), Probes::names);
   }
 
   @Test
   void aSeedRepeatsExactly() {
     ClusterSim.Outcome first = first(1);
-    ClusterSim.Outcome second = ClusterSim.run(1, TROUBLE_SECONDS);
+    ClusterSim.Outcome second = ClusterSim.run(1, FAULT_SECONDS);
     assertThat(second.traceHash()).isEqualTo(first.traceHash());
     assertThat(second.virtualNanos()).isEqualTo(first.virtualNanos());
   }
 
   private static ClusterSim.Outcome first(long seed) {
-    return FIRST.computeIfAbsent(seed, one -> ClusterSim.run(one, TROUBLE_SECONDS));
+    return FIRST.computeIfAbsent(seed, one -> ClusterSim.run(one, FAULT_SECONDS));
   }
 
   private static void run(

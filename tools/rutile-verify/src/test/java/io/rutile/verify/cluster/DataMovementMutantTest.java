@@ -42,7 +42,7 @@ class DataMovementMutantTest {
                 ClusterViolation.class,
                 UNDER_TEST,
                 SEEDS_MAX,
-                DataMovementSimTest.TROUBLE_SECONDS)
+                DataMovementSimTest.FAULT_SECONDS)
             .hunt(fault.mutant(), fault.seed());
     System.out.println("RESULT mutant '" + fault + "': " + caught);
     assertThat(caught).contains(fault.symptom());

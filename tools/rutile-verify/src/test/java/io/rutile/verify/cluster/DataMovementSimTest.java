@@ -14,22 +14,22 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("night")
 class DataMovementSimTest {
-  static final int TROUBLE_SECONDS = 60;
+  static final int FAULT_SECONDS = 60;
 
   private static final int NIGHT_SEEDS = 200;
 
   @Test
   void aSeedRepeatsExactly() {
     long seed = Long.getLong("rutile.seed", 1);
-    DataMovementSim.Outcome first = DataMovementSim.run(seed, TROUBLE_SECONDS);
-    DataMovementSim.Outcome second = DataMovementSim.run(seed, TROUBLE_SECONDS);
+    DataMovementSim.Outcome first = DataMovementSim.run(seed, FAULT_SECONDS);
+    DataMovementSim.Outcome second = DataMovementSim.run(seed, FAULT_SECONDS);
     assertThat(second.traceHash()).as("trace of seed %d", seed).isEqualTo(first.traceHash());
     assertThat(second.probes()).hasToString(first.probes().toString());
   }
 
   /** A long run must reach every pair and probe, and runs extra seeds until it has. */
   @Test
-  void promisesHoldAndEveryPairIsReached() {
+  void invariantsHoldAndEveryPairIsReached() {
     long first = Long.getLong("rutile.from", 1);
     int wanted = Integer.getInteger("rutile.seeds", Nightly.rounds(25, NIGHT_SEEDS));
     Probes probes = new Probes();
@@ -40,7 +40,7 @@ class DataMovementSimTest {
     int seeds = 0;
     long versions = 0;
     while (seeds < wanted || (isLong && seeds < 3 * NIGHT_SEEDS && hasMissed.getAsBoolean())) {
-      DataMovementSim.Outcome outcome = DataMovementSim.run(first + seeds++, TROUBLE_SECONDS);
+      DataMovementSim.Outcome outcome = DataMovementSim.run(first + seeds++, FAULT_SECONDS);
       probes.add(outcome.probes());
       pairs.add(outcome.pairs());
       versions += outcome.versions();

@@ -93,20 +93,20 @@ public final class LivenessSim {
     script.replicate(KEY);
     regionId = cluster.pd().locate(KEY).getRegion().getId();
     for (int i = 0; i < episodes; i++) {
-      pass(random.nextBoolean() ? LONG_NANOS : SECOND);
+      runUpTo(random.nextBoolean() ? LONG_NANOS : SECOND);
       int leader = awaitWrite();
       int one = (leader + 1 + random.nextInt(2)) % STORES;
       if (random.nextInt(4) == 0) {
         network.disturb(random.nextDouble() / 5, random.nextDouble() / 5);
         network.delay(random.nextDouble() / 5, 3 * SECOND);
       }
-      play(leader, one, STORES - leader - one);
+      injectFault(leader, one, STORES - leader - one);
       heal();
     }
     awaitWrite();
   }
 
-  private void play(int leader, int one, int other) {
+  private void injectFault(int leader, int one, int other) {
     switch (random.nextInt(11)) {
       case 0 -> isolate(leader, one, other);
       case 1 -> pause(random.nextInt(STORES));
@@ -115,12 +115,12 @@ public final class LivenessSim {
       case 4 -> hangDisk(leader);
       case 5 -> restartVoter(leader, one, other);
       case 6 -> {
-        handOver(one);
+        transferLeader(one);
         isolate(leader, one, other);
       }
       case 7 -> {
         restart(other, "0s");
-        pass(SECOND);
+        runUpTo(SECOND);
         splitConnections(leader, one, other);
         restart(other, "1s");
       }
@@ -128,8 +128,8 @@ public final class LivenessSim {
       case 9 -> {
         restart(one, "3s");
         runFor(LONG_NANOS / 2);
-        handOver(one);
-        pass(3 * SECOND);
+        transferLeader(one);
+        runUpTo(3 * SECOND);
         isolate(one, leader, other);
       }
       default -> restart(random.nextInt(STORES), TIMEOUTS.get(random.nextInt(TIMEOUTS.size())));
@@ -147,7 +147,7 @@ public final class LivenessSim {
         network.cut(id(other), id(leader));
       }
     }
-    pass(5 * SECOND);
+    runUpTo(5 * SECOND);
   }
 
   /** After the pause the store receives old grants, and may not learn of a new leader. */
@@ -157,9 +157,9 @@ public final class LivenessSim {
       network.cutRaft(id((store + 1) % STORES), id(store));
       network.cutRaft(id((store + 2) % STORES), id(store));
     }
-    pass(3 * SECOND);
+    runUpTo(3 * SECOND);
     cluster.resume(store);
-    pass(SECOND);
+    runUpTo(SECOND);
   }
 
   /**
@@ -172,9 +172,9 @@ public final class LivenessSim {
       runFor(SECOND + random.nextLong(SECOND));
       network.heal();
       cutRaft(leader, followers);
-      pass(SECOND);
+      runUpTo(SECOND);
     }
-    pass(2 * SECOND);
+    runUpTo(2 * SECOND);
   }
 
   /**
@@ -189,7 +189,7 @@ public final class LivenessSim {
 
   /** The leader hibernates with its lease, and then receives only liveness heartbeats. */
   private void wakeFollowers(int leader, int... followers) {
-    pass(LONG_NANOS);
+    runUpTo(LONG_NANOS);
     cutRaft(leader, followers);
     for (int follower : followers) {
       cluster.store(follower).onStoreUnreachable(id(leader));
@@ -200,7 +200,7 @@ public final class LivenessSim {
   private void hangDisk(int leader) {
     cluster.latency(leader).freeze();
     script.write(leader, cluster.pd().locate(KEY), KEY);
-    pass(4 * SECOND);
+    runUpTo(4 * SECOND);
   }
 
   /** The only follower that supports the lease restarts while the other one campaigns. */
@@ -212,7 +212,7 @@ public final class LivenessSim {
     cutRaft(leader, asking);
     cluster.store(asking).onStoreUnreachable(id(leader));
     runFor(LONG_NANOS / 2);
-    pass(LONG_NANOS / 2);
+    runUpTo(LONG_NANOS / 2);
     if (random.nextBoolean()) {
       script.write(leader, cluster.pd().locate(KEY), KEY);
     } else {
@@ -223,21 +223,21 @@ public final class LivenessSim {
     cutRaft(leader, restarting);
     cluster.crash(restarting);
     cluster.start(restarting);
-    pass(LONG_NANOS / 2);
+    runUpTo(LONG_NANOS / 2);
     restart(restarting, "1s");
   }
 
   private void restart(int store, String timeout) {
     cluster.crash(store);
-    pass(2 * SECOND);
+    runUpTo(2 * SECOND);
     cluster.configure(store, config.with("raftstore.store-liveness-timeout", timeout));
     cluster.start(store);
   }
 
-  private void handOver(int to) {
+  private void transferLeader(int to) {
     TransferLeader.Builder order = TransferLeader.newBuilder().setPeer(peerOn(to));
     cluster.pd().order(regionId, RegionHeartbeatResponse.newBuilder().setTransferLeader(order));
-    pass(30 * MILLI);
+    runUpTo(30 * MILLI);
   }
 
   private void cutRaft(int leader, int... followers) {
@@ -272,7 +272,7 @@ public final class LivenessSim {
     throw new ClusterViolation("the region takes no writes although all faults are healed");
   }
 
-  private void pass(long nanosMax) {
+  private void runUpTo(long nanosMax) {
     runFor(random.nextLong(nanosMax));
   }
 

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.Test;
  */
 @Tag("night")
 class OverlapSimTest {
-  private static final int TROUBLE_SECONDS = 400;
+  private static final int FAULT_SECONDS = 400;
 
   @Test
   void repairsLoseNeitherDataNorQuorums() {
@@ -24,7 +24,7 @@ class OverlapSimTest {
     int seeds =
         SeedRange.nightly(5, Duration.ofMinutes(5))
             .forEach(
-                seed -> probes.add(ClusterSim.runWithOverlaps(seed, TROUBLE_SECONDS).probes()),
+                seed -> probes.add(ClusterSim.runWithOverlaps(seed, FAULT_SECONDS).probes()),
                 () -> probes.missed(required).isEmpty());
     System.out.printf(
         "RESULT OverlapSim seeds=%d violations=0 rebuilt=%d corrupted=%d%n",

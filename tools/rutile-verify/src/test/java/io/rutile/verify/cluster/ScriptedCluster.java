@@ -21,14 +21,14 @@ import java.util.function.BooleanSupplier;
 /** Steps for scripted scenarios on a {@link SimCluster} whose PD schedules nothing by itself. */
 final class ScriptedCluster {
   private final SimCluster cluster;
-  private final long patience;
+  private final long timeout;
 
   /**
    * @param timeout virtual nanoseconds that each step may take
    */
-  ScriptedCluster(SimCluster cluster, long patience) {
+  ScriptedCluster(SimCluster cluster, long timeout) {
     this.cluster = cluster;
-    this.patience = patience;
+    this.timeout = timeout;
   }
 
   /** Gives the region of a key a voter on every store. */
@@ -58,7 +58,7 @@ final class ScriptedCluster {
    * Resends the conf change until it takes effect, as PD does, since the leader may not be ready.
    */
   private void change(byte[] key, ConfChangeType type, Peer peer) {
-    long end = cluster.clock().monotonicNanos() + patience;
+    long end = cluster.clock().monotonicNanos() + timeout;
     while (!has(key, peer) && cluster.clock().monotonicNanos() < end) {
       cluster
           .pd()
@@ -72,7 +72,7 @@ final class ScriptedCluster {
   }
 
   void await(BooleanSupplier condition) {
-    if (!cluster.runUntil(condition, patience)) {
+    if (!cluster.runUntil(condition, timeout)) {
       throw new IllegalStateException("the scenario does not come about");
     }
   }

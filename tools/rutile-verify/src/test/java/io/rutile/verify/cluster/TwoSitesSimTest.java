@@ -14,18 +14,18 @@ import org.junit.jupiter.api.Test;
 
 /** Runs seeds of {@link TwoSitesSim}; {@code -Drutile.seed=N} repeats one. */
 class TwoSitesSimTest {
-  static final int TROUBLE_SECONDS = 240;
+  static final int FAULT_SECONDS = 240;
   private static final int FEW = 3;
   private static final int MANY = 40;
 
   @Test
-  void theSecondDataCentreHasWhatItShould() {
+  void theSecondDataCenterKeepsEveryGuaranteedWrite() {
     run("TwoSitesSim", SeedRange.of(FEW), 1);
   }
 
   @Test
   @Tag("night")
-  void theSecondDataCentreHasWhatItShouldAllNight() {
+  void theSecondDataCenterKeepsEveryGuaranteedWriteForManySeeds() {
     run("TwoSitesSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(5)), 4);
   }
 
@@ -34,7 +34,7 @@ class TwoSitesSimTest {
     Set<DRAutoSyncState> ends = EnumSet.noneOf(DRAutoSyncState.class);
     seeds.forEach(
         seed -> {
-          outcomes.add(TwoSitesSim.run(seed, TROUBLE_SECONDS));
+          outcomes.add(TwoSitesSim.run(seed, FAULT_SECONDS));
           ends.add(outcomes.getLast().end());
         },
         () -> ends.size() >= statesMin);

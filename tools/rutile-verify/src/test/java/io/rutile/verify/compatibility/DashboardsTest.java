@@ -72,7 +72,7 @@ class DashboardsTest {
   private record Series(String name, Map<String, String> labels) {}
 
   /** Some series appear only after the first flush, background round or report. */
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   @TempDir static Path directory;
 
@@ -80,7 +80,7 @@ class DashboardsTest {
   private static List<Series> series = List.of();
 
   @BeforeAll
-  static void work() throws Exception {
+  static void startAndRunRequests() throws Exception {
     node = OneNode.start(directory, Map.of());
     try (OneNode.Client client = node.client()) {
       Context context = client.context(KEY.toByteArray());
@@ -140,7 +140,7 @@ class DashboardsTest {
 
   @Test
   void alertsFindTheirSeries() {
-    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkAlerts);
+    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkAlerts);
   }
 
   private static void checkAlerts() throws IOException {
@@ -149,7 +149,7 @@ class DashboardsTest {
     for (String line : lines("alerts.txt")) {
       String[] parts = line.split(" ");
       for (int i = 1; i < parts.length; i++) {
-        if (!isThere(parts[i])) {
+        if (!isExported(parts[i])) {
           silent.add(parts[0]);
         }
       }
@@ -157,7 +157,7 @@ class DashboardsTest {
     assertThat(silent).containsExactlyInAnyOrderElementsOf(SILENT.keySet());
   }
 
-  private static boolean isThere(String selector) {
+  private static boolean isExported(String selector) {
     String name = selector.replaceFirst("\\{.*", "");
     return series.stream()
         .filter(one -> one.name().equals(name))
@@ -174,8 +174,8 @@ class DashboardsTest {
   }
 
   @Test
-  void ourBoardAndAlertsFindTheirSeries() {
-    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkOwn);
+  void bundledDashboardAndAlertsFindTheirSeries() {
+    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkOwn);
   }
 
   private static void checkOwn() throws IOException {
@@ -190,14 +190,14 @@ class DashboardsTest {
               .map(found -> found.group())
               .toList();
       assertThat(selectors).as(file).hasSizeGreaterThan(10);
-      selectors.stream().filter(selector -> !isThere(selector)).forEach(silent::add);
+      selectors.stream().filter(selector -> !isExported(selector)).forEach(silent::add);
     }
     assertThat(silent).isSubsetOf(RARE);
   }
 
   @Test
   void releasedMetricsAreStillExported() {
-    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkReleased);
+    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkReleased);
   }
 
   private static void checkReleased() throws IOException {
@@ -207,8 +207,8 @@ class DashboardsTest {
   }
 
   @Test
-  void theManualSaysHowMuchOfEachDashboardIsThere() {
-    await().atMost(PATIENCE).untilAsserted(DashboardsTest::checkDashboards);
+  void theManualStatesEachDashboardsCoverage() {
+    await().atMost(TIMEOUT).untilAsserted(DashboardsTest::checkDashboards);
   }
 
   private static void checkDashboards() throws IOException {
@@ -225,25 +225,25 @@ class DashboardsTest {
             "performance_read",
             "performance_write",
             "pd");
-    int[] asked = new int[boards.size()];
-    int[] there = new int[boards.size()];
+    int[] queried = new int[boards.size()];
+    int[] exported = new int[boards.size()];
     for (String line : lines("dashboards.txt")) {
       String[] parts = line.split(" ");
       for (String number : parts[1].split(",")) {
         int board = Integer.parseInt(number) - 1;
-        asked[board]++;
-        there[board] += names.contains(parts[0]) ? 1 : 0;
+        queried[board]++;
+        exported[board] += names.contains(parts[0]) ? 1 : 0;
       }
     }
     StringBuilder table = new StringBuilder("| dashboard | exported | total |\n|---|---|---|\n");
-    for (int i = 0; i < asked.length; i++) {
-      table.append("| ").append(boards.get(i)).append(" | ").append(there[i]);
-      table.append(" | ").append(asked[i]).append(" |\n");
+    for (int i = 0; i < queried.length; i++) {
+      table.append("| ").append(boards.get(i)).append(" | ").append(exported[i]);
+      table.append(" | ").append(queried[i]).append(" |\n");
     }
-    hold(table.toString());
+    checkTable(table.toString());
   }
 
-  private static void hold(String table) throws IOException {
+  private static void checkTable(String table) throws IOException {
     String page = Files.readString(PAGE);
     int from = page.indexOf("| dashboard |");
     int to = page.indexOf("\n\n", from) + 1;

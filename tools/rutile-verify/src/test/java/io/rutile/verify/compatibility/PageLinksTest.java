@@ -21,7 +21,7 @@ class PageLinksTest {
   private static final Pattern HEADING = Pattern.compile("(?m)^#+ +(.+)$");
 
   @Test
-  void linksBetweenPagesLeadSomewhere() throws IOException {
+  void linksBetweenPagesResolve() throws IOException {
     List<String> broken = new ArrayList<>();
     List<Path> pages = pages();
     for (Path page : pages) {

@@ -44,7 +44,7 @@ class ReleaseDataTest {
     "0.4.1, 2",
     "0.5.0, 2"
   })
-  void everythingIsThereAndTakesNewWrites(String fixture, @Nullable Integer logFormat)
+  void oldDataIsReadableAndAcceptsNewWrites(String fixture, @Nullable Integer logFormat)
       throws IOException {
     List<Path> files = unpack(fixture);
     boolean encrypted = fixture.endsWith("-encrypted");
@@ -58,7 +58,7 @@ class ReleaseDataTest {
             OneNode.start(directory, encrypted ? ReleaseData.encryption(directory) : Map.of());
         Connections cluster = new Connections(node.pd.clientUrl())) {
       Rutile db = cluster.db();
-      assertThat(Connections.patiently(() -> read(db.raw().scan(prefix(ReleaseData.RAW)))))
+      assertThat(Connections.withRetries(() -> read(db.raw().scan(prefix(ReleaseData.RAW)))))
           .isEqualTo(ReleaseData.after(ReleaseData.RAW, Round.RAFT_LOG_ONLY));
       for (Round round : Round.values()) {
         long ts =

@@ -24,7 +24,7 @@ class TransactionCasesTest {
   private static final Path ROOT = Path.of("../..");
   private static final Path PAGE = Path.of("src/test/resources/transaction-cases.md");
   private static final Pattern ROW = Pattern.compile("\\| ([A-Z]\\d+[a-z]?) \\|.*\\| (.+) \\|");
-  private static final Pattern HELD_BY = Pattern.compile("`([^`]+)`");
+  private static final Pattern CITATION = Pattern.compile("`([^`]+)`");
   private static final Pattern TEST = Pattern.compile("(\\w+)\\.(\\w+)");
   private static final String NOT_THERE = "not there: ";
 
@@ -53,7 +53,7 @@ class TransactionCasesTest {
   }
 
   @Test
-  void whatHoldsACaseExists() throws IOException {
+  void everyCitedTestExists() throws IOException {
     Map<String, String> sources = testSources();
     List<String> missing = new ArrayList<>();
     for (String line : Files.readAllLines(PAGE)) {
@@ -61,24 +61,25 @@ class TransactionCasesTest {
       if (!row.matches() || row.group(2).startsWith(NOT_THERE)) {
         continue;
       }
-      List<String> holders = HELD_BY.matcher(row.group(2)).results().map(r -> r.group(1)).toList();
-      if (holders.isEmpty()) {
+      List<String> citations =
+          CITATION.matcher(row.group(2)).results().map(r -> r.group(1)).toList();
+      if (citations.isEmpty()) {
         missing.add(row.group(1) + " is held by nothing");
       }
-      holders.stream()
-          .filter(holder -> !exists(holder, sources))
-          .forEach(holder -> missing.add(row.group(1) + ": " + holder));
+      citations.stream()
+          .filter(citation -> !exists(citation, sources))
+          .forEach(citation -> missing.add(row.group(1) + ": " + citation));
     }
     assertThat(missing).isEmpty();
   }
 
-  private static boolean exists(String holder, Map<String, String> sources) {
-    int script = holder.indexOf(".txt: ");
+  private static boolean exists(String citation, Map<String, String> sources) {
+    int script = citation.indexOf(".txt: ");
     if (script >= 0) {
-      return GoldenScripts.read(holder.substring(0, script + 4))
-          .contains("## " + holder.substring(script + 6));
+      return GoldenScripts.read(citation.substring(0, script + 4))
+          .contains("## " + citation.substring(script + 6));
     }
-    Matcher test = TEST.matcher(holder);
+    Matcher test = TEST.matcher(citation);
     return test.matches()
         && sources.getOrDefault(test.group(1), "").contains(" " + test.group(2) + "(");
   }

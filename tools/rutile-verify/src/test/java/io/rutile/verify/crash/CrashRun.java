@@ -37,7 +37,7 @@ final class CrashRun {
   private static final long DOWNTIME_NANOS = Duration.ofSeconds(25).toNanos();
 
   /** Long enough for a peer that missed its removal to run the stale peer check. */
-  private static final long PATIENCE_NANOS = Duration.ofMinutes(30).toNanos();
+  private static final long TIMEOUT_NANOS = Duration.ofMinutes(30).toNanos();
 
   private static final RaftstoreConfig CONFIG =
       RaftstoreConfig.defaults()
@@ -126,7 +126,7 @@ final class CrashRun {
 
   /** Runs until {@code obstacle} returns null; fails with what it returned last. */
   void await(Supplier<@Nullable String> obstacle, Runnable order) {
-    long deadline = now() + PATIENCE_NANOS;
+    long deadline = now() + TIMEOUT_NANOS;
     long nextOrder = now();
     for (String found = obstacle.get(); found != null; found = obstacle.get()) {
       if (now() >= deadline) {

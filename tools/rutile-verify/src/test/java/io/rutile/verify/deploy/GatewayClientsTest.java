@@ -42,7 +42,7 @@ class GatewayClientsTest {
   private static final String NEAR = "127.0.0.1:" + NEAR_PORT;
   private static final Path RELAY = Path.of("src/test/python/relay.py");
   private static final Path RUTILE = Programs.DISTRIBUTION.resolve("bin/rutile");
-  private static final Duration PATIENCE = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
   private static final Duration POLL = Duration.ofMillis(500);
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
@@ -83,13 +83,13 @@ class GatewayClientsTest {
       String victimAddress = "127.0.0.1:" + FreePorts.next();
       Process victim = startStoreProcess(victimAddress);
       startStore("second");
-      await("three replicas").atMost(PATIENCE).pollInterval(POLL).until(() -> direct.replicated(3));
+      await("three replicas").atMost(TIMEOUT).pollInterval(POLL).until(() -> direct.replicated(3));
       sessions.forEach(ClientSession::start);
       ClientSession.awaitProgress(sessions, "the start");
 
       for (int shard = 1; shard < ClientSession.SHARDS; shard++) {
         byte[] key = MemComparable.encode(Integer.toString(shard).getBytes(UTF_8));
-        await("a split").atMost(PATIENCE).until(() -> direct.split(key));
+        await("a split").atMost(TIMEOUT).until(() -> direct.split(key));
       }
       leadFirstShard(direct, direct.storeAt(victimAddress));
       ClientSession.awaitProgress(sessions, "the splits");
@@ -110,7 +110,7 @@ class GatewayClientsTest {
       for (ClientSession session : sessions) {
         lists.putAll(session.check(direct.db()));
       }
-      await().atMost(PATIENCE).untilAsserted(() -> assertThat(watchedAppends()).isEqualTo(lists));
+      await().atMost(TIMEOUT).untilAsserted(() -> assertThat(watchedAppends()).isEqualTo(lists));
       assertThat(fatal).isEmpty();
       Programs.stop(gateway);
     }
@@ -156,7 +156,7 @@ class GatewayClientsTest {
 
   private void leadFirstShard(Connections direct, long store) {
     await("a leader transfer")
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(POLL)
         .until(() -> {
           long region = direct.regions().getFirst().region().getId();
@@ -210,7 +210,7 @@ class GatewayClientsTest {
   private Process start(String name, String readyText, Object... command) throws IOException {
     Path log = directory.resolve(name + ".log");
     started.add(Programs.start(log, command));
-    await().atMost(PATIENCE).until(() -> Files.readString(log), text -> text.contains(readyText));
+    await().atMost(TIMEOUT).until(() -> Files.readString(log), text -> text.contains(readyText));
     return started.getLast();
   }
 

@@ -38,7 +38,9 @@ abstract class JavaSession {
 
   public static void main(String[] arguments) throws IOException {
     JavaSession client =
-        arguments[0].equals("rutile") ? new Ours(arguments[1]) : new Tikvs(arguments[1]);
+        arguments[0].equals("rutile")
+            ? new RutileSession(arguments[1])
+            : new TikvSession(arguments[1]);
     BufferedReader commands = new BufferedReader(new InputStreamReader(System.in, UTF_8));
     for (String line = commands.readLine(); line != null; line = commands.readLine()) {
       System.out.println("> " + client.run(line.split(" ", -1)));
@@ -71,10 +73,10 @@ abstract class JavaSession {
     }
   }
 
-  private static final class Ours extends JavaSession {
+  private static final class RutileSession extends JavaSession {
     private final Rutile db;
 
-    Ours(String pd) {
+    RutileSession(String pd) {
       db = Rutile.connect(pd, ClientOptions.DEFAULT.withConnectTimeout(Duration.ofMinutes(1)));
     }
 
@@ -99,14 +101,14 @@ abstract class JavaSession {
     }
   }
 
-  private static final class Tikvs extends JavaSession {
-    private static final int PATIENCE_MILLIS = 20_000;
+  private static final class TikvSession extends JavaSession {
+    private static final int TIMEOUT_MILLIS = 20_000;
     private static final int LOCK_TTL_MILLIS = 3_000;
     private final RawKVClient raw;
     private final TiSession txns;
     private final KVClient reader;
 
-    Tikvs(String pd) {
+    TikvSession(String pd) {
       raw = connect(TiConfiguration.createRawDefault(pd)).createRawClient();
       txns = connect(TiConfiguration.createDefault(pd));
       reader = txns.createKVClient();
@@ -114,8 +116,8 @@ abstract class JavaSession {
 
     private static TiSession connect(TiConfiguration configuration) {
       configuration.setWarmUpEnable(false);
-      configuration.setTimeout(PATIENCE_MILLIS);
-      return TiSession.create(JavaClients.patient(configuration));
+      configuration.setTimeout(TIMEOUT_MILLIS);
+      return TiSession.create(JavaClients.withLongTimeouts(configuration));
     }
 
     @Override
@@ -138,13 +140,13 @@ abstract class JavaSession {
       }
       byte[] primary = first.getBytes(UTF_8);
       try (TwoPhaseCommitter committer = new TwoPhaseCommitter(txns, start, LOCK_TTL_MILLIS)) {
-        BackOffer backoff = ConcreteBackOffer.newCustomBackOff(PATIENCE_MILLIS);
+        BackOffer backoff = ConcreteBackOffer.newCustomBackOff(TIMEOUT_MILLIS);
         committer.prewritePrimaryKey(backoff, primary, writes.getFirst().getValue());
-        committer.prewriteSecondaryKeys(primary, writes.listIterator(1), PATIENCE_MILLIS);
+        committer.prewriteSecondaryKeys(primary, writes.listIterator(1), TIMEOUT_MILLIS);
         long commit = txns.getTimestamp().getVersion();
         committer.commitPrimaryKey(backoff, primary, commit);
         committer.commitSecondaryKeys(
-            List.of(new ByteWrapper(second.getBytes(UTF_8))).iterator(), commit, PATIENCE_MILLIS);
+            List.of(new ByteWrapper(second.getBytes(UTF_8))).iterator(), commit, TIMEOUT_MILLIS);
       }
     }
   }

@@ -23,7 +23,7 @@ import tools.jackson.databind.JsonNode;
 final class Kubernetes implements AutoCloseable {
   static final String DOMAIN = ".test.svc.cluster.local";
   static final String VOLUME = "kubernetes";
-  private static final Duration PATIENCE = Duration.ofMinutes(10);
+  private static final Duration TIMEOUT = Duration.ofMinutes(10);
 
   private final Pods pods;
   private final Path home;
@@ -128,7 +128,7 @@ final class Kubernetes implements AutoCloseable {
   void await(String what, Callable<Boolean> condition) {
     trace("waiting until " + what);
     Awaitility.await(what)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInSameThread()
         .pollDelay(Duration.ZERO)
         .pollInterval(Duration.ofSeconds(1))

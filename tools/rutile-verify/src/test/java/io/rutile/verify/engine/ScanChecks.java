@@ -76,7 +76,7 @@ record ScanChecks(Fixture f) {
     List<String> keys = ranges.stream().flatMap(range -> range.keys().stream()).toList();
     Response response = serve(DAG, plan, ranges, view);
     List<String> expected = view.rows(reverse ? keys.reversed() : keys, false);
-    if (isRefusedRightly(response, keys, view, expected)) {
+    if (failedAsExpected(response, keys, view, expected)) {
       return;
     }
     StringBuilder data = new StringBuilder();
@@ -97,7 +97,7 @@ record ScanChecks(Fixture f) {
     View view = View.draw(f);
     Response response = serve(CHECKSUM, ChecksumRequest.getDefaultInstance(), List.of(run), view);
     List<String> rows = view.rows(run.keys(), false);
-    if (!isRefusedRightly(response, run.keys(), view, rows)) {
+    if (!failedAsExpected(response, run.keys(), view, rows)) {
       ChecksumResponse sum = parse(response, ChecksumResponse.parser());
       same(
           List.of(sum.getTotalKvs(), sum.getChecksum()),
@@ -128,7 +128,7 @@ record ScanChecks(Fixture f) {
   }
 
   /** The first key that cannot be read must fail the whole request, and nothing else may. */
-  private static boolean isRefusedRightly(
+  private static boolean failedAsExpected(
       Response response, List<String> keys, View view, List<String> expected) {
     if (response.getOtherError().contains("RcCheckTs")
         && keys.stream().anyMatch(view::mayConflict)) {

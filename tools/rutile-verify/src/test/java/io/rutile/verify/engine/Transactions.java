@@ -36,7 +36,7 @@ final class Transactions {
   }
 
   /** The typical behavior of an application's transactions. */
-  private record Habit(Style style, Op op, int rollbackPercent, boolean primaryElsewhere) {}
+  private record Profile(Style style, Op op, int rollbackPercent, boolean primaryElsewhere) {}
 
   private record Txn(long startTs, String primary, Op op, boolean careless) {}
 
@@ -51,8 +51,8 @@ final class Transactions {
     this.resolutions = resolutions;
   }
 
-  private Habit drawHabit() {
-    return new Habit(
+  private Profile drawProfile() {
+    return new Profile(
         f.oneIn(3) ? f.pick(List.of(Style.values())) : Style.values()[f.random.nextInt(2)],
         f.pick(List.of(Op.Put, Op.Put, Op.Del, Op.Lock)),
         f.pick(List.of(0, 0, 30, 100, 100)),
@@ -63,15 +63,15 @@ final class Transactions {
   void one() {
     idle.add(f.model.nextTs());
     List<String> keys = f.someOf(f.txnKeys.run(f.random, f.pick(List.of(1, 3, 40, 80))).keys());
-    run(keys, drawHabit(), true);
+    run(keys, drawProfile(), true);
   }
 
   /** Runs up to hundreds of similar transactions on a few keys, or dozens on many. */
   void age() {
     List<String> keys = f.someOf(f.txnKeys.run(f.random, f.pick(List.of(1, 2, 4, 30))).keys());
-    Habit habit = drawHabit();
+    Profile profile = drawProfile();
     for (int left = f.random.nextInt(Math.min(300, 600 / keys.size())); left > 0; left--) {
-      run(keys, f.oneIn(60) ? drawHabit() : habit, false);
+      run(keys, f.oneIn(60) ? drawProfile() : profile, false);
     }
   }
 
@@ -92,9 +92,9 @@ final class Transactions {
     resolutions.finish(startTs, f.oneIn(3));
   }
 
-  private void run(List<String> wanted, Habit habit, boolean unusual) {
+  private void run(List<String> wanted, Profile profile, boolean unusual) {
     boolean careless = unusual && f.oneIn(5);
-    boolean shared = habit.style() == Style.SHARED;
+    boolean shared = profile.style() == Style.SHARED;
     List<String> keys = wanted.stream().filter(key -> careless || isFree(key, shared)).toList();
     if (keys.isEmpty()) {
       return;
@@ -104,9 +104,9 @@ final class Transactions {
         unusual && !idle.isEmpty() && f.oneIn(careless ? 2 : 8)
             ? idle.remove(f.random.nextInt(idle.size()))
             : f.model.nextTs();
-    String primary = habit.primaryElsewhere() ? f.txnKeys.all().end() : keys.getFirst();
-    Txn txn = new Txn(startTs, primary, habit.op(), careless);
-    switch (habit.style()) {
+    String primary = profile.primaryElsewhere() ? f.txnKeys.all().end() : keys.getFirst();
+    Txn txn = new Txn(startTs, primary, profile.op(), careless);
+    switch (profile.style()) {
       case OPTIMISTIC -> prewrite(txn, keys, false);
       case PIPELINED -> flush(txn, keys);
       case PESSIMISTIC, SHARED -> {
@@ -122,7 +122,7 @@ final class Transactions {
       }
     }
     if (!unusual || !f.oneIn(shared ? 2 : 5)) {
-      resolutions.finish(startTs, f.random.nextInt(100) < habit.rollbackPercent());
+      resolutions.finish(startTs, f.random.nextInt(100) < profile.rollbackPercent());
     }
   }
 

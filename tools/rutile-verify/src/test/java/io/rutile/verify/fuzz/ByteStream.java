@@ -18,7 +18,7 @@ import java.util.concurrent.TimeUnit;
 
 /** Makes gRPC calls with arbitrary bytes as the request. */
 final class ByteStream {
-  private static final int PATIENCE_SECONDS = 20;
+  private static final int TIMEOUT_SECONDS = 20;
 
   /**
    * Leaves it to the deadline to detect a hung server. Jazzer instruments classes as they load,
@@ -27,7 +27,7 @@ final class ByteStream {
   static final ChannelOptions CHANNEL_OPTIONS =
       new ChannelOptions(
           ChannelOptions.DEFAULT.keepAliveMillis(),
-          TimeUnit.SECONDS.toMillis(PATIENCE_SECONDS),
+          TimeUnit.SECONDS.toMillis(TIMEOUT_SECONDS),
           ChannelOptions.DEFAULT.windowBytes(),
           ChannelOptions.DEFAULT.maxMessageBytes(),
           null,
@@ -64,7 +64,7 @@ final class ByteStream {
             end.complete(Status.OK);
           }
         };
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     var call = channel.newCall(method, options);
     if (type == MethodType.UNARY) {
       ClientCalls.asyncUnaryCall(call, request, observer);
@@ -80,7 +80,7 @@ final class ByteStream {
    * For a stream that outlives a half-close: sends the requests, and cancels at the first response.
    */
   static Status firstAnswer(Channel channel, String name, byte[]... requests) {
-    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    CallOptions options = CallOptions.DEFAULT.withDeadlineAfter(TIMEOUT_SECONDS, TimeUnit.SECONDS);
     ClientCall<byte[], byte[]> call =
         channel.newCall(ByteCalls.method(name, MethodType.BIDI_STREAMING), options);
     CompletableFuture<Status> outcome = new CompletableFuture<>();

@@ -23,23 +23,23 @@ class DecoderFuzzTest {
   private static final long MILLIS = 500;
 
   /** Silenced, because thousands of corrupt Raft logs would each log a warning. */
-  private static final Logger DAMAGED_LOGS = (Logger) LoggerFactory.getLogger("io.rutile.engine");
+  private static final Logger ENGINE_LOG = (Logger) LoggerFactory.getLogger("io.rutile.engine");
 
   @TempDir Path directory;
 
   @BeforeAll
-  static void quiet() {
-    DAMAGED_LOGS.setLevel(Level.ERROR);
+  static void silenceWarnings() {
+    ENGINE_LOG.setLevel(Level.ERROR);
   }
 
   @AfterAll
-  static void loud() {
-    DAMAGED_LOGS.setLevel(null);
+  static void restoreLogging() {
+    ENGINE_LOG.setLevel(null);
   }
 
   @ParameterizedTest
   @MethodSource("io.rutile.verify.fuzz.FuzzTargets#names")
-  void noInputIsTakenForMoreThanItIs(String name) {
+  void propertiesHoldForMutatedInputs(String name) {
     Long seconds = Long.getLong("rutile.fuzz.seconds");
     Duration each = seconds == null ? Duration.ofMillis(MILLIS) : Duration.ofSeconds(seconds);
     long seed = Long.getLong("rutile.seed", seconds == null ? FirstSeed.get() : System.nanoTime());

@@ -39,10 +39,10 @@ final class FuzzTargets {
    * @param directory the parent of the target's own directory, if it needs files
    */
   static FuzzTarget named(String name, Path directory) {
-    @Nullable Function<Path, FuzzTarget> maker = ALL.get(name);
-    if (maker == null) {
+    @Nullable Function<Path, FuzzTarget> factory = ALL.get(name);
+    if (factory == null) {
       throw new IllegalArgumentException("no fuzz target \"" + name + "\"");
     }
-    return maker.apply(directory.resolve(name));
+    return factory.apply(directory.resolve(name));
   }
 }

@@ -15,7 +15,7 @@ import java.util.List;
 
 /** Fuzzes HTTP request targets. Each must get a response, and never a 5xx. */
 final class HttpTarget implements FuzzTarget {
-  private static final int PATIENCE_MILLIS = 10_000;
+  private static final int TIMEOUT_MILLIS = 10_000;
 
   private final EventLoops loops = EventLoops.create("fuzz-http", 1);
   private final HttpServer server;
@@ -53,7 +53,7 @@ final class HttpTarget implements FuzzTarget {
     String target = new String(input, ISO_8859_1).replace('\r', '_').replace('\n', '_');
     String request = "GET " + target + " HTTP/1.1\r\nHost: a\r\nConnection: close\r\n\r\n";
     try (Socket socket = new Socket(InetAddress.getLoopbackAddress(), server.port())) {
-      socket.setSoTimeout(PATIENCE_MILLIS);
+      socket.setSoTimeout(TIMEOUT_MILLIS);
       socket.getOutputStream().write(request.getBytes(ISO_8859_1));
       String answer = new String(socket.getInputStream().readAllBytes(), ISO_8859_1);
       assertThat(answer).matches("(?s)HTTP/1\\.[01] [234]\\d\\d .*");

@@ -10,7 +10,9 @@ import java.util.SplittableRandom;
 final class Mutator {
   private static final int CHANGES_MAX = 4;
   private static final int LENGTH_MAX = 4096;
-  private static final byte[] TELLING = {0, 1, 0x7F, (byte) 0x80, (byte) 0xFF, (byte) 0xF7, '"'};
+  private static final byte[] INTERESTING_BYTES = {
+    0, 1, 0x7F, (byte) 0x80, (byte) 0xFF, (byte) 0xF7, '"'
+  };
 
   private final SplittableRandom random;
   private final List<byte[]> seeds;
@@ -35,7 +37,11 @@ final class Mutator {
     return switch (random.nextInt(6)) {
       case 0 -> at == input.length ? input : with(input, at, (byte) (1 << random.nextInt(8)));
       case 1 ->
-          joined(input, at, new byte[] {TELLING[random.nextInt(TELLING.length)]}, at + length);
+          joined(
+              input,
+              at,
+              new byte[] {INTERESTING_BYTES[random.nextInt(INTERESTING_BYTES.length)]},
+              at + length);
       case 2 -> Arrays.copyOf(input, at);
       case 3 -> joined(input, at, Arrays.copyOfRange(input, at, at + length), at);
       case 4 -> joined(input, at, noise(), at);

@@ -77,11 +77,11 @@ final class SnapshotTarget implements FuzzTarget {
         Parts.join(local.toByteArray(), second));
   }
 
-  private static SnapshotCFFile file(String family, byte[] content) {
+  private static SnapshotCFFile file(String cf, byte[] content) {
     CRC32 crc = new CRC32();
     crc.update(content);
     return SnapshotCFFile.newBuilder()
-        .setCf(family)
+        .setCf(cf)
         .setSize(content.length)
         .setChecksum((int) crc.getValue())
         .build();

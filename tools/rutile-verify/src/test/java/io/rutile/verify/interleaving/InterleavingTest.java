@@ -19,20 +19,20 @@ class InterleavingTest {
 
   @Test
   void latchesExcludeAndWakeEachCommandOnce() throws IOException, InterruptedException {
-    keepsItsPromise(LatchScenario.class, INTERLEAVINGS);
+    assertNoViolation(LatchScenario.class, INTERLEAVINGS);
   }
 
   @Test
   void noReaderMissesACommitAtOrBelowItsTimestamp() throws IOException, InterruptedException {
-    keepsItsPromise(MemoryLockScenario.class, INTERLEAVINGS);
+    assertNoViolation(MemoryLockScenario.class, INTERLEAVINGS);
   }
 
   @Test
   void stagingLanesShowWholeBatchesInOrder() throws IOException, InterruptedException {
-    keepsItsPromise(StagingScenario.class, INTERLEAVINGS / 4);
+    assertNoViolation(StagingScenario.class, INTERLEAVINGS / 4);
   }
 
-  private void keepsItsPromise(Class<? extends Runnable> scenario, int interleavings)
+  private void assertNoViolation(Class<? extends Runnable> scenario, int interleavings)
       throws IOException, InterruptedException {
     InterleavingProcess process = InterleavingProcess.run(directory, scenario, interleavings);
     assertThat(process.exitCode()).as(process.output()).isZero();

@@ -73,14 +73,14 @@ public final class MemoryLockScenario implements Runnable {
   private static void read(ConcurrencyManager manager, List<Long> engine, Read read) {
     manager.updateMaxTs(read.timestamp, false);
     if (read.byRange) {
-      manager.checkRange(KEY, NEXT_KEY, (key, lock) -> look(read, lock));
+      manager.checkRange(KEY, NEXT_KEY, (key, lock) -> checkLock(read, lock));
     } else {
-      manager.checkKey(KEY, (key, lock) -> look(read, lock));
+      manager.checkKey(KEY, (key, lock) -> checkLock(read, lock));
     }
     read.applied = List.copyOf(engine);
   }
 
-  private static void look(Read read, Lock lock) {
+  private static void checkLock(Read read, Lock lock) {
     read.blocked |= lock.minCommitTs() <= read.timestamp;
   }
 

@@ -106,7 +106,7 @@ class ReleasedGoClientTest {
 
     private boolean agreesWithData(Report report) {
       List<Bytes> keys = Stream.of("/1", "/2").map(key -> Bytes.of(report.key() + key)).toList();
-      int written = Connections.patiently(() -> connections.db().snapshot().getAll(keys).size());
+      int written = Connections.withRetries(() -> connections.db().snapshot().getAll(keys).size());
       return switch (report.outcome()) {
         case COMMITTED -> written == keys.size();
         case FAILED -> written == 0;

@@ -1,6 +1,6 @@
 package io.rutile.verify.interop;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.awaitility.Awaitility.await;
 
@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
 class TidbInteropTest {
   private static final int STORES = 3;
   private static final long SEED = Long.getLong("rutile.seed", 1);
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Pattern CHECKPOINT = Pattern.compile("\"checkpoint\":\\s*(\\d+)");
   private static final String FREQUENT_FLUSHES =
       """
@@ -84,11 +84,11 @@ class TidbInteropTest {
         addIndex.get();
       }
       expected = checkAccounts(tidb);
-      restoredTs = patiently(kv.db()::timestamp);
+      restoredTs = withRetries(kv.db()::timestamp);
       tidb.run("DELETE FROM bank.accounts WHERE id % 2 = 0");
       checkFeed(feed, tidb, kv);
       await("the log checkpoint")
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .pollInterval(Duration.ofSeconds(3))
           .until(() -> logCheckpoint(source) > restoredTs);
       br(source, "log", "stop", "--task-name=pitr").finish();
@@ -104,7 +104,7 @@ class TidbInteropTest {
               "--restored-ts=" + restoredTs)
           .finish();
       await("the restored table")
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptionsInstanceOf(SQLException.class)
           .untilAsserted(() -> tidb.run("SELECT 1 FROM bank.accounts USE INDEX (by_balance)"));
       assertThat(checkAccounts(tidb)).isEqualTo(expected);
@@ -130,7 +130,7 @@ class TidbInteropTest {
                 "--addr=" + address,
                 "--data-dir=" + home)) {
       await("TiCDC")
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .ignoreExceptions()
           .untilAsserted(() -> http.get(address, "/api/v2/health"));
       new Program(
@@ -149,7 +149,7 @@ class TidbInteropTest {
       }
       List<String> expected = upstream.run(Transfers.SUMMARY);
       await("the downstream")
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .failFast(cdc::requireAlive)
           .ignoreExceptionsInstanceOf(SQLException.class)
           .until(() -> downstream.run(Transfers.SUMMARY), expected::equals);
@@ -162,7 +162,7 @@ class TidbInteropTest {
 
   private static void awaitReplicas(ClusterProcesses cluster) {
     try (Connections kv = new Connections(cluster.pdEndpoint())) {
-      cluster.await("three replicas", () -> patiently(() -> kv.replicated(STORES)));
+      cluster.await("three replicas", () -> withRetries(() -> kv.replicated(STORES)));
     }
   }
 
@@ -195,14 +195,14 @@ class TidbInteropTest {
                     "SELECT tidb_table_id FROM information_schema.tables"
                         + " WHERE table_schema = 'bank' AND table_name = 'accounts'")
                 .getFirst());
-    long now = patiently(kv.db()::timestamp);
-    await("the feed's resolved ts").atMost(PATIENCE).until(() -> feed.resolved() >= now);
+    long now = withRetries(kv.db()::timestamp);
+    await("the feed's resolved ts").atMost(TIMEOUT).until(() -> feed.resolved() >= now);
     Map<ByteString, Row> changes = feed.take(now);
     byte[] start = tableKey(table, "_r");
     changes.keySet().removeIf(key -> !key.startsWith(ByteString.copyFrom(start)));
     changes.values().removeIf(row -> row.getOpType() != Row.OpType.PUT);
     List<KeyValue> rows =
-        patiently(() -> kv.db().snapshot(now).scan(Range.prefix(Bytes.of(start))).toList());
+        withRetries(() -> kv.db().snapshot(now).scan(Range.prefix(Bytes.of(start))).toList());
     assertThat(rows).hasSize(Transfers.ACCOUNTS / 2).hasSameSizeAs(changes.keySet());
     for (KeyValue row : rows) {
       assertThat(changes.get(ByteString.copyFrom(row.key().toByteArray())).getValue().toByteArray())

@@ -226,11 +226,11 @@ class LayeringTest {
   }
 
   @Test
-  void textIsTheSameInEveryLanguage() {
+  void formattingIsLocaleIndependent() {
     Set<String> violations = new TreeSet<>();
     for (JavaClass type : ProductClasses.ALL) {
       for (JavaAccess<?> call : type.getAccessesFromSelf()) {
-        if (asksForTheLanguage(call)) {
+        if (usesDefaultLocale(call)) {
           violations.add(type.getName() + " calls " + call.getTarget().getFullName());
         }
       }
@@ -239,7 +239,7 @@ class LayeringTest {
   }
 
   /** Whether digits or letters of the result depend on the process's default locale. */
-  private static boolean asksForTheLanguage(JavaAccess<?> access) {
+  private static boolean usesDefaultLocale(JavaAccess<?> access) {
     if (!(access instanceof JavaMethodCall call)) {
       return false;
     }

@@ -24,7 +24,7 @@ final class PackageGraph {
   }
 
   /** Describes the shortest cycle through each package that is part of one. */
-  Set<String> circles() {
+  Set<String> cycles() {
     Map<Set<String>, String> found = new HashMap<>();
     for (String start : uses.keySet()) {
       Map<String, String> cameFrom = pathsFrom(start);

@@ -34,7 +34,7 @@ abstract class PackageOrderRules {
           Set.of("", ".repair"));
 
   @Test
-  void noPackagesUseEachOtherInACircle() {
+  void packagesHaveNoCycles() {
     PackageGraph graph = new PackageGraph();
     for (JavaClass type : ProductClasses.ALL) {
       for (Dependency dependency : type.getDirectDependenciesFromSelf()) {
@@ -48,18 +48,18 @@ abstract class PackageOrderRules {
         }
       }
     }
-    assertThat(graph.circles()).isEmpty();
+    assertThat(graph.cycles()).isEmpty();
   }
 
   @Test
-  void aCircleIsNamedWithItsClasses() {
+  void aCycleIsReportedWithItsClasses() {
     PackageGraph graph = new PackageGraph();
     graph.add("app", "Main", "http", "Server");
     graph.add("http", "Server", "http", "Router");
     graph.add("http", "Server", "rpc", "StartException");
     graph.add("rpc", "OnePort", "http", "Router");
     graph.add("rpc", "OnePort", "tls", "Keys");
-    assertThat(graph.circles())
+    assertThat(graph.cycles())
         .containsExactly(
             """
             circle of packages

@@ -1,6 +1,6 @@
 package io.rutile.verify.process;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -44,15 +44,15 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 class BankRecoveryTest {
   private static final int STORES = 3;
-  private static final int MOMENTS = 20;
+  private static final int SAMPLES = 20;
   private static final int KILLS = 3;
 
   /** Enough data for the backup to take a few seconds at its rate limit of 1 MB/s. */
   private static final int ROWS = 2_000;
 
   private static final int ROW_BYTES = 1_000;
-  private static final int ROWS_AT_A_TIME = 500;
-  private static final String OFTEN =
+  private static final int BATCH_ROWS = 500;
+  private static final String SHORT_INTERVALS =
       """
 
       [cdc]
@@ -70,19 +70,19 @@ class BankRecoveryTest {
   Path directory;
 
   @Test
-  void everyMomentComesBack() throws Exception {
+  void everySampledTimestampIsRestored() throws Exception {
     String full = directory.resolve("full").toString();
     String log = directory.resolve("log").toString();
-    Map<Long, Map<String, String>> moments = new HashMap<>();
+    Map<Long, Map<String, String>> samples = new HashMap<>();
     try (ClusterProcesses cluster =
-            ClusterProcesses.start(directory.resolve("bank"), STORES, 1, OFTEN);
+            ClusterProcesses.start(directory.resolve("bank"), STORES, 1, SHORT_INTERVALS);
         Connections connections = new Connections(cluster.pdEndpoint());
         ChannelPool channels = new ChannelPool(ChannelOptions.DEFAULT);
         ClusterFollower follower = new ClusterFollower(connections.pd(), channels);
         ExecutorService command = Executors.newSingleThreadExecutor()) {
-      cluster.await("three replicas", () -> patiently(() -> connections.replicated(STORES)));
+      cluster.await("three replicas", () -> withRetries(() -> connections.replicated(STORES)));
       for (byte[] key : Keys.SPLITS) {
-        cluster.await("a split", () -> patiently(() -> connections.split(KeyCodec.encode(key))));
+        cluster.await("a split", () -> withRetries(() -> connections.split(KeyCodec.encode(key))));
       }
       fill(connections);
       BankWorkload bank = new BankWorkload(connections, "bank");
@@ -95,17 +95,17 @@ class BankRecoveryTest {
       } while (!backup.isDone());
       long backedUp = timestamp(backup.get());
       List<Long> timestamps = new ArrayList<>(List.of(backedUp));
-      for (int i = 1; i < MOMENTS; i++) {
-        if (i % (MOMENTS / KILLS) == 0) {
+      for (int i = 1; i < SAMPLES; i++) {
+        if (i % (SAMPLES / KILLS) == 0) {
           killOne(cluster);
         }
         int moves = bank.moves();
         cluster.await("money moves", () -> bank.moves() > moves);
-        timestamps.add(patiently(connections.db()::timestamp));
+        timestamps.add(withRetries(connections.db()::timestamp));
       }
       BankWorkload.Result result = bank.end();
       assertThat(result.wrong()).as("seed %d", seed).isEmpty();
-      long last = patiently(connections.db()::timestamp);
+      long last = withRetries(connections.db()::timestamp);
       cluster.await(
           "the log is complete",
           () -> timestamp(run(cluster.pdEndpoint(), "log-backup", "status")) >= last);
@@ -113,16 +113,16 @@ class BankRecoveryTest {
       long resolved = follower.resolved();
       assertThat(followed(follower.take(resolved))).isEqualTo(content(connections, resolved));
       assertThat(follower.wrong()).as("seed %d", seed).isEmpty();
-      for (long moment : timestamps) {
-        moments.put(moment, content(connections, moment));
+      for (long sampleTs : timestamps) {
+        samples.put(sampleTs, content(connections, sampleTs));
       }
     }
     try (OneNode target = OneNode.start(directory.resolve("target"), Map.of());
         Connections connections = new Connections(target.pd.clientUrl())) {
       run(target.pd.clientUrl(), "restore", full, "--log", log);
-      moments.forEach((moment, content) ->
-          assertThat(content(connections, moment))
-              .as("seed %d at %d", seed, moment)
+      samples.forEach((sampleTs, content) ->
+          assertThat(content(connections, sampleTs))
+              .as("seed %d at %d", seed, sampleTs)
               .hasSizeGreaterThan(ROWS)
               .isEqualTo(content));
     }
@@ -137,15 +137,15 @@ class BankRecoveryTest {
   }
 
   private void fill(Connections connections) {
-    for (int from = 0; from < ROWS; from += ROWS_AT_A_TIME) {
+    for (int from = 0; from < ROWS; from += BATCH_ROWS) {
       Map<byte[], byte[]> rows = new HashMap<>();
-      for (int i = from; i < from + ROWS_AT_A_TIME; i++) {
+      for (int i = from; i < from + BATCH_ROWS; i++) {
         byte[] value = new byte[ROW_BYTES];
         random.nextBytes(value);
         rows.put(("bhpw".charAt(i % 4) + "/row/" + i).getBytes(StandardCharsets.UTF_8), value);
       }
       long unused =
-          patiently(() -> {
+          withRetries(() -> {
             Transaction transaction = connections.db().begin();
             rows.forEach((key, value) -> transaction.put(Bytes.of(key), Bytes.of(value)));
             return transaction.commit();
@@ -166,7 +166,7 @@ class BankRecoveryTest {
   private static Map<String, String> content(Connections cluster, long timestamp) {
     Map<String, String> found = new HashMap<>();
     for (KeyValue pair :
-        patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList())) {
+        withRetries(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList())) {
       found.put(
           pair.key().toUtf8(), new String(pair.value().toByteArray(), StandardCharsets.ISO_8859_1));
     }

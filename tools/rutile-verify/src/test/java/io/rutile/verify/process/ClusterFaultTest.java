@@ -8,7 +8,7 @@ import io.rutile.verify.workload.BankWorkload;
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.Keys;
 import io.rutile.verify.workload.RegisterWorkload;
-import io.rutile.verify.workload.ResumeProbe;
+import io.rutile.verify.workload.WriteAvailabilityProbe;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -34,7 +34,7 @@ class ClusterFaultTest {
       }
       RegisterWorkload registers = new RegisterWorkload(connections, "registers");
       BankWorkload bank = new BankWorkload(connections, "bank");
-      ResumeProbe probe = new ResumeProbe(connections, "probe");
+      WriteAvailabilityProbe probe = new WriteAvailabilityProbe(connections, "probe");
       registers.start(seed);
       bank.start(seed);
       probe.start();
@@ -63,7 +63,10 @@ class ClusterFaultTest {
   }
 
   private static void awaitProgress(
-      ClusterProcesses cluster, ResumeProbe probe, RegisterWorkload registers, BankWorkload bank) {
+      ClusterProcesses cluster,
+      WriteAvailabilityProbe probe,
+      RegisterWorkload registers,
+      BankWorkload bank) {
     long now = System.nanoTime();
     cluster.await("all regions take writes", Duration.ofMinutes(1), () -> probe.writtenAfter(now));
     int calls = registers.answered();

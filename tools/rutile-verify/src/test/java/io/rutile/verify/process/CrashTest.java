@@ -39,13 +39,13 @@ class CrashTest {
     long seed = FirstSeed.get();
     Random random = new Random(seed);
     try (Playground playground = Playground.start(directory, 1)) {
-      writeOverAKill(playground, 200 + random.nextInt(800));
+      writeThroughAKill(playground, 200 + random.nextInt(800));
       verify(playground, "seed " + seed);
     }
   }
 
   /** The client retries a write that the kill interrupts until the server is back. */
-  private void writeOverAKill(Playground playground, int writesMin) {
+  private void writeThroughAKill(Playground playground, int writesMin) {
     int goal = acknowledged.size() + writesMin;
     AtomicBoolean dead = new AtomicBoolean();
     List<Thread> writers = new ArrayList<>();
@@ -131,7 +131,7 @@ class CrashTest {
 
     Session(Playground playground) {
       TiConfiguration configuration =
-          JavaClients.patient(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+          JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
       configuration.setRawKVWriteTimeoutInMS(2_000);
       session = TiSession.create(configuration);
       raw = session.createRawClient();

@@ -31,11 +31,11 @@ class EarlierReleasesTest {
 
   @ParameterizedTest
   @ValueSource(strings = "1")
-  void aDirectoryOpensWithAllThatWasInIt(String format) throws Exception {
+  void anOldDirectoryOpensWithAllItsData(String format) throws Exception {
     unpack(format);
     try (Playground playground = Playground.start(directory, 1)) {
       TiConfiguration configuration =
-          JavaClients.patient(TiConfiguration.createRawDefault(playground.pdEndpoint()));
+          JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(playground.pdEndpoint()));
       try (TiSession session = TiSession.create(configuration)) {
         checkRawKeys(session.createRawClient());
       }

@@ -43,7 +43,7 @@ class HeapSizeTest {
         "\uFEFFmemory-usage-limit='1536MB' # of 4GB\r\n",
         "# memory-usage-limit = \"1GB\"\n  \"memory-usage-limit\" = 1_610_612_736"
       })
-  void itIsAQuarterOfTheMemoryLimit(String config) throws IOException {
+  void theHeapIsAQuarterOfTheMemoryLimit(String config) throws IOException {
     assertThat(javaOptions(config, "")).contains("-XX:MaxHeapSize=" + (384 << 20));
   }
 
@@ -58,7 +58,7 @@ class HeapSizeTest {
   }
 
   @Test
-  void aLimitAboveTheMemoryIsNone() throws IOException {
+  void aLimitAboveSystemMemoryIsIgnored() throws IOException {
     assertThat(javaOptions("memory-usage-limit = \"900TB\"", ""))
         .contains("-XX:MaxRAMPercentage=25");
   }

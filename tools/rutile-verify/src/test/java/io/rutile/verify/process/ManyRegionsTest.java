@@ -46,7 +46,7 @@ class ManyRegionsTest {
   private static final int READERS = 16;
   private static final long IDLE_SECONDS = 20;
   private static final double IDLE_MILLIS = TimeUnit.SECONDS.toMillis(IDLE_SECONDS);
-  private static final double COMPILERS_REST_MAX = 0.01;
+  private static final double COMPILER_IDLE_MAX = 0.01;
   private static final long RESTART_MILLIS_MAX = 20_000;
   private static final long RSS_MIB_MAX = 1_200;
 
@@ -74,33 +74,33 @@ class ManyRegionsTest {
   @Test
   @Tag("night")
   @Tag("alone")
-  void sleepCostsNextToNothingAndRestartIsQuick() {
+  void hibernationIsCheapAndRestartIsFast() {
     List<byte[]> keys = IntStream.range(0, REGIONS).mapToObj(ManyRegionsTest::key).toList();
     try (http;
         RutileProcess pd = startPd()) {
-      await("PD serves", () -> answers(pdPort, "/pd/api/v1/leader"));
+      await("PD serves", () -> responds(pdPort, "/pd/api/v1/leader"));
       try (RutileProcess store = startStore();
           Connections connections = new Connections("127.0.0.1:" + pdPort)) {
-        await("the store serves", () -> answers(statusPort, "/ready"));
+        await("the store serves", () -> responds(statusPort, "/ready"));
         for (int i = 1; i < REGIONS; i += SPLIT_KEYS) {
           List<byte[]> part = keys.subList(i, Math.min(REGIONS, i + SPLIT_KEYS));
           await("a split", () -> connections.split(part));
         }
         connections.raw().putAll(keys.stream().collect(Collectors.toMap(Bytes::of, Bytes::of)));
-        await("all regions sleep", this::allSleep);
+        await("all regions sleep", this::allHibernated);
         report("before", store);
         store.kill();
       }
       long from = System.nanoTime();
       try (RutileProcess store = startStore()) {
-        await("the store serves", () -> answers(statusPort, "/ready"));
+        await("the store serves", () -> responds(statusPort, "/ready"));
         long ready = millisSince(from);
         try (Connections connections = new Connections("127.0.0.1:" + pdPort)) {
           readAll(connections.raw(), keys);
         }
         long read = millisSince(from);
         long rss = rssMib(store);
-        await("all regions sleep", this::allSleep);
+        await("all regions sleep", this::allHibernated);
         System.out.printf(
             "RESULT many-regions regions=%d restartReadyMillis=%d restartReadMillis=%d"
                 + " restartRssMib=%d restartAsleepMillis=%d%n",
@@ -150,7 +150,7 @@ class ManyRegionsTest {
           long compilers = compilerMillis(store);
           LockSupport.parkNanos(TimeUnit.SECONDS.toNanos(IDLE_SECONDS));
           share[0] = (cpuMillis(store) - cpu) / IDLE_MILLIS;
-          return (compilerMillis(store) - compilers) / IDLE_MILLIS < COMPILERS_REST_MAX;
+          return (compilerMillis(store) - compilers) / IDLE_MILLIS < COMPILER_IDLE_MAX;
         });
     System.out.printf(
         "RESULT many-regions-idle when=%s regions=%d cpuPercentOfOneCore=%.1f rssMib=%d"
@@ -213,7 +213,7 @@ class ManyRegionsTest {
   }
 
   /** PD creates a few regions in addition to the test's. */
-  private boolean allSleep() {
+  private boolean allHibernated() {
     Map<String, Long> peers = new HashMap<>();
     Matcher found = PEERS.matcher(http.get("127.0.0.1:" + statusPort, "/metrics"));
     while (found.find()) {
@@ -223,7 +223,7 @@ class ManyRegionsTest {
         && peers.getOrDefault("hibernated", 0L) >= REGIONS;
   }
 
-  private boolean answers(int port, String path) {
+  private boolean responds(int port, String path) {
     try {
       HttpResponse<String> answer = http.fetch("GET", "127.0.0.1:" + port, path);
       return answer.statusCode() == 200;

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 @EnabledIfSystemProperty(named = "rutile.tikv", matches = ".+")
 @EnabledIfSystemProperty(named = "rutile.tikv.pd", matches = ".+")
 class MoveFromTikvTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(5);
+  private static final Duration TIMEOUT = Duration.ofMinutes(5);
   private static final Duration PAUSE = Duration.ofMillis(200);
   private static final int STORES = 3;
   private static final int MOVES = 100;
@@ -77,7 +77,7 @@ class MoveFromTikvTest {
   }
 
   @Test
-  void thereAndBack() throws IOException {
+  void migratesToRutileAndBack() throws IOException {
     long seed = FirstSeed.get();
     Files.writeString(directory.resolve("tikv.toml"), CONFIG);
     String peer = "http://127.0.0.1:" + FreePorts.next();
@@ -98,14 +98,14 @@ class MoveFromTikvTest {
       }
       BankWorkload bank = new BankWorkload(connections, "bank");
       bank.start(seed);
-      work(bank);
+      awaitProgress(bank);
 
       List<Process> rutile = start("rutile", this::rutile);
-      leave(connections, "tikv", tikv);
-      work(bank);
+      decommission(connections, "tikv", tikv);
+      awaitProgress(bank);
       start("again", this::tikv);
-      leave(connections, "rutile", rutile);
-      work(bank);
+      decommission(connections, "rutile", rutile);
+      awaitProgress(bank);
 
       BankWorkload.Result result = bank.end();
       System.out.printf(
@@ -116,7 +116,7 @@ class MoveFromTikvTest {
   }
 
   /** Waits until the bank has made progress. */
-  private void work(BankWorkload bank) {
+  private void awaitProgress(BankWorkload bank) {
     int before = bank.moves();
     await("the bank goes on", () -> bank.moves() > before + MOVES);
   }
@@ -154,7 +154,7 @@ class MoveFromTikvTest {
   }
 
   /** Removes the stores through PD one at a time, then stops their processes. */
-  private void leave(Connections connections, String kind, List<Process> processes) {
+  private void decommission(Connections connections, String kind, List<Process> processes) {
     await(
         "all stores are known",
         () -> PdClient.await(connections.pd().getAllStores(true)).size() == 2 * STORES);
@@ -193,7 +193,7 @@ class MoveFromTikvTest {
 
   private void await(String what, BooleanSupplier condition) {
     Awaitility.await(what)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .pollInterval(PAUSE)
         .pollInSameThread()
         .until(() -> {

@@ -50,13 +50,13 @@ class PdFailoverTest {
   }
 
   @Test
-  void timestampsOnlyGrowWhileLeadersAreLost() throws Exception {
+  void timestampsAreMonotonicAcrossFailovers() throws Exception {
     run(3);
   }
 
   @Test
   @Tag("night")
-  void timestampsOnlyGrowWhileLeadersAreLostAllNight() throws Exception {
+  void timestampsAreMonotonicAcrossManyFailovers() throws Exception {
     run(Integer.getInteger("rutile.faults", Nightly.rounds(12, 60)));
   }
 
@@ -74,13 +74,13 @@ class PdFailoverTest {
       watch.start();
       for (int i = 0; i < faults; i++) {
         Fault fault = Fault.values()[i % Fault.values().length];
-        awaitWhole(group);
-        awaitAnswers(watch, 500);
+        awaitAllMembers(group);
+        awaitTimestamps(watch, 500);
         watch.takeLongestGapMillis();
-        play(fault, group, leader(group, client), watch, random);
+        inject(fault, group, leader(group, client), watch, random);
         outages.computeIfAbsent(fault, none -> new ArrayList<>()).add(watch.takeLongestGapMillis());
       }
-      awaitAnswers(watch, 500);
+      awaitTimestamps(watch, 500);
       violations = watch.end();
       System.out.printf(
           "RESULT pd-failover seed=%d faults=%d timestamps=%d outage-ms=%s violations=%d%n",
@@ -89,19 +89,19 @@ class PdFailoverTest {
     assertThat(violations).as("seed %d", seed).isEmpty();
   }
 
-  private void play(
+  private void inject(
       Fault fault, ClusterProcesses group, int leader, TimestampWatch watch, Random random) {
     switch (fault) {
       case KILL -> {
         group.killPd(leader);
-        awaitAnswers(watch, 200);
+        awaitTimestamps(watch, 200);
         group.restartPd(leader);
       }
       case STOP -> {
         group.pd(leader).setPaused(true);
-        awaitAnswers(watch, 200);
+        awaitTimestamps(watch, 200);
         group.pd(leader).setPaused(false);
-        awaitAnswers(watch, 200);
+        awaitTimestamps(watch, 200);
       }
       case TRANSFER -> {
         int successor = (leader + 1 + random.nextInt(2)) % 3;
@@ -109,13 +109,13 @@ class PdFailoverTest {
         String path = "/pd/api/v1/leader/transfer/" + name;
         assertThat(status("POST", group.pd(leader).address(), path)).isEqualTo(200);
         Awaitility.await().until(() -> leaderPage(group, successor).contains("\"" + name + "\""));
-        awaitAnswers(watch, 200);
+        awaitTimestamps(watch, 200);
       }
     }
   }
 
   /** Waits until every member reports a leader. */
-  private void awaitWhole(ClusterProcesses group) {
+  private void awaitAllMembers(ClusterProcesses group) {
     Awaitility.await()
         .atMost(Duration.ofSeconds(90))
         .until(() -> IntStream.range(0, 3).allMatch(i -> leaderPage(group, i).contains("name")));
@@ -145,7 +145,7 @@ class PdFailoverTest {
         .until(() -> group.pdEndpoints().indexOf(client.leaderAddress()), member -> member >= 0);
   }
 
-  private static void awaitAnswers(TimestampWatch watch, long more) {
+  private static void awaitTimestamps(TimestampWatch watch, long more) {
     long goal = watch.answered() + more;
     Awaitility.await().pollInterval(Duration.ofMillis(10)).until(() -> watch.answered() >= goal);
   }

@@ -49,7 +49,7 @@ class RebuildFromFlagTest {
         cluster.awaitPd(0);
         try (Connections after = new Connections(cluster.pdEndpoint())) {
           assertThat(after.pd().clusterId()).isEqualTo(clusterId);
-          assertThat(Connections.patiently(() -> after.raw().get(KEY))).contains(KEY);
+          assertThat(Connections.withRetries(() -> after.raw().get(KEY))).contains(KEY);
           assertThat(PdClient.await(after.pd().tso())).isGreaterThan(timestamp);
         }
         cluster.killPd();

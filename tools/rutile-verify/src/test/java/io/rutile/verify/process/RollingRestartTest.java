@@ -56,14 +56,14 @@ class RollingRestartTest {
         long id = connections.storeAt(cluster.address(store));
         ctl.run("scheduler", "add", "evict-leader-scheduler", Long.toString(id));
         cluster.await("store " + id + " leads nothing", () -> leaders(connections, id) == 0);
-        long from = linesOfPd(cluster);
+        long from = pdLogLines(cluster);
         for (int i = 0; i < SCATTERS; i++) {
           int answered = registers.answered();
           PdClient.await(connections.pd().scatterRegions(ids(connections), "table-" + i));
           scattered++;
           cluster.await("clients go on", () -> registers.answered() > answered + 200);
         }
-        assertThat(ordersToLead(cluster, id, from)).as("seed %d", seed).isEmpty();
+        assertThat(transfersTo(cluster, id, from)).as("seed %d", seed).isEmpty();
         // An election may have brought one back.
         cluster.await("store " + id + " leads nothing", () -> leaders(connections, id) == 0);
         cluster.stop(store);
@@ -74,11 +74,11 @@ class RollingRestartTest {
       }
       PutLatency.Window window = puts.take();
       puts.end();
-      RegisterWorkload.Result judged = registers.end();
+      RegisterWorkload.Result result = registers.end();
       System.out.printf(
           "RESULT rolling-restart seed=%d scattered=%d puts=%s calls=%d verdict=%s%n",
-          seed, scattered, window, judged.calls(), judged.verdict());
-      assertThat(judged.verdict()).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
+          seed, scattered, window, result.calls(), result.verdict());
+      assertThat(result.verdict()).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
     }
   }
 
@@ -93,7 +93,7 @@ class RollingRestartTest {
         .count();
   }
 
-  private static long linesOfPd(ClusterProcesses cluster) {
+  private static long pdLogLines(ClusterProcesses cluster) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       return lines.count();
     } catch (IOException e) {
@@ -102,7 +102,7 @@ class RollingRestartTest {
   }
 
   /** The operators in PD's log, from line {@code from} on, that transfer a leader to the store. */
-  private static List<String> ordersToLead(ClusterProcesses cluster, long store, long from) {
+  private static List<String> transfersTo(ClusterProcesses cluster, long store, long from) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       return lines
           .skip(from)

@@ -47,7 +47,7 @@ class ScaleOutTest {
       """;
 
   /** The store limit allows 15 large regions a minute, or 75 small ones. */
-  private static final Duration PATIENCE = Duration.ofMinutes(4);
+  private static final Duration TIMEOUT = Duration.ofMinutes(4);
 
   /** The minimum number of writes in a latency window. */
   private static final int PUTS = 2_000;
@@ -80,14 +80,14 @@ class ScaleOutTest {
       PutLatency.Window before = puts.take();
 
       Moves moves = new Moves();
-      moves.look(connections.regions());
+      moves.sample(connections.regions());
       ctl.run("scheduler", "pause", "all", "600");
       puts.take();
       cluster.addStore();
       cluster.await("clients go on", () -> puts.puts() > PUTS);
       PutLatency.Window start = puts.take();
       ctl.run("scheduler", "resume", "all");
-      moves.look(connections.regions());
+      moves.sample(connections.regions());
       int movedEarly = moves.total();
       puts.take();
       long from = System.nanoTime();
@@ -95,10 +95,10 @@ class ScaleOutTest {
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
       PutLatency.Window during = puts.take();
       cluster.await("clients go on", () -> puts.puts() > PUTS);
-      moves.look(connections.regions());
+      moves.sample(connections.regions());
       int regions = connections.regions().size();
       puts.end();
-      RegisterWorkload.Result judged = registers.end();
+      RegisterWorkload.Result result = registers.end();
       System.out.printf(
           "RESULT scale-out seed=%d regions=%d millis=%d moves=%d mostOfOneRegion=%d replicas=%s"
               + " leaders=%s movedEarly=%d calls=%d verdict=%s%n",
@@ -106,19 +106,19 @@ class ScaleOutTest {
           regions,
           millis,
           moves.total(),
-          moves.mostOfOneRegion(),
+          moves.maxPerRegion(),
           moves.replicas(),
           moves.leaders(),
           movedEarly,
-          judged.calls(),
-          judged.verdict());
-      told(cluster, moves.movedAgain());
+          result.calls(),
+          result.verdict());
+      printPdLog(cluster, moves.movedAgain());
       System.out.printf(
           "RESULT scale-out-puts before=%s storeStarts=%s balancing=%s p99Ratio=%.2f%n",
           before, start, during, during.p99Millis() / before.p99Millis());
-      assertThat(judged.verdict()).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
+      assertThat(result.verdict()).as("seed %d", seed).isEqualTo(Verdict.LINEARIZABLE);
       assertThat(during.failed()).as("seed %d, failed writes", seed).isZero();
-      assertThat(moves.mostOfOneRegion()).as("seed %d", seed).isEqualTo(1);
+      assertThat(moves.maxPerRegion()).as("seed %d", seed).isEqualTo(1);
       assertThat(moves.total())
           .as("seed %d, moves", seed)
           .isLessThanOrEqualTo((int) (3 * regions / 4.0 * (1 + SPREAD_MAX)));
@@ -129,15 +129,15 @@ class ScaleOutTest {
       ClusterProcesses cluster, Connections connections, Moves moves, int stores) {
     cluster.await(
         "stores within a tenth of the mean",
-        PATIENCE,
+        TIMEOUT,
         () -> {
-          moves.look(connections.regions());
+          moves.sample(connections.regions());
           return moves.balanced(stores, SPREAD_MAX) && connections.replicated(3);
         });
   }
 
   /** Prints the lines of PD's log about these regions. */
-  private static void told(ClusterProcesses cluster, List<Long> regions) {
+  private static void printPdLog(ClusterProcesses cluster, List<Long> regions) {
     try (Stream<String> lines = Files.lines(cluster.pdLog())) {
       lines
           .filter(line -> regions.stream().anyMatch(id -> line.contains("{region " + id + ",")))

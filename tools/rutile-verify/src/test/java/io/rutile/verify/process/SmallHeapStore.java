@@ -32,7 +32,7 @@ import org.awaitility.Awaitility;
 
 /** A playground with a 512 MB heap, and helpers that call it as clients do. Thread-safe. */
 final class SmallHeapStore implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofMinutes(3);
+  static final Duration TIMEOUT = Duration.ofMinutes(3);
 
   final Playground playground;
   final GrpcPdClient pd;
@@ -41,7 +41,7 @@ final class SmallHeapStore implements AutoCloseable {
   SmallHeapStore(Path directory) {
     this.playground = Playground.start(directory, Map.of("RUTILE_HEAP", "512m"));
     this.pd =
-        GrpcPdClient.connect(channels, List.of(playground.pdEndpoint()), Clock.system(), PATIENCE);
+        GrpcPdClient.connect(channels, List.of(playground.pdEndpoint()), Clock.system(), TIMEOUT);
     // A load-based split would halve a range that a test expects to be too large.
     DebugGrpc.newBlockingStub(channel())
         .modifyTikvConfig(
@@ -62,7 +62,7 @@ final class SmallHeapStore implements AutoCloseable {
   TikvGrpc.TikvBlockingStub tikv() {
     return TikvGrpc.newBlockingStub(channel())
         .withMaxInboundMessageSize(Integer.MAX_VALUE)
-        .withDeadlineAfter(PATIENCE);
+        .withDeadlineAfter(TIMEOUT);
   }
 
   long timestamp() {
@@ -74,7 +74,7 @@ final class SmallHeapStore implements AutoCloseable {
     RegionInfo found =
         Awaitility.await()
             .pollDelay(Duration.ZERO)
-            .atMost(PATIENCE)
+            .atMost(TIMEOUT)
             .until(
                 () ->
                     pd.getRegion(KeyCodec.encode(key.toByteArray()))
@@ -96,7 +96,7 @@ final class SmallHeapStore implements AutoCloseable {
   <R extends Message> R call(ByteString key, Function<Context, R> request) {
     return Awaitility.await()
         .pollDelay(Duration.ZERO)
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .ignoreExceptionsMatching(
             e -> Status.fromThrowable(e).getCode() == Status.Code.RESOURCE_EXHAUSTED)
         .until(() -> request.apply(context(key)), SmallHeapStore::isFinal);

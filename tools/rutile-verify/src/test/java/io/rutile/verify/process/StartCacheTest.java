@@ -48,7 +48,7 @@ class StartCacheTest {
 
   @ParameterizedTest
   @CsvSource({"start.aot,playground", "tools.aot,pd-ctl"})
-  void anUnusableCacheIsPassedOver(String cache, String command) throws Exception {
+  void anUnusableCacheIsIgnored(String cache, String command) throws Exception {
     List<String> help = List.of(command, "--help");
     Output without = run("", help);
     byte[] garbage = new byte[100_000];
@@ -64,13 +64,13 @@ class StartCacheTest {
   /** The JVM would run the classes in a stale cache instead of those in the jars. */
   @ParameterizedTest
   @ValueSource(ints = {60, -60})
-  void aCacheOfOtherJarsIsNotGivenToJava(int secondsLater) throws Exception {
+  void aStaleCacheIsNotPassedToTheJvm(int secondsLater) throws Exception {
     train("tools.aot", new byte[1]);
-    assertThat(flagsOfJava()).contains("tools.aot");
+    assertThat(jvmFlags()).contains("tools.aot");
 
     Files.setLastModifiedTime(jars().getFirst(), FileTime.from(BUILT.plusSeconds(secondsLater)));
 
-    assertThat(flagsOfJava()).doesNotContain("tools.aot");
+    assertThat(jvmFlags()).doesNotContain("tools.aot");
   }
 
   /** The JVM would run cached machine code even on a CPU that lacks its instructions. */
@@ -104,7 +104,7 @@ class StartCacheTest {
     return Pattern.compile("Loaded [1-9]\\d* AOT code entries").matcher(loaded.text()).find();
   }
 
-  private String flagsOfJava() throws IOException, InterruptedException {
+  private String jvmFlags() throws IOException, InterruptedException {
     return run("-XX:+PrintCommandLineFlags", List.of("--version")).text();
   }
 

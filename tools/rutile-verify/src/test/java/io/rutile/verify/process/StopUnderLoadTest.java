@@ -32,7 +32,7 @@ class StopUnderLoadTest {
   @TempDir Path directory;
 
   @Test
-  void aServerThatCollectsGarbageStopsWhenItIsTold() {
+  void aServerStopsCleanlyDuringGc() {
     int stops = Nightly.rounds(3, 30);
     long seed = FirstSeed.get();
     Random random = new Random(seed);
@@ -41,7 +41,7 @@ class StopUnderLoadTest {
     try (Playground playground = Playground.start(directory, 1)) {
       for (int stop = 1; stop <= stops; stop++) {
         try (Connections connections = new Connections(playground.pdEndpoint())) {
-          collectWhatIsOver(connections.pd());
+          advanceSafePoint(connections.pd());
           BankWorkload bank = new BankWorkload(connections, "stop" + stop);
           bank.start(seed + stop);
           Thread compacting = Thread.ofPlatform().start(() -> compact(playground.kvEndpoint()));
@@ -72,7 +72,7 @@ class StopUnderLoadTest {
    * Advances the safe point to now. The store learns it at its next start, when no client reads
    * below it any more.
    */
-  private static void collectWhatIsOver(PdClient pd) {
+  private static void advanceSafePoint(PdClient pd) {
     PdClient.await(pd.updateGcSafePoint(PdClient.await(pd.tso())));
   }
 

@@ -2,7 +2,7 @@ package io.rutile.verify.process;
 
 import io.rutile.verify.workload.Connections;
 import io.rutile.verify.workload.Keys;
-import io.rutile.verify.workload.ResumeProbe;
+import io.rutile.verify.workload.WriteAvailabilityProbe;
 import java.nio.file.Path;
 import java.time.Duration;
 import java.util.stream.IntStream;
@@ -18,7 +18,7 @@ import org.junit.jupiter.api.io.TempDir;
 @Tag("night")
 class StoreLivenessTest {
   private static final int STORES = 3;
-  private static final Duration PATIENCE = Duration.ofSeconds(40);
+  private static final Duration TIMEOUT = Duration.ofSeconds(40);
   private static final String LIVENESS_ONLY =
       """
       raft-election-timeout-ticks = 3000
@@ -33,7 +33,7 @@ class StoreLivenessTest {
     try (ClusterProcesses cluster = ClusterProcesses.start(directory, STORES, 1, LIVENESS_ONLY);
         Connections connections = new Connections(cluster.pdEndpoint())) {
       cluster.await("three replicas", () -> connections.replicated(STORES));
-      ResumeProbe probe = new ResumeProbe(connections, "probe");
+      WriteAvailabilityProbe probe = new WriteAvailabilityProbe(connections, "probe");
       probe.start();
       try {
         awaitWrites(cluster, probe);
@@ -41,7 +41,7 @@ class StoreLivenessTest {
         IntStream.range(0, STORES)
             .filter(other -> other != deaf)
             .forEach(other -> cluster.link(other, deaf, Links.State.CUT));
-        cluster.await("another leader", PATIENCE, () -> leader(cluster, connections) != deaf);
+        cluster.await("another leader", TIMEOUT, () -> leader(cluster, connections) != deaf);
         awaitWrites(cluster, probe);
 
         cluster.healLinks();
@@ -53,9 +53,9 @@ class StoreLivenessTest {
     }
   }
 
-  private static void awaitWrites(ClusterProcesses cluster, ResumeProbe probe) {
+  private static void awaitWrites(ClusterProcesses cluster, WriteAvailabilityProbe probe) {
     long now = System.nanoTime();
-    cluster.await("writes", PATIENCE, () -> probe.writtenAfter(now));
+    cluster.await("writes", TIMEOUT, () -> probe.writtenAfter(now));
   }
 
   private static int leader(ClusterProcesses cluster, Connections connections) {

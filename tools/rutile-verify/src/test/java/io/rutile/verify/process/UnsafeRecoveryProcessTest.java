@@ -28,7 +28,7 @@ class UnsafeRecoveryProcessTest {
   private static final Pattern APPLIED = Pattern.compile("\"applied_index\"\\s*:\\s*(\\d+)");
   private static final Bytes ACCOUNT = Bytes.of("z-account");
 
-  private static final Bytes FRESH = Bytes.of("fresh");
+  private static final Bytes NEW_VALUE = Bytes.of("fresh");
 
   @TempDir(cleanup = CleanupMode.ON_SUCCESS)
   Path directory;
@@ -63,16 +63,16 @@ class UnsafeRecoveryProcessTest {
     }
 
     /** Checks that the surviving store's data can be read and overwritten. */
-    void goesOn() {
+    void assertReadableAndWritable() {
       for (byte[] key : keys) {
         assertThat(connections.raw().get(Bytes.of(key))).hasValue(Bytes.of(key));
       }
       assertThat(read(connections)).isEqualTo("100");
       commit(connections, "70");
       assertThat(read(connections)).isEqualTo("70");
-      keys.forEach(key -> connections.raw().put(Bytes.of(key), FRESH));
+      keys.forEach(key -> connections.raw().put(Bytes.of(key), NEW_VALUE));
       for (byte[] key : keys) {
-        assertThat(connections.raw().get(Bytes.of(key))).hasValue(FRESH);
+        assertThat(connections.raw().get(Bytes.of(key))).hasValue(NEW_VALUE);
       }
     }
 
@@ -91,7 +91,7 @@ class UnsafeRecoveryProcessTest {
               assertThat(region.region().getPeersList())
                   .noneMatch(peer -> lost.contains(peer.getStoreId())));
       for (byte[] key : keys) {
-        assertThat(connections.raw().get(Bytes.of(key))).hasValue(FRESH);
+        assertThat(connections.raw().get(Bytes.of(key))).hasValue(NEW_VALUE);
       }
       return millis;
     }
@@ -105,7 +105,7 @@ class UnsafeRecoveryProcessTest {
 
   @Test
   @Tag("night")
-  void oneOfThreeStoresGoesOnAlone() {
+  void onlineRecoveryRestoresServiceOnOneStore() {
     try (Loss loss = new Loss(directory)) {
       ClusterProcesses cluster = loss.cluster;
       long from = System.nanoTime();
@@ -119,7 +119,7 @@ class UnsafeRecoveryProcessTest {
       cluster.await("the recovery ends", () -> stage(ctl).contains("Unsafe recovery f"));
       assertThat(stage(ctl)).contains("Unsafe recovery finished");
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
-      loss.goesOn();
+      loss.assertReadableAndWritable();
       long refillMillis = loss.refill();
       System.out.printf(
           "RESULT unsafe-recovery regions=%d keys=%d millis=%d refillMillis=%d%n",
@@ -130,19 +130,19 @@ class UnsafeRecoveryProcessTest {
 
   @Test
   @Tag("night")
-  void aStoreThatWasChangedWhileItDidNotRunGoesOnAlone() {
+  void offlineRecoveryRestoresServiceOnOneStore() {
     try (Loss loss = new Loss(directory)) {
       ClusterProcesses cluster = loss.cluster;
       String lost = loss.lost.get(0) + "," + loss.lost.get(1);
-      String[] verb = {"unsafe-recover", "remove-fail-stores", "-s", lost, "--all-regions"};
-      assertThat(tikvCtl(1, verb)).contains("is open in another process");
+      String[] subcommand = {"unsafe-recover", "remove-fail-stores", "-s", lost, "--all-regions"};
+      assertThat(tikvCtl(1, subcommand)).contains("is open in another process");
       cluster.stop(0);
       long from = System.nanoTime();
       assertThat(tikvCtl(0, "bad-regions")).contains("all regions are healthy");
-      assertThat(tikvCtl(0, verb)).contains("removed the failed stores from");
+      assertThat(tikvCtl(0, subcommand)).contains("removed the failed stores from");
       cluster.restart(0);
       cluster.awaitServing();
-      loss.goesOn();
+      loss.assertReadableAndWritable();
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
       System.out.printf(
           "RESULT offline-recovery regions=%d keys=%d millis=%d refillMillis=%d%n",

@@ -9,13 +9,13 @@ import org.junit.jupiter.api.Test;
 @Tag("night")
 class RaftMutantTest {
   private static final int SEEDS_MAX = 400;
-  private static final int TROUBLE_TICKS = 600;
+  private static final int FAULT_TICKS = 600;
   private static final List<String> UNDER_TEST =
       List.of("io.rutile.raft.", "io.rutile.verify.raft.");
 
   @Test
   void everyPlantedFaultIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(RaftSim.class, SimViolation.class, UNDER_TEST, SEEDS_MAX, TROUBLE_TICKS)
+    new SeedHunt(RaftSim.class, SimViolation.class, UNDER_TEST, SEEDS_MAX, FAULT_TICKS)
         .catchAll("RaftMutants", RaftMutants.all());
   }
 }

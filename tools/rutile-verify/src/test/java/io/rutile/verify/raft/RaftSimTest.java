@@ -12,27 +12,27 @@ import org.junit.jupiter.api.Test;
  * sets the first seed, and {@code -Drutile.seconds=N} sets the duration.
  */
 class RaftSimTest {
-  private static final int TROUBLE_TICKS = 600;
+  private static final int FAULT_TICKS = 600;
   private static final int FEW = 40;
   private static final int MANY = 200;
 
   @Test
-  void promisesHoldForTheFirstSeeds() {
+  void invariantsHoldForTheFirstSeeds() {
     run("RaftSim", SeedRange.of(FEW));
   }
 
   @Test
   @Tag("night")
-  void promisesHoldAllNight() {
+  void invariantsHoldForManySeeds() {
     run("RaftSimNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
   }
 
   @Test
   void aSeedRepeatsExactly() {
     for (long seed = 1; seed <= 5; seed++) {
-      assertThat(RaftSim.run(seed, TROUBLE_TICKS))
+      assertThat(RaftSim.run(seed, FAULT_TICKS))
           .as("seed %d", seed)
-          .isEqualTo(RaftSim.run(seed, TROUBLE_TICKS));
+          .isEqualTo(RaftSim.run(seed, FAULT_TICKS));
     }
   }
 
@@ -40,12 +40,12 @@ class RaftSimTest {
     long start = System.nanoTime();
     Totals totals = new Totals();
     seeds.forEach(
-        seed -> totals.add(RaftSim.run(seed, TROUBLE_TICKS)), () -> totals.leastInteresting() > 0);
+        seed -> totals.add(RaftSim.run(seed, FAULT_TICKS)), () -> totals.rarestEventCount() > 0);
     double seconds = (System.nanoTime() - start) / 1e9;
     System.out.printf(
         "RESULT %s %s events/s=%.0f violations=0%n", name, totals, totals.events / seconds);
     if (!SeedRange.isReplay()) {
-      assertThat(totals.leastInteresting()).as("each kind of trouble happened").isPositive();
+      assertThat(totals.rarestEventCount()).as("each kind of trouble happened").isPositive();
     }
   }
 
@@ -74,7 +74,7 @@ class RaftSimTest {
       electionTicksMax = Math.max(electionTicksMax, result.electionTicks());
     }
 
-    long leastInteresting() {
+    long rarestEventCount() {
       return Math.min(
           Math.min(Math.min(committed, terms), Math.min(reads, crashes)),
           Math.min(Math.min(confChanges, snapshots), transfers));

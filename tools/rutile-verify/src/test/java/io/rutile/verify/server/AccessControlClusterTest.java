@@ -1,6 +1,6 @@
 package io.rutile.verify.server;
 
-import static io.rutile.verify.server.SecuredCluster.PATIENCE;
+import static io.rutile.verify.server.SecuredCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -82,7 +82,7 @@ class AccessControlClusterTest {
     PdServer old = leader();
     old.close();
     members.remove(old);
-    await().atMost(PATIENCE).until(() -> members.stream().anyMatch(PdServer::isLeader));
+    await().atMost(TIMEOUT).until(() -> members.stream().anyMatch(PdServer::isLeader));
     cluster.change(leader(), "revoke alice");
     cluster.awaitPolicy(leader(), store.address());
   }
@@ -123,13 +123,14 @@ class AccessControlClusterTest {
   }
 
   private void startPd() throws Exception {
-    List<String> founders = new ArrayList<>();
+    List<String> initialMembers = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
-      founders.add("pd" + i + "=https://127.0.0.1:" + FreePorts.next());
+      initialMembers.add("pd" + i + "=https://127.0.0.1:" + FreePorts.next());
     }
-    for (String founder : founders) {
-      String[] nameAndUrl = founder.split("=", 2);
-      configs.add(cluster.member(nameAndUrl[0], "https://127.0.0.1:0", nameAndUrl[1], founders));
+    for (String initialMember : initialMembers) {
+      String[] nameAndUrl = initialMember.split("=", 2);
+      configs.add(
+          cluster.member(nameAndUrl[0], "https://127.0.0.1:0", nameAndUrl[1], initialMembers));
       members.add(cluster.opened(PdServer.start(configs.getLast())));
     }
     PdServer.awaitGroup(members);

@@ -1,6 +1,6 @@
 package io.rutile.verify.server;
 
-import static io.rutile.verify.server.SecuredCluster.PATIENCE;
+import static io.rutile.verify.server.SecuredCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -115,7 +115,7 @@ class AccessControlTest {
     var lookups = PDGrpc.newBlockingStub(cluster.as("alice").to(pd.clientUrl()));
     RequestHeader header = RequestHeader.newBuilder().setClusterId(pd.clusterId()).build();
     await()
-        .atMost(PATIENCE)
+        .atMost(TIMEOUT)
         .until(() -> {
           GetRegionResponse found =
               lookups.getRegion(GetRegionRequest.newBuilder().setHeader(header).build());
@@ -359,7 +359,7 @@ class AccessControlTest {
                   .setForUpdateTs(200)
                   .build());
     }
-    await().atMost(PATIENCE).until(() -> lockedKeys("root", 200).size() == 2);
+    await().atMost(TIMEOUT).until(() -> lockedKeys("root", 200).size() == 2);
     kv("bob")
         .kVPessimisticRollback(
             PessimisticRollbackRequest.newBuilder()
@@ -427,7 +427,7 @@ class AccessControlTest {
 
   private static void renameStore(String name) throws Exception {
     cluster.certificates.issueInto("tikv", name);
-    await().atMost(PATIENCE).until(() -> cluster.access(pd, "servers").contains('"' + name + '"'));
+    await().atMost(TIMEOUT).until(() -> cluster.access(pd, "servers").contains('"' + name + '"'));
   }
 
   @Test

@@ -87,7 +87,7 @@ class BadRequestTest {
   }
 
   @AfterEach
-  void theConnectionServesOn() {
+  void theConnectionStillWorks() {
     client.put("k".getBytes(UTF_8), "v".getBytes(UTF_8));
     assertThat(rawGet("k")).isEqualTo("v");
     assertThat(node.fatal).isEmpty();
@@ -95,7 +95,7 @@ class BadRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"RawGet", "KvPrewrite", "Coprocessor", "SplitRegion"})
-  void bytesThatAreNoMessageAreRefusedWithAStatus(String method) {
+  void unparsableBytesFailWithAStatus(String method) {
     MethodDescriptor<byte[], byte[]> raw =
         ByteCalls.method("tikvpb.Tikv/" + method, MethodType.UNARY);
     assertThat(
@@ -110,7 +110,7 @@ class BadRequestTest {
 
   @ParameterizedTest
   @ValueSource(strings = {"BatchCommands", "BatchRaft", "Raft", "Snapshot"})
-  void aStreamWithSuchBytesEndsWithAStatusAndTheOthersGoOn(String method) throws Exception {
+  void unparsableBytesEndOnlyTheirStream(String method) throws Exception {
     MethodDescriptor<byte[], byte[]> raw =
         ByteCalls.method("tikvpb.Tikv/" + method, MethodType.BIDI_STREAMING);
     CompletableFuture<Status.Code> ended = new CompletableFuture<>();

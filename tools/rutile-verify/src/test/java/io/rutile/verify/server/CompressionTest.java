@@ -29,7 +29,7 @@ class CompressionTest {
   private static final ByteString VALUE = ByteString.copyFrom(new byte[50_000]);
 
   @Test
-  void framesMeanTheSameWhenCompressed(@TempDir Path directory) throws Exception {
+  void compressedBatchesGiveTheSameResults(@TempDir Path directory) throws Exception {
     Map<String, String> items =
         Map.of(
             "server.grpc-compression-type", "gzip",

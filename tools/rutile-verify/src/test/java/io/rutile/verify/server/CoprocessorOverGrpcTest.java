@@ -307,7 +307,7 @@ class CoprocessorOverGrpcTest {
 
   /** Old clients use streaming requests. */
   @Test
-  void anAnswerMayComeInParts() throws Exception {
+  void aStreamingRequestReturnsSeveralResponses() throws Exception {
     int count = 1000;
     long startTs = timestamp();
     PrewriteRequest.Builder rows =
@@ -369,7 +369,7 @@ class CoprocessorOverGrpcTest {
   }
 
   @Test
-  void aLockInTheWayIsTheAnswer() {
+  void aBlockingLockIsReported() {
     long startTs = lock(10);
     Response answer = client.tikv().coprocessor(query(timestamp(), 6, 20, 9).build());
     assertThat(answer.getLocked().getLockVersion()).isEqualTo(startTs);
@@ -407,7 +407,7 @@ class CoprocessorOverGrpcTest {
 
   /** A client's cached response is valid until the next write to the region. */
   @Test
-  void anAnswerIsGoodUntilTheNextWrite() throws Exception {
+  void aCachedResponseIsValidUntilTheNextWrite() throws Exception {
     Request.Builder request = query(timestamp(), 0, 6, 9).setIsCacheEnabled(true);
     Response first = client.tikv().coprocessor(request.build());
     assertThat(rows(first)).isEqualTo(5);
@@ -422,7 +422,7 @@ class CoprocessorOverGrpcTest {
   }
 
   @Test
-  void whatIsNoQueryIsAnError() {
+  void anInvalidRequestGetsAnError() {
     Response answer = client.tikv().coprocessor(query(timestamp(), 0, 6, 9).setTp(7).build());
     assertThat(answer.getOtherError()).isEqualTo("unsupported tp 7");
     Response garbled =
@@ -434,7 +434,7 @@ class CoprocessorOverGrpcTest {
   }
 
   @Test
-  void aQueryMayTravelAmongOtherCommands() throws Exception {
+  void aQueryWorksInBatchCommands() throws Exception {
     CompletableFuture<BatchCommandsResponse> answer = new CompletableFuture<>();
     StreamObserver<BatchCommandsRequest> stream =
         TikvGrpc.newStub(client.channels.channel(node.store.address()))

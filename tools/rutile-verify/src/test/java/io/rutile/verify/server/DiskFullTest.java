@@ -42,7 +42,7 @@ class DiskFullTest {
   private final List<byte[]> acknowledged = new ArrayList<>();
 
   @Test
-  void writesAreRefusedReadsGoOnAndNothingIsLost() {
+  void writesFailReadsContinueAndNothingIsLost() {
     Map<String, String> items = new HashMap<>();
     items.put("raft-engine.target-file-size", "1MB");
     items.put("raftstore.capacity", "96MB");
@@ -53,21 +53,21 @@ class DiskFullTest {
       assertThat(prewrite(client, context, 10)).isFalse();
       fill(client, context);
       assertThat(importRefusal(client, context)).contains("DiskSpaceNotEnough");
-      allIsThere(client, context);
+      assertNothingLost(client, context);
       assertThat(node.fatal).isEmpty();
     }
     try (OneNode node = OneNode.start(directory, items);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
-      allIsThere(client, context);
+      assertNothingLost(client, context);
       fill(client, context);
-      allIsThere(client, context);
+      assertNothingLost(client, context);
     }
     items.put("raftstore.capacity", "0");
     try (OneNode node = OneNode.start(directory, items);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
-      allIsThere(client, context);
+      assertNothingLost(client, context);
       assertThat(put(client, context)).isTrue();
       assertThat(prewrite(client, context, 30_000)).isFalse();
     }
@@ -163,7 +163,7 @@ class DiskFullTest {
     return refusal.join();
   }
 
-  private void allIsThere(OneNode.Client client, Context context) {
+  private void assertNothingLost(OneNode.Client client, Context context) {
     for (int i = 0; i < acknowledged.size(); i++) {
       RawGetRequest get =
           RawGetRequest.newBuilder()

@@ -48,7 +48,7 @@ import org.junit.jupiter.api.io.TempDir;
  * on max_ts, which a real store initializes from the TSO.
  */
 class GoldenScriptsOverGrpcTest {
-  private static final Set<String> INSIDE_VERBS =
+  private static final Set<String> INTERNAL_COMMANDS =
       Set.of("hold", "apply", "synced", "unsynced", "gc", "prepareflashback", "flashback");
 
   private static final List<String> MAX_TS_OPTIONS = List.of(" -async", " -onepc");
@@ -64,13 +64,13 @@ class GoldenScriptsOverGrpcTest {
       return lines.stream()
           .filter(line -> !line.startsWith("  "))
           .noneMatch(line ->
-              INSIDE_VERBS.contains(line.split(" ")[0])
+              INTERNAL_COMMANDS.contains(line.split(" ")[0])
                   || MAX_TS_OPTIONS.stream().anyMatch(line::contains));
     }
   }
 
   @Test
-  void answersAreThoseOfTheCommands(@TempDir Path directory) {
+  void responsesMatchTheGoldenScripts(@TempDir Path directory) {
     // The scripts look at locks right after they are acquired.
     Map<String, String> items = Map.of("pessimistic-txn.pipelined", "false");
     try (OneNode node = OneNode.start(directory, items);

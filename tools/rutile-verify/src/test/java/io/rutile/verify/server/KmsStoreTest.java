@@ -56,7 +56,7 @@ import org.junit.jupiter.api.io.TempDir;
 /** A real store whose master keys are in moto's AWS KMS. */
 @Tag("night")
 class KmsStoreTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final String ACCESS_KEY = "test-access-key";
   private static final String SECRET_KEY = "test-secret-key";
 
@@ -125,7 +125,7 @@ class KmsStoreTest {
       kms.call("UpdateAlias", alias.formatted(next));
       try (StoreNode _ = start(pd, items)) {
         Path keys = directory.resolve("tikv/encryption.keys");
-        await().atMost(PATIENCE).until(() -> Files.readString(keys, ISO_8859_1).contains(next));
+        await().atMost(TIMEOUT).until(() -> Files.readString(keys, ISO_8859_1).contains(next));
       }
       run(pd, encryption(inKms(next), Map.of()));
     }
@@ -156,7 +156,7 @@ class KmsStoreTest {
       assertThat(importer.apply(request.addMasterKeys(master).build()).getError().getMessage())
           .isEmpty();
       try (Rutile db = Rutile.connect(target.pd.clientUrl())) {
-        assertAllIsThere(db);
+        assertNothingLost(db);
       }
     }
   }
@@ -177,7 +177,7 @@ class KmsStoreTest {
       for (boolean down : List.of(false, true)) {
         kms.setDown(down);
         long commitTs = write(db);
-        await().atMost(PATIENCE).until(() -> LogArchive.open(objects).checkpoint() >= commitTs);
+        await().atMost(TIMEOUT).until(() -> LogArchive.open(objects).checkpoint() >= commitTs);
         lastTs = commitTs;
       }
       kms.setDown(false);
@@ -259,7 +259,7 @@ class KmsStoreTest {
   private void writeAndRead(PdServer pd) {
     try (Rutile db = Rutile.connect(pd.clientUrl())) {
       write(db);
-      assertAllIsThere(db);
+      assertNothingLost(db);
     }
   }
 
@@ -271,7 +271,7 @@ class KmsStoreTest {
     return transaction.commit();
   }
 
-  private void assertAllIsThere(Rutile db) {
+  private void assertNothingLost(Rutile db) {
     long now = db.timestamp();
     for (String key : written) {
       assertThat(db.snapshot(now).get(Bytes.of(key))).contains(Bytes.of("value of " + key));

@@ -25,7 +25,7 @@ final class MotoKms implements AutoCloseable {
   static final String REGION = "us-east-1";
 
   private static final String HOST = "127.0.0.1";
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
 
   /** Moto takes the service and the region from this header, and checks no signature. */
   private static final String AUTHORIZATION =
@@ -83,7 +83,7 @@ final class MotoKms implements AutoCloseable {
     try {
       return http.send(
           HttpRequest.newBuilder(URI.create(moto.url()))
-              .timeout(PATIENCE)
+              .timeout(TIMEOUT)
               .header("X-Amz-Target", target)
               .header("Authorization", authorization)
               .header("Content-Type", "application/x-amz-json-1.1")

@@ -40,11 +40,11 @@ class NoSpaceLeftTest {
   private static final int VALUE_BYTES = 128 << 10;
   private static final int ANSWER_SECONDS_MAX = 5;
 
-  private enum Fate {
-    TAKEN,
+  private enum Outcome {
+    ACKNOWLEDGED,
     REFUSED,
     /** The write was in flight when the disk filled up. */
-    WAITS
+    TIMED_OUT
   }
 
   @TempDir Path directory;
@@ -70,7 +70,7 @@ class NoSpaceLeftTest {
   }
 
   @Test
-  void writesAreRefusedReadsGoOnAndNothingIsLost() throws IOException {
+  void writesFailReadsContinueAndNothingIsLost() throws IOException {
     Map<String, String> items = new HashMap<>();
     items.put("storage.data-dir", disk.resolve("tikv").toString());
     items.put("storage.reserve-space", "0MB");
@@ -79,21 +79,23 @@ class NoSpaceLeftTest {
     try (OneNode node = OneNode.start(directory, items);
         OneNode.Client client = node.client()) {
       Context context = client.context(key(0));
-      await().atMost(120, TimeUnit.SECONDS).until(() -> put(client, context) == Fate.REFUSED);
+      await().atMost(120, TimeUnit.SECONDS).until(() -> put(client, context) == Outcome.REFUSED);
       assertThat(acknowledged).isNotEmpty();
-      allIsThere(client, context);
+      assertNothingLost(client, context);
       Files.delete(disk.resolve("ballast"));
-      await().atMost(120, TimeUnit.SECONDS).until(() -> put(client, context) == Fate.TAKEN);
-      allIsThere(client, context);
+      await()
+          .atMost(120, TimeUnit.SECONDS)
+          .until(() -> put(client, context) == Outcome.ACKNOWLEDGED);
+      assertNothingLost(client, context);
       assertThat(node.fatal).isEmpty();
     }
     try (OneNode node = OneNode.start(directory, items);
         OneNode.Client client = node.client()) {
-      allIsThere(client, client.context(key(0)));
+      assertNothingLost(client, client.context(key(0)));
     }
   }
 
-  private Fate put(OneNode.Client client, Context context) {
+  private Outcome put(OneNode.Client client, Context context) {
     int i = next++;
     RawPutRequest put =
         RawPutRequest.newBuilder()
@@ -106,17 +108,17 @@ class NoSpaceLeftTest {
       response = client.tikv().withDeadlineAfter(ANSWER_SECONDS_MAX, TimeUnit.SECONDS).rawPut(put);
     } catch (StatusRuntimeException e) {
       assertThat(e.getStatus().getCode()).isEqualTo(Status.Code.DEADLINE_EXCEEDED);
-      return Fate.WAITS;
+      return Outcome.TIMED_OUT;
     }
     if (response.hasRegionError()) {
       assertThat(response.getRegionError().hasDiskFull()).as("%s", response).isTrue();
-      return Fate.REFUSED;
+      return Outcome.REFUSED;
     }
     acknowledged.add(i);
-    return Fate.TAKEN;
+    return Outcome.ACKNOWLEDGED;
   }
 
-  private void allIsThere(OneNode.Client client, Context context) {
+  private void assertNothingLost(OneNode.Client client, Context context) {
     for (int i : acknowledged) {
       RawGetRequest get =
           RawGetRequest.newBuilder()

@@ -14,7 +14,7 @@ import java.util.concurrent.TimeUnit;
 
 /** A call to any RPC by name, on which a test can send and receive freely. */
 final class OpenCall extends ClientCall.Listener<byte[]> {
-  private static final long PATIENCE_SECONDS = 60;
+  private static final long TIMEOUT_SECONDS = 60;
 
   private final ClientCall<byte[], byte[]> call;
   private final BlockingQueue<byte[]> responses = new LinkedBlockingQueue<>();
@@ -51,7 +51,7 @@ final class OpenCall extends ClientCall.Listener<byte[]> {
   }
 
   byte[] next() throws InterruptedException {
-    return responses.poll(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return responses.poll(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   /** Sends a last request and waits for the status. */
@@ -61,7 +61,7 @@ final class OpenCall extends ClientCall.Listener<byte[]> {
   }
 
   Status status() throws Exception {
-    return end.get(PATIENCE_SECONDS, TimeUnit.SECONDS);
+    return end.get(TIMEOUT_SECONDS, TimeUnit.SECONDS);
   }
 
   @Override

@@ -1,6 +1,6 @@
 package io.rutile.verify.server;
 
-import static io.rutile.verify.server.SecuredCluster.PATIENCE;
+import static io.rutile.verify.server.SecuredCluster.TIMEOUT;
 import static org.assertj.core.api.Assertions.assertThat;
 import static org.assertj.core.api.Assertions.assertThatThrownBy;
 import static org.awaitility.Awaitility.await;
@@ -56,7 +56,7 @@ class PdLossTest {
   private int keyspaceId;
 
   @BeforeEach
-  void liveAndBeCopied() throws Exception {
+  void startAndCopyPd() throws Exception {
     cluster = new SecuredCluster(directory);
     pd =
         PdServer.start(
@@ -82,7 +82,7 @@ class PdLossTest {
     safePoint = client.updateGcSafePoint(client.tso().join()).join();
     long aheadMillis = TimeStamp.physicalMillis(safePoint) + Duration.ofHours(1).toMillis();
     post("/pd/api/v1/admin/reset-ts", "{\"tso\": \"" + TimeStamp.compose(aheadMillis, 0) + "\"}");
-    await().atMost(PATIENCE).until(() -> isCurrent(aheadMillis));
+    await().atMost(TIMEOUT).until(() -> isCurrent(aheadMillis));
     lastTs = client.tso().join();
   }
 
@@ -110,18 +110,18 @@ class PdLossTest {
     DirectoryCopies.replace(directory.resolve("copy"), config.dataDir());
     pd = PdServer.start(config);
 
-    assertNothingWentBack();
+    assertNothingRegressed();
   }
 
   @Test
-  void aStoreThatStartsAfterTheRestoredPdTellsItBeforeItServes() throws Exception {
+  void aStoreThatStartsLaterUpdatesTheRestoredPdBeforeServing() throws Exception {
     store.close();
     pd.close();
     DirectoryCopies.replace(directory.resolve("copy"), config.dataDir());
     pd = PdServer.start(config);
     store = cluster.startStore("store", pd, V2);
 
-    assertNothingWentBack();
+    assertNothingRegressed();
   }
 
   @Test
@@ -138,10 +138,10 @@ class PdLossTest {
     pd = PdServer.start(config);
 
     assertThat(pd.clusterId()).isEqualTo(clusterId);
-    assertNothingWentBack();
+    assertNothingRegressed();
     assertThat(get("/pd/api/v1/config/replicate")).containsPattern("\"max-replicas\": ?5");
     PdClient client = client();
-    await().atMost(PATIENCE).until(() -> leads(client, storeId).join());
+    await().atMost(TIMEOUT).until(() -> leads(client, storeId).join());
   }
 
   private static CompletableFuture<Boolean> leads(PdClient client, long storeId) {
@@ -153,7 +153,7 @@ class PdLossTest {
                 .isPresent());
   }
 
-  private void assertNothingWentBack() throws Exception {
+  private void assertNothingRegressed() throws Exception {
     PdClient client = client();
     assertThat(client.tso().join()).isGreaterThan(lastTs);
     assertThat(client.allocId(1).join()).isGreaterThan(lastId);
@@ -168,11 +168,11 @@ class PdLossTest {
     cluster.awaitPolicy(pd, pd.clientUrl());
     assertThat(cluster.as("stranger").send(pd.clientUrl(), "GET /pd/api/v1/config").statusCode())
         .isEqualTo(403);
-    await().atMost(PATIENCE).until(() -> get("/dashboard/api/findings").contains("pd-restored"));
+    await().atMost(TIMEOUT).until(() -> get("/dashboard/api/findings").contains("pd-restored"));
   }
 
   private List<MetadataCopy> copies(String name) throws Exception {
-    return new StoreCopies(cluster.as(name).identity(), PATIENCE)
+    return new StoreCopies(cluster.as(name).identity(), TIMEOUT)
         .ask(List.of(store.statusAddress()))
         .copies();
   }
@@ -182,7 +182,7 @@ class PdLossTest {
     var options = ChannelOptions.of(cluster.as("tikv").identity());
     var channels = cluster.opened(new ChannelPool(options));
     return cluster.opened(
-        GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE));
+        GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 
   private int createKeyspace(String name) throws Exception {

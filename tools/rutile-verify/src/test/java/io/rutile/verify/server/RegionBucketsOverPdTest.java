@@ -35,7 +35,7 @@ class RegionBucketsOverPdTest {
   @TempDir Path directory;
 
   @Test
-  void pdTellsWhereTheBucketsOfARegionBegin() {
+  void pdReturnsARegionsBucketBoundaries() {
     Map<String, String> items =
         Map.of(
             "coprocessor.enable-region-bucket", "true",

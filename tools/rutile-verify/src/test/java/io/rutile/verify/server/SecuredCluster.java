@@ -37,7 +37,7 @@ import tools.jackson.databind.json.JsonMapper;
 
 /** Servers with TLS in this JVM, and clients under any certificate name. Used by one thread. */
 final class SecuredCluster implements AutoCloseable {
-  static final Duration PATIENCE = Duration.ofSeconds(60);
+  static final Duration TIMEOUT = Duration.ofSeconds(60);
 
   final Certificates certificates;
   final Queue<String> fatal = new ConcurrentLinkedQueue<>();
@@ -89,7 +89,7 @@ final class SecuredCluster implements AutoCloseable {
   }
 
   /** A member with the certificate name "pd". */
-  PdServerConfig member(String name, String clientUrl, String peerUrl, List<String> founders)
+  PdServerConfig member(String name, String clientUrl, String peerUrl, List<String> initialMembers)
       throws Exception {
     return new PdServerConfig(
         name,
@@ -98,7 +98,7 @@ final class SecuredCluster implements AutoCloseable {
         "",
         peerUrl,
         "",
-        founders,
+        initialMembers,
         MemberIds.DEFAULT_TOKEN,
         List.of(),
         true,
@@ -151,7 +151,7 @@ final class SecuredCluster implements AutoCloseable {
     for (String address : addresses) {
       var server = EnforcerGrpc.newBlockingStub(as("root").to(address)).withWaitForReady();
       await()
-          .atMost(PATIENCE)
+          .atMost(TIMEOUT)
           .until(() ->
               server.describe(DescribeRequest.getDefaultInstance()).getPolicyVersion() == version);
     }

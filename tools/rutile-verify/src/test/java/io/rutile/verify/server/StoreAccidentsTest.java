@@ -42,7 +42,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("night")
 class StoreAccidentsTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(90);
+  private static final Duration TIMEOUT = Duration.ofSeconds(90);
 
   @TempDir Path directory;
 
@@ -58,13 +58,13 @@ class StoreAccidentsTest {
             PdServer.start(PdServerConfig.single("pd", directory.resolve("pd"), "127.0.0.1", 0)));
     ChannelPool channels = opened(new ChannelPool(ChannelOptions.DEFAULT));
     client =
-        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE));
+        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable part : opened.reversed()) {
-      part.close();
+    for (AutoCloseable resource : opened.reversed()) {
+      resource.close();
     }
   }
 
@@ -133,7 +133,7 @@ class StoreAccidentsTest {
     Bytes key = Bytes.of("key");
     raw.put(key, key, Duration.ofSeconds(1));
     long expiredMillis = Clock.system().wallMillis() + 2_000;
-    await().atMost(PATIENCE).until(() -> Clock.system().wallMillis() > expiredMillis);
+    await().atMost(TIMEOUT).until(() -> Clock.system().wallMillis() > expiredMillis);
 
     DebugGrpc.newBlockingStub(
             opened(new ChannelPool(ChannelOptions.DEFAULT)).channel(store.address()))
@@ -154,8 +154,8 @@ class StoreAccidentsTest {
             (_, cause) -> fatal.add(cause)));
   }
 
-  private <T extends AutoCloseable> T opened(T part) {
-    opened.add(part);
-    return part;
+  private <T extends AutoCloseable> T opened(T resource) {
+    opened.add(resource);
+    return resource;
   }
 }

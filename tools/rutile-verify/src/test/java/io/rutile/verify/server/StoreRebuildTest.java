@@ -50,7 +50,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 @Tag("night")
 class StoreRebuildTest {
-  private static final Duration PATIENCE = Duration.ofMinutes(2);
+  private static final Duration TIMEOUT = Duration.ofMinutes(2);
   private static final StoreLabel ZONE =
       StoreLabel.newBuilder().setKey("zone").setValue("z1").build();
 
@@ -66,8 +66,8 @@ class StoreRebuildTest {
 
   @AfterEach
   void stop() throws Exception {
-    for (AutoCloseable part : opened.reversed()) {
-      part.close();
+    for (AutoCloseable resource : opened.reversed()) {
+      resource.close();
     }
     assertThat(fatal).isEmpty();
   }
@@ -173,7 +173,7 @@ class StoreRebuildTest {
     assertThat(get(status + "/ready").statusCode()).isEqualTo(500);
     assertThat(data.resolve("db/corrupt")).doesNotExist();
     start("b");
-    assertThatThrownBy(() -> rebuild.get(PATIENCE.toSeconds(), TimeUnit.SECONDS))
+    assertThatThrownBy(() -> rebuild.get(TIMEOUT.toSeconds(), TimeUnit.SECONDS))
         .hasMessageContaining("invalid store engine label");
     assertThat(data.resolve("db/corrupt")).exists();
   }
@@ -198,7 +198,7 @@ class StoreRebuildTest {
   }
 
   private static ConditionFactory eventually() {
-    return Awaitility.await().atMost(PATIENCE);
+    return Awaitility.await().atMost(TIMEOUT);
   }
 
   private static HttpResponse<String> get(String url) throws Exception {
@@ -213,7 +213,7 @@ class StoreRebuildTest {
     opened.addFirst(pd);
     ChannelPool channels = opened(new ChannelPool(ChannelOptions.DEFAULT));
     client =
-        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), PATIENCE));
+        opened(GrpcPdClient.connect(channels, List.of(pd.clientUrl()), Clock.system(), TIMEOUT));
   }
 
   private StoreNode start(String name) {
@@ -243,8 +243,8 @@ class StoreRebuildTest {
     return addresses.computeIfAbsent(name, _ -> "127.0.0.1:" + FreePorts.next());
   }
 
-  private <T extends AutoCloseable> T opened(T part) {
-    opened.add(part);
-    return part;
+  private <T extends AutoCloseable> T opened(T resource) {
+    opened.add(resource);
+    return resource;
   }
 }

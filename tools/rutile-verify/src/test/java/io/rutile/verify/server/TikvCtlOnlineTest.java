@@ -136,7 +136,7 @@ class TikvCtlOnlineTest {
   }
 
   @Test
-  void whatTransactionsLeftIsPrinted() {
+  void mvccRecordsArePrinted() {
     String key = "z" + Ctl.done("--encode", "bank").strip();
     String expected =
         "key: "
@@ -155,7 +155,7 @@ class TikvCtlOnlineTest {
   }
 
   @Test
-  void theStoreIsWorkedOn() {
+  void maintenanceCommandsSucceed() {
     assertThat(Ctl.done(atHost("compact", "-c", "write", "--bottommost", "force")))
         .isEqualTo(
             "store:\"%s\" compact db:Kv cf:write range:[\"\", \"\") success!\n"
@@ -176,7 +176,7 @@ class TikvCtlOnlineTest {
   }
 
   @Test
-  void aRegionIsSplitWhereItIsLed() {
+  void splitRegionFindsTheLeaderThroughPd() {
     String[] split = {"split-region", "-r", Long.toString(region), "-k", "m"};
     assertThat(Ctl.done(with("--pd", node.pd.clientUrl(), split)))
         .matches("split region " + region + " success, regions: \\d+, \\d+\n");

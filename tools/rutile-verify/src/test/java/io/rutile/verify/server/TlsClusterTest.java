@@ -58,7 +58,7 @@ import org.tikv.txn.TwoPhaseCommitter;
  */
 @Tag("night")
 class TlsClusterTest {
-  private static final Duration PATIENCE = Duration.ofSeconds(60);
+  private static final Duration TIMEOUT = Duration.ofSeconds(60);
   private static final int MEMBERS = 3;
   private static final int BACK_OFF_MILLIS = 20_000;
   private static final long LOCK_TTL_MILLIS = 10_000;
@@ -84,7 +84,7 @@ class TlsClusterTest {
   }
 
   @Test
-  void serversAndTheOfficialClientReachEachOtherAndStrangersReachNobody() throws Exception {
+  void serversAndTikvsClientConnectAndOtherCasAreRejected() throws Exception {
     Certificates certificates = Certificates.create(directory.resolve("certificates"));
     TlsFiles files = certificates.issue("node", "node");
     List<PdServer> members = startPd(files);
@@ -95,7 +95,7 @@ class TlsClusterTest {
                 channels(files),
                 members.stream().map(PdServer::clientUrl).toList(),
                 Clock.system(),
-                PATIENCE));
+                TIMEOUT));
 
     try (TiSession session = TiSession.create(officialClient(members.getFirst(), files));
         RawKVClient raw = session.createRawClient();
@@ -104,7 +104,7 @@ class TlsClusterTest {
       StoreNode second = startStore("second", members.getFirst(), files);
       List<Long> both = List.of(first.storeId(), second.storeId());
       // The new peer becomes a voter once it has installed the snapshot and caught up.
-      await().atMost(PATIENCE).until(() -> votersCaughtUp(pd).equals(both));
+      await().atMost(TIMEOUT).until(() -> votersCaughtUp(pd).equals(both));
       raw.put(LATE, LATE); // needs both voters
       assertThat(raw.get(EARLY).orElseThrow().size()).isEqualTo(100_000);
       assertThat(raw.get(LATE)).hasValue(LATE);
@@ -180,7 +180,7 @@ class TlsClusterTest {
 
   private static TiConfiguration officialClient(PdServer pd, TlsFiles files) {
     TiConfiguration configuration =
-        JavaClients.patient(TiConfiguration.createRawDefault(pd.clientUrl()));
+        JavaClients.withLongTimeouts(TiConfiguration.createRawDefault(pd.clientUrl()));
     configuration.setTlsEnable(true);
     configuration.setTrustCertCollectionFile(files.ca().toString());
     configuration.setKeyCertChainFile(files.cert().toString());
@@ -201,10 +201,10 @@ class TlsClusterTest {
   }
 
   private List<PdServer> startPd(TlsFiles files) {
-    List<String> founders = new ArrayList<>();
+    List<String> initialMembers = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
       peerUrls.add("https://127.0.0.1:" + FreePorts.next());
-      founders.add("pd" + i + '=' + peerUrls.get(i));
+      initialMembers.add("pd" + i + '=' + peerUrls.get(i));
     }
     List<PdServer> members = new ArrayList<>();
     for (int i = 0; i < MEMBERS; i++) {
@@ -216,7 +216,7 @@ class TlsClusterTest {
               "",
               peerUrls.get(i),
               "",
-              founders,
+              initialMembers,
               MemberIds.DEFAULT_TOKEN,
               List.of(),
               true,

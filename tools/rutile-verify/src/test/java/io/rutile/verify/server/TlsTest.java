@@ -92,7 +92,7 @@ class TlsTest {
   }
 
   @Test
-  void onlyAdmittedNamesGetThroughAndNewCertificatesAreTakenWhileRunning() throws Exception {
+  void onlyAllowedNamesConnectAndCertificatesAreReloaded() throws Exception {
     assertThat(node.pd.clientUrl()).startsWith("https://");
     try (OneNode.Client kv = node.client(ChannelOptions.DEFAULT.withTls(client.clientContext()))) {
       kv.put("key".getBytes(UTF_8), "value".getBytes(UTF_8));
@@ -102,8 +102,8 @@ class TlsTest {
       assertThat(http(client, pdAddress(), "/pd/api/v1/version")).startsWith("HTTP/1.1 200");
       assertThat(pdCtl("--cacert", "--cert", "--key")).isZero();
       assertThat(pdCtl("--cacert")).as("all three belong together").isEqualTo(2);
-      toolsShowTheirCertificate();
-      applicationsShowTheirCertificate();
+      toolsAuthenticate();
+      applicationsAuthenticate();
       strangersAndPlainTextAreRefused();
       aBrokenFileIsNamed();
 
@@ -130,7 +130,7 @@ class TlsTest {
     return new CommandLine(new PdCtlCommand()).execute(arguments.toArray(String[]::new));
   }
 
-  private void toolsShowTheirCertificate() throws Exception {
+  private void toolsAuthenticate() throws Exception {
     TlsFiles tool = certificates.issue("client");
     assertThat(
             Ctl.done(
@@ -146,7 +146,7 @@ class TlsTest {
         .startsWith("store id: ");
   }
 
-  private void applicationsShowTheirCertificate() throws Exception {
+  private void applicationsAuthenticate() throws Exception {
     try (Rutile db = connect(client.files())) {
       assertThat(db.raw().get(Bytes.of("key"))).contains(Bytes.of("value"));
     }
@@ -184,7 +184,7 @@ class TlsTest {
 
   /** Go's HTTP client, curl and Prometheus all offer HTTP/2. */
   @Test
-  void aClientThatWouldTakeHttp2GetsItsPageAsWell() throws Exception {
+  void anHttpClientThatOffersHttp2IsServed() throws Exception {
     try (HttpClient http = HttpClient.newBuilder().sslContext(client.httpClientContext()).build()) {
       for (String page :
           List.of(

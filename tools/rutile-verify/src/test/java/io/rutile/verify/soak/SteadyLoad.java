@@ -81,7 +81,7 @@ final class SteadyLoad implements AutoCloseable {
 
   private void preload(Map<Bytes, Bytes> rows) {
     var _ =
-        Connections.patiently(() -> {
+        Connections.withRetries(() -> {
           write(rows);
           return rows;
         });
@@ -100,7 +100,7 @@ final class SteadyLoad implements AutoCloseable {
             done.incrementAndGet();
             operations.incrementAndGet();
           } catch (RuntimeException e) {
-            if (!(Clients.bearable(e)
+            if (!(Clients.isTolerable(e)
                 || e instanceof SnapshotTooOldException
                 || e instanceof StatusRuntimeException)) {
               throw e;
@@ -247,7 +247,7 @@ final class SteadyLoad implements AutoCloseable {
   }
 
   private long count(String prefix) {
-    return Connections.patiently(() -> db.snapshot().scan(prefix(prefix)).stream().count());
+    return Connections.withRetries(() -> db.snapshot().scan(prefix(prefix)).stream().count());
   }
 
   @Override

@@ -23,7 +23,7 @@ class SpecificationMutantTest {
   @Test
   void rebuildNeedsEveryRule() throws IOException {
     String text = Files.readString(Tlc.SPECS.resolve("Rebuild.tla"));
-    Map<String, String> promises =
+    Map<String, String> properties =
         Map.of(
             "only corruption starts a rebuild", "SoundMajorityServes",
             "a rebuild waits for the removal", "MembersAreNotRetired",
@@ -33,7 +33,7 @@ class SpecificationMutantTest {
         .allSatisfy(rule ->
             assertThat(withoutRule("Rebuild", rule))
                 .as("without \"%s\"", rule)
-                .contains(promises.getOrDefault(rule, "NoStaleLeader")));
+                .contains(properties.getOrDefault(rule, "NoStaleLeader")));
   }
 
   @Test
@@ -70,7 +70,7 @@ class SpecificationMutantTest {
   @Test
   void everyRuleOfSerializabilityIsNeeded() throws IOException {
     String text = Files.readString(Tlc.SPECS.resolve("Serializable.tla"));
-    Map<String, String> promises =
+    Map<String, String> properties =
         Map.of(
             "a validator waits for an older one", "OneWins",
             "a validator gives way to a younger one", "NoDeadlock");
@@ -79,7 +79,7 @@ class SpecificationMutantTest {
         .allSatisfy(rule ->
             assertThat(withoutRule("Serializable", rule))
                 .as("without \"%s\"", rule)
-                .contains(promises.getOrDefault(rule, "ReadsHoldUntilCommit")));
+                .contains(properties.getOrDefault(rule, "ReadsHoldUntilCommit")));
   }
 
   @Test
@@ -114,7 +114,7 @@ class SpecificationMutantTest {
   /** Removing any rule from a specification must violate some property. */
   @Test
   void everyRuleIsNeeded() throws IOException {
-    List<String> idle = new ArrayList<>();
+    List<String> unneeded = new ArrayList<>();
     int rules = 0;
     for (String module :
         List.of("Percolator", "LockTable", "RegionMerge", "LeaderLease", "ResolvedTs")) {
@@ -128,12 +128,12 @@ class SpecificationMutantTest {
         String broken = withoutRule(module, rule);
         System.out.printf("%s without \"%s\": %s%n", module, rule, broken);
         if (broken == null) {
-          idle.add(module + ": " + rule);
+          unneeded.add(module + ": " + rule);
         }
       }
     }
-    System.out.printf("RESULT SpecificationRules needed=%d/%d%n", rules - idle.size(), rules);
-    assertThat(idle).as("rules without which all promises hold").isEmpty();
+    System.out.printf("RESULT SpecificationRules needed=%d/%d%n", rules - unneeded.size(), rules);
+    assertThat(unneeded).as("rules without which all promises hold").isEmpty();
   }
 
   @Test

@@ -66,7 +66,7 @@ final class Tlc {
   }
 
   /** Checks that every trace is a behavior of the specification. */
-  static Result follow(String module, List<Trace> traces) {
+  static Result validate(String module, List<Trace> traces) {
     String steps =
         traces.stream()
             .map(Trace::toTla)

@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
  */
 class TraceTest {
   private static final int TRANSACTIONS = 12;
-  private static final int TROUBLE_SECONDS = 60;
+  private static final int FAULT_SECONDS = 60;
   private static final List<String> TXN = List.of("io.rutile.txn.", "io.rutile.verify.txn.");
   private static final List<String> CLUSTER =
       List.of(
@@ -124,14 +124,14 @@ class TraceTest {
 
   @Test
   @Tag("night")
-  void aMergeThatIsGivenUpWhileItMaySucceedIsRefused() throws ReflectiveOperationException {
-    ClassDesc standing = ClassDesc.of("io.rutile.store.peer.admin.MergeSource$TargetState");
+  void aPrematureMergeRollbackIsRefused() throws ReflectiveOperationException {
+    ClassDesc targetState = ClassDesc.of("io.rutile.store.peer.admin.MergeSource$TargetState");
     Mutant fault =
         new Mutant(
             "target taken for changed",
             "io.rutile.store.peer.admin.MergeSource",
             "targetState",
-            replaceBody(code -> code.getstatic(standing, "CHANGED", standing).areturn()));
+            replaceBody(code -> code.getstatic(targetState, "CHANGED", targetState).areturn()));
     refused("RegionMergeTrace", clusterWith(fault, "merges"));
   }
 
@@ -162,7 +162,7 @@ class TraceTest {
     for (long seed = 1; seed <= 3; seed++) {
       Object noted = steps.getConstructor().newInstance();
       try {
-        run.invoke(null, seed, TROUBLE_SECONDS, noted);
+        run.invoke(null, seed, FAULT_SECONDS, noted);
       } catch (InvocationTargetException broken) {
         System.out.printf("seed %d: %s%n", seed, broken.getCause());
       }
@@ -185,7 +185,7 @@ class TraceTest {
     List<Trace> keys = new ArrayList<>();
     for (long seed = from; seed <= to || (merges.isEmpty() && seed <= to + 10); seed++) {
       ClusterSteps steps = new ClusterSteps();
-      ClusterSim.run(seed, TROUBLE_SECONDS, steps);
+      ClusterSim.run(seed, FAULT_SECONDS, steps);
       merges.addAll(steps.merges());
       keys.addAll(steps.keys());
     }
@@ -193,13 +193,13 @@ class TraceTest {
     accepted("ResolvedTsTrace", keys);
   }
 
-  private static List<Trace> traces(long from, long to, LongFunction<Trace> life) {
-    return LongStream.rangeClosed(from, to).mapToObj(life).toList();
+  private static List<Trace> traces(long from, long to, LongFunction<Trace> simulation) {
+    return LongStream.rangeClosed(from, to).mapToObj(simulation).toList();
   }
 
   private static void accepted(String module, List<Trace> traces) {
     assertThat(traces).isNotEmpty();
-    Tlc.Result result = Tlc.follow(module, traces);
+    Tlc.Result result = Tlc.validate(module, traces);
     System.out.printf(
         "RESULT %s traces=%d steps=%d seconds=%.1f%n",
         module, traces.size(), traces.stream().mapToInt(Trace::size).sum(), result.seconds());
@@ -207,7 +207,7 @@ class TraceTest {
   }
 
   private static void refused(String module, List<Trace> traces) {
-    String refusal = Tlc.refusal(Tlc.follow(module, traces), traces);
+    String refusal = Tlc.refusal(Tlc.validate(module, traces), traces);
     System.out.printf("RESULT %s planted fault refused: %s%n", module, refusal);
     assertThat(refusal).isNotEmpty();
   }

@@ -67,9 +67,9 @@ final class AgedRawKeys implements Workload {
   /** Ages one run before the faults, with its first values in the last level. */
   AgedRawKeys preload() {
     while (aged.isEmpty()) {
-      Testbed.insist(this::age);
+      Testbed.retry(this::age);
       if (generation == BURST) {
-        Testbed.insist(run()::compact);
+        Testbed.retry(run()::compact);
       }
     }
     return this;
@@ -200,12 +200,12 @@ final class AgedRawKeys implements Workload {
   @Override
   public void verify() {
     for (Aged keys : aged) {
-      Testbed.insist(() -> {
+      Testbed.retry(() -> {
         KeyRun.requireServed(!reads(keys).isEmpty(), "the TTLs are not over");
         reads(keys).forEach(Runnable::run);
       });
     }
-    Testbed.insist(aged.getFirst().run()::compact);
-    reads(aged.getFirst()).forEach(Testbed::insist);
+    Testbed.retry(aged.getFirst().run()::compact);
+    reads(aged.getFirst()).forEach(Testbed::retry);
   }
 }

@@ -75,8 +75,8 @@ final class AgedRows implements Workload {
 
   /** Puts the first generations into the last level. */
   AgedRows preload() {
-    Testbed.insist(() -> ageTo(PRELOADED_GENERATIONS));
-    Testbed.insist(table::compact);
+    Testbed.retry(() -> ageTo(PRELOADED_GENERATIONS));
+    Testbed.retry(table::compact);
     return this;
   }
 
@@ -259,13 +259,13 @@ final class AgedRows implements Workload {
 
   @Override
   public void verify() {
-    Testbed.insist(() -> ageTo(Math.max(MIN_GENERATIONS, history.size() + 1)));
-    Testbed.insist(() -> reads(history.getLast()).forEach(Runnable::run));
-    Testbed.insist(table::compact);
-    Testbed.insist(() -> reads(history.get(oldestKept())).forEach(Runnable::run));
+    Testbed.retry(() -> ageTo(Math.max(MIN_GENERATIONS, history.size() + 1)));
+    Testbed.retry(() -> reads(history.getLast()).forEach(Runnable::run));
+    Testbed.retry(table::compact);
+    Testbed.retry(() -> reads(history.get(oldestKept())).forEach(Runnable::run));
     // In API V1, CDC is for clusters without raw data.
     if (bed.api() == Api.V2 || !bed.plan().isRaw()) {
-      Testbed.insist(this::checkChanges);
+      Testbed.retry(this::checkChanges);
     }
   }
 }

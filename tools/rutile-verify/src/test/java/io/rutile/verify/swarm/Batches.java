@@ -1,6 +1,6 @@
 package io.rutile.verify.swarm;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 
 import io.rutile.client.Bytes;
 import io.rutile.client.Range;
@@ -157,7 +157,7 @@ final class Batches implements Workload {
   public void verify() {
     for (int batch = 0; batch < states.size(); batch++) {
       Range range = Range.prefix(shape.prefix(batch));
-      check(batch, patiently(() -> bed.scan(shape.isRaw(), range)));
+      check(batch, withRetries(() -> bed.scan(shape.isRaw(), range)));
     }
   }
 }

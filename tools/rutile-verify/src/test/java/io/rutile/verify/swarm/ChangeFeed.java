@@ -1,6 +1,6 @@
 package io.rutile.verify.swarm;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.client.Bytes;
@@ -25,7 +25,7 @@ final class ChangeFeed implements Workload {
 
   ChangeFeed(Testbed bed) {
     this.bed = bed;
-    patiently(() -> {
+    withRetries(() -> {
       bed.holdGc("feed", 1);
       return true;
     });
@@ -60,7 +60,7 @@ final class ChangeFeed implements Workload {
 
   @Override
   public void verify() {
-    long now = patiently(bed.connections().db()::timestamp);
+    long now = withRetries(bed.connections().db()::timestamp);
     Awaitility.await()
         .dontCatchUncaughtExceptions()
         .forever()
@@ -80,7 +80,7 @@ final class ChangeFeed implements Workload {
         });
     Map<Bytes, Bytes> stored =
         Testbed.toMap(
-            patiently(() -> bed.connections().db().snapshot(now).scan(Range.all()).toList()));
+            withRetries(() -> bed.connections().db().snapshot(now).scan(Range.all()).toList()));
     // A feed delivers ingested rows only if it happens to rescan their region.
     stored
         .keySet()

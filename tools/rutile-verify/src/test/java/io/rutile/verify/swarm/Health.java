@@ -139,7 +139,7 @@ final class Health {
     Map<String, Integer> pollsByProblem = new LinkedHashMap<>();
     boolean recovered =
         supervisor.allow(
-            Supervisor.PATIENCE,
+            Supervisor.TIMEOUT,
             () -> {
               boolean finished = faultsFinished.holds();
               if (!finished) {
@@ -200,7 +200,7 @@ final class Health {
         "a scrub finds nothing",
         () -> {
           // A scrub skips a region whose leader moves meanwhile.
-          admin.pauseSchedulers(Supervisor.PATIENCE);
+          admin.pauseSchedulers(Supervisor.TIMEOUT);
           awaitRecovery(faultsFinished);
           return scrub();
         });

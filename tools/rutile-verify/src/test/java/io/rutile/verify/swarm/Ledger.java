@@ -1,6 +1,6 @@
 package io.rutile.verify.swarm;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -85,16 +85,16 @@ final class Ledger {
 
   /** Gives every bucket a permanent row, and returns another one each for {@link #delete}. */
   Queue<Bytes> fill() {
-    Queue<Bytes> doomed = new ConcurrentLinkedQueue<>();
+    Queue<Bytes> deletable = new ConcurrentLinkedQueue<>();
     IntStream.range(0, BUCKETS)
         .forEach(bucket ->
-            Testbed.insist(() -> {
+            Testbed.retry(() -> {
               add(bucket);
               Bytes key = newKey(bucket);
               put(key);
-              doomed.add(key);
+              deletable.add(key);
             }));
-    return doomed;
+    return deletable;
   }
 
   void add(int bucket) {
@@ -220,7 +220,7 @@ final class Ledger {
     Map<Bytes, Bytes> found = new HashMap<>();
     for (int bucket = 0; bucket < BUCKETS; bucket++) {
       Range range = Range.prefix(prefix(bucket));
-      found.putAll(patiently(() -> bed.scan(raw, range)));
+      found.putAll(withRetries(() -> bed.scan(raw, range)));
     }
     assertThat(owed.stream().filter(key -> !found.containsKey(key)))
         .as("lost rows that a survivor had")
@@ -233,7 +233,7 @@ final class Ledger {
     });
     Testbed.assertSameRows(
         "cold rows that a survivor had",
-        patiently(() -> bed.reader(cold.isRaw()).getAll(owedCold.keySet())),
+        withRetries(() -> bed.reader(cold.isRaw()).getAll(owedCold.keySet())),
         owedCold);
     found.keySet().retainAll(written.keySet());
     return found;

@@ -1,6 +1,6 @@
 package io.rutile.verify.swarm;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import io.rutile.cli.testing.OneNode;
@@ -46,7 +46,7 @@ final class LogBackup implements Workload {
 
   @Override
   public void verify() throws IOException {
-    long now = patiently(bed.connections().db()::timestamp);
+    long now = withRetries(bed.connections().db()::timestamp);
     Awaitility.await()
         .dontCatchUncaughtExceptions()
         .forever()
@@ -70,7 +70,7 @@ final class LogBackup implements Workload {
 
   private static Map<Bytes, Bytes> contents(Connections cluster, long timestamp) {
     return Testbed.toMap(
-        patiently(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList()));
+        withRetries(() -> cluster.db().snapshot(timestamp).scan(Range.all()).toList()));
   }
 
   private String rutile(String... words) {

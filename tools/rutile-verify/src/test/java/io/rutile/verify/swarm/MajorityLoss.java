@@ -89,8 +89,8 @@ final class MajorityLoss {
     // So that there is something to merge.
     List<ByteString> firstSplits = ledger.splitKeys().subList(Testbed.RANGES, 2 * Testbed.RANGES);
     supervisor.await("the ledger's regions are split", () -> RegionChurn.split(bed, firstSplits));
-    Queue<Bytes> doomed = new ConcurrentLinkedQueue<>();
-    supervisor.complete("the ledger is filled", () -> doomed.addAll(ledger.fill()));
+    Queue<Bytes> deletable = new ConcurrentLinkedQueue<>();
+    supervisor.complete("the ledger is filled", () -> deletable.addAll(ledger.fill()));
     if (loss.lagging().isPresent()) {
       // The schedulers are still paused for the scrub, so the store keeps these peers.
       Server lagging = bed.cluster().stores.get(loss.lagging().get());
@@ -106,7 +106,7 @@ final class MajorityLoss {
               Testbed.attempt(() -> {
                 ledger.add(own.nextInt(Ledger.BUCKETS));
                 if (own.nextInt(3) == 0) {
-                  Optional.ofNullable(doomed.poll()).ifPresent(ledger::delete);
+                  Optional.ofNullable(deletable.poll()).ifPresent(ledger::delete);
                 }
               }));
     }
@@ -153,7 +153,7 @@ final class MajorityLoss {
   private void inspect(List<Server> stores, Consumer<Server> look) throws IOException {
     supervisor.complete(
         stores + " show their rows",
-        () -> stores.forEach(store -> Testbed.insist(() -> look.accept(store))));
+        () -> stores.forEach(store -> Testbed.retry(() -> look.accept(store))));
   }
 
   private void recover() throws IOException {

@@ -1,6 +1,6 @@
 package io.rutile.verify.swarm;
 
-import static io.rutile.verify.workload.Connections.patiently;
+import static io.rutile.verify.workload.Connections.withRetries;
 import static org.assertj.core.api.Assertions.assertThat;
 
 import com.google.protobuf.ByteString;
@@ -64,14 +64,14 @@ final class StaleRoutes implements Workload {
     Bytes latest = latestByRange.get(range);
     for (int i = 0; latest != null && i < Math.min(ROUTES_PER_STEP, routes.size()); i++) {
       Context route = routes.get(i);
-      Bytes fresh = key.concat(Bytes.of("/" + i));
+      Bytes probeKey = key.concat(Bytes.of("/" + i));
       bed.admin()
           .storeOf(route.getPeer())
-          .ifPresent(store -> Testbed.attempt(() -> use(store, route, latest, fresh)));
+          .ifPresent(store -> Testbed.attempt(() -> use(store, route, latest, probeKey)));
     }
   }
 
-  private void use(Server store, Context route, Bytes latest, Bytes fresh) {
+  private void use(Server store, Context route, Bytes latest, Bytes probeKey) {
     var stub =
         TikvGrpc.newBlockingStub(bed.cluster().channel(store))
             .withDeadlineAfter(2, TimeUnit.SECONDS);
@@ -83,13 +83,13 @@ final class StaleRoutes implements Workload {
           .as("a read from %s through %s", store, route)
           .isEqualTo(latest.toUtf8());
     }
-    ByteString key = bed.api().requestKey(true, fresh);
-    ByteString value = ByteString.copyFrom(fresh.toByteArray());
+    ByteString key = bed.api().requestKey(true, probeKey);
+    ByteString value = ByteString.copyFrom(probeKey.toByteArray());
     RawPutResponse write =
         stub.rawPut(
             RawPutRequest.newBuilder().setContext(route).setKey(key).setValue(value).build());
     if (!write.hasRegionError() && write.getError().isEmpty()) {
-      acknowledged.put(fresh, fresh);
+      acknowledged.put(probeKey, probeKey);
       progress.incrementAndGet();
     }
   }
@@ -103,7 +103,7 @@ final class StaleRoutes implements Workload {
   public void verify() {
     Testbed.assertSameRows(
         "writes through old routes",
-        patiently(() -> bed.connections().raw().getAll(acknowledged.keySet())),
+        withRetries(() -> bed.connections().raw().getAll(acknowledged.keySet())),
         acknowledged);
   }
 }

@@ -20,7 +20,7 @@ import java.util.concurrent.locks.LockSupport;
  */
 final class Supervisor {
   /** Recovery takes seconds. The rest is for slow machines. */
-  static final Duration PATIENCE = Duration.ofMinutes(5);
+  static final Duration TIMEOUT = Duration.ofMinutes(5);
 
   static final Duration POLL = Duration.ofMillis(200);
 
@@ -53,7 +53,7 @@ final class Supervisor {
   }
 
   void await(String what, Condition condition) throws IOException {
-    if (!allow(PATIENCE, condition)) {
+    if (!allow(TIMEOUT, condition)) {
       throw new AssertionError("timed out waiting until " + what);
     }
   }

@@ -77,7 +77,7 @@ record Testbed(
       call.run();
       return Optional.empty();
     } catch (RuntimeException e) {
-      if (Clients.bearable(e)
+      if (Clients.isTolerable(e)
           || e instanceof SnapshotTooOldException
           || e instanceof StatusRuntimeException) {
         return Optional.of(e);
@@ -90,8 +90,8 @@ record Testbed(
    * Retries a call until it succeeds. Gives up before the supervisor does, so that the cause is
    * reported.
    */
-  static void insist(Runnable call) {
-    long deadline = System.nanoTime() + Supervisor.PATIENCE.minusMinutes(1).toNanos();
+  static void retry(Runnable call) {
+    long deadline = System.nanoTime() + Supervisor.TIMEOUT.minusMinutes(1).toNanos();
     for (var failure = failureOf(call); failure.isPresent(); failure = failureOf(call)) {
       if (System.nanoTime() - deadline > 0 || Thread.currentThread().isInterrupted()) {
         throw new AssertionError("a call keeps failing", failure.get());

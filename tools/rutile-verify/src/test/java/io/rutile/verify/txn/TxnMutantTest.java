@@ -28,7 +28,7 @@ class TxnMutantTest {
 
   /** Measures how many mutants the simulator detects by itself. */
   @Test
-  void theModelAloneIsGivenTime() throws ReflectiveOperationException {
+  void theSimulatorRunsAgainstEveryMutant() throws ReflectiveOperationException {
     hunt("TxnMutantsNight", Nightly.rounds(20, 500), 500);
   }
 

@@ -21,13 +21,13 @@ class TxnSimTest {
   private static final int MANY = 300;
 
   @Test
-  void promisesHoldForTheFirstSeeds() {
+  void invariantsHoldForTheFirstSeeds() {
     run("TxnModel", SeedRange.of(FEW));
   }
 
   @Test
   @Tag("night")
-  void promisesHoldAllNight() {
+  void invariantsHoldForManySeeds() {
     run("TxnModelNight", SeedRange.nightly(MANY, Duration.ofMinutes(10)));
   }
 

@@ -12,9 +12,9 @@ import java.util.List;
 import java.util.random.RandomGenerator;
 
 /** Injects random faults and admin operations into a {@link RaftSim}. */
-final class SimTrouble {
+final class FaultInjector {
   private static final int DOWN_TICKS_MAX = 60;
-  private static final int SOON_BACK_TICKS = 2;
+  private static final int QUICK_RESTART_TICKS = 2;
   private static final int CUT_TICKS_MAX = 60;
   private static final int PAUSE_TICKS_MAX = 30;
   private static final int HANG_TICKS_MAX = 20;
@@ -27,7 +27,7 @@ final class SimTrouble {
   private long confChanges;
   private long transfers;
 
-  SimTrouble(RaftSim sim) {
+  FaultInjector(RaftSim sim) {
     this.sim = sim;
     this.options = sim.options;
     this.random = sim.random;
@@ -48,7 +48,7 @@ final class SimTrouble {
   void begin() {
     List<Runnable> kinds = new ArrayList<>();
     add(kinds, options.crashes(), this::crash);
-    add(kinds, options.crashes(), this::blink);
+    add(kinds, options.crashes(), this::restartAllButOne);
     add(kinds, options.partitions(), this::partition);
     add(kinds, options.pauses(), this::pause);
     add(kinds, options.confChanges(), this::changeMembers);
@@ -87,12 +87,12 @@ final class SimTrouble {
     return sim.nodes.get(random.nextInt(sim.nodes.size()));
   }
 
-  private boolean works(SimNode node) {
+  private boolean isRunning(SimNode node) {
     return node.isUp() && node.pausedUntil <= sim.clock.now() && node.missedTicks == 0;
   }
 
   private void crash() {
-    crash(anyNode(), random.nextBoolean() ? SOON_BACK_TICKS : DOWN_TICKS_MAX);
+    crash(anyNode(), random.nextBoolean() ? QUICK_RESTART_TICKS : DOWN_TICKS_MAX);
   }
 
   private void crash(SimNode node, int downTicksMax) {
@@ -114,7 +114,7 @@ final class SimTrouble {
   }
 
   /** Quickly restarts all nodes but one, then makes a random node campaign. */
-  private void blink() {
+  private void restartAllButOne() {
     long spared = anyNode().id;
     for (SimNode node : sim.nodes) {
       if (node.id != spared) {
@@ -166,7 +166,7 @@ final class SimTrouble {
           random.nextInt(length),
           () -> {
             if (!over) {
-              crash(node, SOON_BACK_TICKS);
+              crash(node, QUICK_RESTART_TICKS);
             }
           });
     }
@@ -178,7 +178,7 @@ final class SimTrouble {
 
   private void changeMembers() {
     SimNode node = anyNode();
-    if (!works(node) || !node.raft().isLeader()) {
+    if (!isRunning(node) || !node.raft().isLeader()) {
       return;
     }
     RaftNode raft = node.raft();
@@ -214,7 +214,7 @@ final class SimTrouble {
 
   private void transfer() {
     SimNode node = anyNode();
-    if (works(node)) {
+    if (isRunning(node)) {
       transfers++;
       node.raft().transferLeader(anyNode().id);
       sim.pump(node);
@@ -223,7 +223,7 @@ final class SimTrouble {
 
   private void compact() {
     for (SimNode node : sim.nodes) {
-      if (works(node)) {
+      if (isRunning(node)) {
         node.disk.flush(node.machine());
         long last = Math.min(node.machine().index(), node.raft().replication().persistedIndex());
         node.disk.compactTo(last - random.nextInt(5));
@@ -237,7 +237,7 @@ final class SimTrouble {
 
   private void campaign() {
     SimNode node = anyNode();
-    if (works(node)) {
+    if (isRunning(node)) {
       node.raft().campaign();
       sim.pump(node);
     }

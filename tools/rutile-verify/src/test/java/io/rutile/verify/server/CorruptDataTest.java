@@ -45,7 +45,7 @@ import org.slf4j.LoggerFactory;
  * Tests that a store with corrupt files refuses to start, and names the file. Corruption that only
  * a read can detect must fail that read and be logged.
  */
-class DamagedDataTest {
+class CorruptDataTest {
   private static final int KEYS = 200;
 
   /**
@@ -83,7 +83,7 @@ class DamagedDataTest {
   }
 
   @Test
-  void damageThatAStartCanFindIsRefusedNamingTheFile() throws Exception {
+  void corruptionFailsStartupAndNamesTheFile() throws Exception {
     Set<Path> before = dataFiles();
     flush();
     Set<Path> flushed = dataFiles();
@@ -91,14 +91,16 @@ class DamagedDataTest {
     Path sst = flushed.iterator().next();
     Path segment = files("raft-engine", ".raftlog").iterator().next();
 
-    refused(segment, file -> flip(file, 200), segment.toString());
-    refused(segment, file -> flip(file, 9), segment.toString());
-    refused(sst, file -> truncate(file, Files.size(file) / 2), sst.getFileName().toString());
-    refused(sst, Files::delete, sst.getFileName().toString());
+    assertStartFails(segment, file -> flip(file, 200), segment.toString());
+    assertStartFails(segment, file -> flip(file, 9), segment.toString());
+    assertStartFails(
+        sst, file -> truncate(file, Files.size(file) / 2), sst.getFileName().toString());
+    assertStartFails(sst, Files::delete, sst.getFileName().toString());
     Path current = data.resolve("db").resolve("CURRENT");
-    refused(current, file -> Files.writeString(file, "nonsense\n"), "CURRENT");
+    assertStartFails(current, file -> Files.writeString(file, "nonsense\n"), "CURRENT");
     Path format = data.resolve("db").resolve("RUTILE");
-    refused(format, file -> Files.writeString(file, "rutile-engine 99\n"), "rutile-engine 99");
+    assertStartFails(
+        format, file -> Files.writeString(file, "rutile-engine 99\n"), "rutile-engine 99");
     restarted().close();
   }
 
@@ -117,7 +119,7 @@ class DamagedDataTest {
   }
 
   @Test
-  void aStoreWithoutItsEngineOrItsRaftLogDoesNotStartAfresh() throws Exception {
+  void aStoreWithoutItsEngineOrRaftLogRefusesToStart() throws Exception {
     for (String name : List.of("db", "raft-engine")) {
       Path lost = data.resolve(name);
       Path away = Files.move(lost, directory.resolve("away"));
@@ -146,7 +148,7 @@ class DamagedDataTest {
   }
 
   @Test
-  void aDamagedRegionStateIsRefusedNamingRegionAndDirectory() throws Exception {
+  void aCorruptRegionStateFailsStartupAndNamesTheRegion() throws Exception {
     byte[] start = {0x01, 0x03};
     byte[] key;
     byte[] state;
@@ -171,7 +173,7 @@ class DamagedDataTest {
   }
 
   @Test
-  void damageWithinADataFileIsAnErrorOfTheReadAndTheStoreSaysSo() throws Exception {
+  void aCorruptBlockFailsTheReadAndIsLogged() throws Exception {
     Set<Path> before = dataFiles();
     flush();
     Set<Path> flushed = dataFiles();
@@ -193,7 +195,7 @@ class DamagedDataTest {
       Awaitility.await()
           .untilAsserted(() -> {
             assertThat(stub.rawGet(get).getError()).contains("checksum", ".sst");
-            assertThat(List.copyOf(log.list)).anySatisfy(DamagedDataTest::namesADataFile);
+            assertThat(List.copyOf(log.list)).anySatisfy(CorruptDataTest::namesADataFile);
           });
     } finally {
       store.close();
@@ -202,9 +204,9 @@ class DamagedDataTest {
   }
 
   /** Corrupts a file, checks that startup fails with an error that names it, and restores it. */
-  private void refused(Path file, Damage damage, String named) throws IOException {
+  private void assertStartFails(Path file, Corruption corruption, String named) throws IOException {
     byte[] whole = Files.readAllBytes(file);
-    damage.to(file);
+    corruption.to(file);
     assertThatThrownBy(() -> restarted().close())
         .as(file.toString())
         .isInstanceOf(RutileException.class)
@@ -212,7 +214,7 @@ class DamagedDataTest {
     Files.write(file, whole);
   }
 
-  private interface Damage {
+  private interface Corruption {
     void to(Path file) throws IOException;
   }
 

@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
  * of a range for the whole. It must get EpochNotMatch with the current regions for a read, for a
  * write, and for a write that is logged after a split that the leader has not yet applied.
  */
-public final class OldEpochs {
+public final class StaleEpochScenario {
   private static final long SECOND = 1_000_000_000L;
   private static final int STORES = 3;
   private static final byte[] MIDDLE = "m".getBytes(StandardCharsets.UTF_8);
@@ -34,8 +34,8 @@ public final class OldEpochs {
   private final SimCluster cluster;
   private final ScriptedCluster script;
 
-  private OldEpochs(SimCluster cluster, long patience) {
-    this.script = new ScriptedCluster(cluster, patience);
+  private StaleEpochScenario(SimCluster cluster, long timeout) {
+    this.script = new ScriptedCluster(cluster, timeout);
     this.cluster = cluster;
   }
 
@@ -43,12 +43,12 @@ public final class OldEpochs {
    * @param timeout virtual seconds that each step may take
    * @throws ClusterViolation if a request with a stale epoch is served
    */
-  public static void run(long seed, int patience) {
+  public static void run(long seed, int timeout) {
     try {
       Path directory = Files.createTempDirectory("old-epochs-");
       try (SimCluster cluster =
           new SimCluster(seed, STORES, RaftstoreConfig.defaults(), directory)) {
-        new OldEpochs(cluster, patience * SECOND).run();
+        new StaleEpochScenario(cluster, timeout * SECOND).run();
       } catch (RuntimeException | AssertionError e) {
         throw new ClusterViolation(seed, e);
       } finally {
@@ -68,11 +68,11 @@ public final class OldEpochs {
     script.await(() -> cluster.leased(leader, whole.getRegion().getId()));
     requireRefused("a read", script.read(leader, whole));
     requireRefused("a write", script.write(leader, whole, LAST));
-    behindTheSplit();
+    writeBehindUnappliedSplit();
   }
 
   /** The right region's leader crashes after replicating a split, before it can commit it. */
-  private void behindTheSplit() {
+  private void writeBehindUnappliedSplit() {
     RegionHeartbeatRequest right = cluster.pd().locate(LAST);
     long regionId = right.getRegion().getId();
     int old = cluster.indexOf(right.getLeader().getStoreId());

@@ -8,22 +8,22 @@ import io.rutile.base.mutant.SeedHunt;
 import java.util.List;
 import org.junit.jupiter.api.Test;
 
-class OldEpochsTest {
-  private static final int PATIENCE_SECONDS = 60;
+class StaleEpochScenarioTest {
+  private static final int TIMEOUT_SECONDS = 60;
   private static final List<String> UNDER_TEST =
       List.of("io.rutile.raft.", "io.rutile.store.", "io.rutile.verify.cluster.");
 
   @Test
-  void whoKnowsARegionFromBeforeItsSplitIsToldTheRegionsOfNow() {
+  void aStaleEpochIsRejectedWithTheCurrentRegions() {
     for (long seed = 1; seed <= 3; seed++) {
-      OldEpochs.run(seed, PATIENCE_SECONDS);
+      StaleEpochScenario.run(seed, TIMEOUT_SECONDS);
     }
   }
 
   /** Each of the three epoch checks is the only defense in some case. */
   @Test
   void everySkippedCheckOfEpochsIsCaught() throws ReflectiveOperationException {
-    new SeedHunt(OldEpochs.class, ClusterViolation.class, UNDER_TEST, 1, PATIENCE_SECONDS)
+    new SeedHunt(StaleEpochScenario.class, ClusterViolation.class, UNDER_TEST, 1, TIMEOUT_SECONDS)
         .catchAll(
             "EpochMutants",
             List.of(

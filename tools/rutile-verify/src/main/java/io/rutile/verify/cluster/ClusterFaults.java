@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
  * disks, partitions, and PD leader loss. It also requests splits, merges, replica moves and leader
  * transfers, in addition to PD's own scheduling.
  */
-final class ClusterTrouble {
+final class ClusterFaults {
   private static final int REPLICAS = 3;
   private static final int MAX_REGIONS = 10;
 
@@ -31,7 +31,7 @@ final class ClusterTrouble {
   private static final long ISOLATED_NANOS_MIN = 13 * SimWorld.SECOND;
 
   /** Roughly the time from a transfer's start until the target's vote request arrives. */
-  private static final long HAND_OVER_NANOS_MAX = 16 * SimWorld.MILLI;
+  private static final long TRANSFER_NANOS_MAX = 16 * SimWorld.MILLI;
 
   /** The maximum time until a store detects a broken link. */
   private static final long NOTICE_NANOS_MAX = 300 * SimWorld.MILLI;
@@ -54,7 +54,7 @@ final class ClusterTrouble {
   /**
    * @param boundary turns a user key into the region boundary at which to split
    */
-  ClusterTrouble(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
+  ClusterFaults(SimWorld world, SplittableRandom random, UnaryOperator<byte[]> boundary) {
     this.boundary = boundary;
     this.world = world;
     this.cluster = world.cluster;
@@ -67,16 +67,16 @@ final class ClusterTrouble {
     while (world.now() < untilNanos) {
       world.run(Math.min(untilNanos, world.now() + random.nextLong(4 * SimWorld.SECOND)));
       if (random.nextInt(3) == 0) {
-        mendSome();
+        healSome();
       } else {
-        play(random.nextInt(24));
+        injectOne(random.nextInt(24));
       }
       noteRegions();
     }
-    mendAll();
+    healAll();
   }
 
-  private void play(int kind) {
+  private void injectOne(int kind) {
     int store = random.nextInt(cluster.size());
     switch (kind) {
       case 0, 1 -> crash(store);
@@ -127,17 +127,17 @@ final class ClusterTrouble {
       default -> {
         RegionInfo region = anyRegion();
         if (region != null) {
-          play(kind, region);
+          injectOne(kind, region);
         }
       }
     }
   }
 
-  private void play(int kind, RegionInfo region) {
+  private void injectOne(int kind, RegionInfo region) {
     switch (kind) {
-      case 11 -> handOver(region);
+      case 11 -> transferLeader(region);
       case 12 -> isolateLeader(region);
-      case 13, 14 -> isolateWhoHandsOver(region);
+      case 13, 14 -> isolateDuringTransfer(region);
       case 15, 16 -> merge(region);
       case 21, 22 -> hangDisk(cluster.indexOf(region.leaderStoreId()));
       case 23 -> removePeer(region);
@@ -154,7 +154,7 @@ final class ClusterTrouble {
     switch (random.nextInt(8)) {
       case 0 -> placement.loseLeader(random.nextLong(LEADERLESS_NANOS_MAX));
       case 1 -> merge(region);
-      case 2 -> handOver(region);
+      case 2 -> transferLeader(region);
       case 3, 4 -> split();
       default -> move(region);
     }
@@ -205,9 +205,9 @@ final class ClusterTrouble {
   /**
    * Isolates a leader just after it has begun a transfer, whose target need not wait for its lease.
    */
-  private void isolateWhoHandsOver(RegionInfo at) {
-    if (handOver(at)) {
-      world.run(world.now() + random.nextLong(HAND_OVER_NANOS_MAX));
+  private void isolateDuringTransfer(RegionInfo at) {
+    if (transferLeader(at)) {
+      world.run(world.now() + random.nextLong(TRANSFER_NANOS_MAX));
       world.probes.hit("leader isolated while handing over");
       isolate(cluster.indexOf(at.leaderStoreId()), false);
     }
@@ -259,23 +259,23 @@ final class ClusterTrouble {
         });
   }
 
-  private void mendSome() {
+  private void healSome() {
     cluster.network().heal();
     for (int i = 0; i < cluster.size(); i++) {
       if (random.nextBoolean()) {
-        mend(i);
+        heal(i);
       }
     }
   }
 
-  private void mendAll() {
+  private void healAll() {
     cluster.network().heal();
     for (int i = 0; i < cluster.size(); i++) {
-      mend(i);
+      heal(i);
     }
   }
 
-  private void mend(int store) {
+  private void heal(int store) {
     cluster.resume(store);
     cluster.latency(store).heal();
     cluster.reconnectToPd(store);
@@ -286,8 +286,8 @@ final class ClusterTrouble {
   }
 
   /** Runs until every region has exactly three voters. Returns false on a timeout. */
-  boolean runUntilWhole(long untilNanos) {
-    while (!whole()) {
+  boolean runUntilReplicated(long untilNanos) {
+    while (!isReplicated()) {
       if (world.now() >= untilNanos) {
         return false;
       }
@@ -311,9 +311,9 @@ final class ClusterTrouble {
                     region,
                     region.leaderStoreId(),
                     ids(region.pendingPeers()),
-                    region.peers().stream().map(ClusterTrouble::describe).toList()))
+                    region.peers().stream().map(ClusterFaults::describe).toList()))
             .toList();
-    return "regions " + regions + ", under way " + placement.underWay();
+    return "regions " + regions + ", under way " + placement.runningOperators();
   }
 
   private static String describe(Peer peer) {
@@ -328,7 +328,7 @@ final class ClusterTrouble {
     placement.regions().forEach(region -> seenRegions.add(region.id()));
   }
 
-  private boolean whole() {
+  private boolean isReplicated() {
     byte[] end = new byte[0];
     List<RegionInfo> regions = placement.regions();
     for (RegionInfo region : regions) {
@@ -384,7 +384,7 @@ final class ClusterTrouble {
   }
 
   /** Returns whether the transfer operator was started. */
-  private boolean handOver(RegionInfo at) {
+  private boolean transferLeader(RegionInfo at) {
     Peer target = at.peers().get(random.nextInt(at.peers().size()));
     if (target.getRole() != PeerRole.Voter || target.getStoreId() == at.leaderStoreId()) {
       return false;

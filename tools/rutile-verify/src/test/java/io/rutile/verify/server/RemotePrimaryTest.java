@@ -21,7 +21,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
 /** A prewrite's primary may belong to another region, but the keys that it writes may not. */
-class PrimaryElsewhereTest {
+class RemotePrimaryTest {
   private static final ByteString HERE = ByteString.copyFromUtf8("a");
   private static final ByteString ELSEWHERE = ByteString.copyFromUtf8("z");
   private static final long START_TS = 10;
@@ -29,7 +29,7 @@ class PrimaryElsewhereTest {
   @TempDir Path directory;
 
   @Test
-  void aPrimaryOfAnotherRegionIsTakenAndLeadsReadersToItWhileKeysOfAnotherRegionAreRefused() {
+  void onlyThePrimaryMayBeInAnotherRegion() {
     try (OneNode node = OneNode.start(directory, Map.of());
         OneNode.Client client = node.client()) {
       split(client);
@@ -39,9 +39,9 @@ class PrimaryElsewhereTest {
       PrewriteResponse outside = client.tikv().kvPrewrite(prewrite(here, ELSEWHERE));
       assertThat(outside.getRegionError().getKeyNotInRegion().getRegionId())
           .isEqualTo(here.getRegionId());
-      PrewriteResponse taken = client.tikv().kvPrewrite(prewrite(here, HERE));
-      assertThat(taken.hasRegionError()).isFalse();
-      assertThat(taken.getErrorsList()).isEmpty();
+      PrewriteResponse accepted = client.tikv().kvPrewrite(prewrite(here, HERE));
+      assertThat(accepted.hasRegionError()).isFalse();
+      assertThat(accepted.getErrorsList()).isEmpty();
 
       GetRequest get =
           GetRequest.newBuilder().setContext(here).setKey(HERE).setVersion(START_TS + 1).build();

@@ -9,7 +9,7 @@ import java.util.concurrent.atomic.AtomicLong;
  * Continuously writes one key in each region, to measure how long writes are unavailable. The pause
  * between writes is far below an election timeout.
  */
-public final class ResumeProbe {
+public final class WriteAvailabilityProbe {
   private static final int REGIONS = Keys.SPLITS.size() + 1;
   private static final long PAUSE_MILLIS = 10;
 
@@ -18,7 +18,7 @@ public final class ResumeProbe {
   private final Clients clients = new Clients();
   private final AtomicLong[] acknowledgedNanos = new AtomicLong[REGIONS];
 
-  public ResumeProbe(Connections connections, String name) {
+  public WriteAvailabilityProbe(Connections connections, String name) {
     this.connections = connections;
     this.name = name;
     for (int i = 0; i < REGIONS; i++) {
@@ -39,7 +39,7 @@ public final class ResumeProbe {
       connections.raw().put(Bytes.of(Keys.key(name, region)), Bytes.of(Long.toString(from)));
       acknowledgedNanos[region].set(from);
     } catch (RutileClientException e) {
-      if (!Clients.bearable(e)) {
+      if (!Clients.isTolerable(e)) {
         throw e;
       }
     }
