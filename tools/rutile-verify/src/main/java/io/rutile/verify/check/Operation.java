@@ -16,7 +16,7 @@ public record Operation<I, O>(int client, I input, long call, O output, long ret
   public Operation {
     if (returned < call) {
       throw new IllegalArgumentException(
-          "answered at " + returned + ", before the call at " + call);
+          "returned at " + returned + ", before the call at " + call);
     }
   }
 

@@ -127,7 +127,8 @@ public final class TimestampReplayChecker {
       }
       if (latest != null && Long.compareUnsigned(latest.commitTs(), transaction.startTs()) > 0) {
         violations.add(
-            new Violation("real time", latest + " was answered before " + transaction + " began"));
+            new Violation(
+                "real time", latest + " was acknowledged before " + transaction + " began"));
       }
     }
   }

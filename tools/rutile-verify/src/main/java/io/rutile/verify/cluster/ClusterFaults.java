@@ -313,7 +313,7 @@ final class ClusterFaults {
                     ids(region.pendingPeers()),
                     region.peers().stream().map(ClusterFaults::describe).toList()))
             .toList();
-    return "regions " + regions + ", under way " + placement.runningOperators();
+    return "regions " + regions + ", running operators " + placement.runningOperators();
   }
 
   private static String describe(Peer peer) {

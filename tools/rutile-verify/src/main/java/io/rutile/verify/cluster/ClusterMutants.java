@@ -56,7 +56,7 @@ public final class ClusterMutants {
             "advance",
             insteadOfCall("RaftNode", "commitIndex", code -> code.pop().ldc(Long.MAX_VALUE))),
         new Mutant(
-            "snapshot without the write family",
+            "snapshot without the write CF",
             STORE + "snapshot.SnapshotBuilder",
             "write",
             atStart(code ->
@@ -89,12 +89,12 @@ public final class ClusterMutants {
             "putApplyState",
             doNothing()),
         new Mutant(
-            "log goes on while a snapshot is put in place",
+            "log is applied while a snapshot is installed",
             STORE + "peer.log.SnapshotReceiver",
             "hold",
             returnBoolean(false)),
         new Mutant(
-            "heartbeats extend the lease while leadership is handed over",
+            "heartbeats extend the lease during a leader transfer",
             "io.rutile.raft.core.LeaderLease",
             "onProgress",
             insteadOfCall("RaftNode", "leaseRevoked", code -> code.pop().iconst_0())),
@@ -104,7 +104,7 @@ public final class ClusterMutants {
             "checkSnapshot",
             replaceBody(code -> code.getstatic(VERDICT, "IGNORE", VERDICT).areturn())),
         new Mutant(
-            "prewrite does not look for newer versions",
+            "prewrite does not check for newer versions",
             "io.rutile.txn.command.action.PrewriteAction",
             "checkNewerVersions",
             replaceBody(code -> code.aconst_null().areturn())),
@@ -146,7 +146,7 @@ public final class ClusterMutants {
             "memoryLock",
             insteadOfCall("TxnHooks", "raiseMaxTs", code -> code.pop2().pop())),
         new Mutant(
-            "reads of followers do not look at the leader's memory locks",
+            "follower reads do not check the leader's memory locks",
             "io.rutile.server.node.ReplicationHooks",
             "memoryLock",
             replaceBody(code ->
@@ -210,7 +210,7 @@ public final class ClusterMutants {
   public static List<Mutant> ofTwoSites() {
     return List.of(
         new Mutant(
-            "commits never wait for the second data centre",
+            "commits never wait for the second data center",
             "io.rutile.raft.core.Replication",
             "setCommitGroups",
             doNothing()));

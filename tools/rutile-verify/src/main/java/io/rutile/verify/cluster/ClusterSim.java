@@ -239,7 +239,7 @@ public final class ClusterSim {
     try {
       bank.startOpening();
       require(
-          injector.runUntilReplicated(world.now() + CALM_NANOS), "the cluster is never founded");
+          injector.runUntilReplicated(world.now() + CALM_NANOS), "initial replication timed out");
       require(world.runToEnd(world.now() + CALM_NANOS), "the accounts are never opened");
       long end = world.now() + faultSeconds * SimWorld.SECOND;
       for (int i = 0; i < REGISTER_CLIENTS; i++) {
@@ -278,15 +278,15 @@ public final class ClusterSim {
   /** After the faults, waits for the clients to finish and the cluster to converge. */
   private void settle() {
     if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
-      throw new ClusterViolation("regions do not become whole: " + injector.unsettled());
+      throw new ClusterViolation("regions do not become fully replicated: " + injector.unsettled());
     }
-    require(world.runToEnd(world.now() + CALM_NANOS), "clients get no answers");
+    require(world.runToEnd(world.now() + CALM_NANOS), "clients get no responses");
     registers.startLastReads(REGISTER_CLIENTS);
     bank.startSettling();
-    require(world.runToEnd(world.now() + CALM_NANOS), "the last reads get no answers");
+    require(world.runToEnd(world.now() + CALM_NANOS), "the final reads get no responses");
     world.run(world.now() + COLLECTION_NANOS);
     bank.startLastSums();
-    require(world.runToEnd(world.now() + CALM_NANOS), "the last sums get no answers");
+    require(world.runToEnd(world.now() + CALM_NANOS), "the final sums get no responses");
     long until = world.now() + CALM_NANOS;
     while (!checker.replicasEqual()) {
       require(world.now() < until, checker.firstDifference());

@@ -86,7 +86,7 @@ public final class DataMovementMutants {
 
   private static Mutant scanIgnoresGc() {
     return new Mutant(
-        "log backup goes on after GC has passed it",
+        "log backup continues after GC has passed it",
         LOG + "InitialScanner",
         "checkSafePoint",
         returnBoolean(true));

@@ -212,7 +212,7 @@ public final class DataMovementSim {
   }
 
   private void awaitClients() {
-    require(world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "clients get no answers");
+    require(world.runToEnd(world.now() + MovementCluster.CALM_NANOS), "clients get no responses");
   }
 
   private void drain() {

@@ -126,7 +126,7 @@ public final class MajorityLossSim {
   private Probes simulate() {
     try {
       require(
-          injector.runUntilReplicated(world.now() + CALM_NANOS), "the cluster is never founded");
+          injector.runUntilReplicated(world.now() + CALM_NANOS), "initial replication timed out");
       churn();
       lose();
       recover();
@@ -340,7 +340,10 @@ public final class MajorityLossSim {
                 && world.placement.regions().stream().allMatch(this::isOnLiveStores)
                 && world.placement.regions().stream().allMatch(this::isServing)
                 && checker.replicasEqual(),
-        () -> "regions do not become whole: " + injector.unsettled() + checker.firstDifference());
+        () ->
+            "regions do not become fully replicated: "
+                + injector.unsettled()
+                + checker.firstDifference());
   }
 
   /** Just after a leader's crash, an acknowledged write may be only in the Raft logs. */

@@ -131,7 +131,7 @@ final class MovementCluster implements AutoCloseable {
   /** Runs until every region has its three voters. */
   void runUntilReplicated() {
     if (!injector.runUntilReplicated(world.now() + CALM_NANOS)) {
-      throw new ClusterViolation("regions do not become whole: " + injector.unsettled());
+      throw new ClusterViolation("regions do not become fully replicated: " + injector.unsettled());
     }
   }
 

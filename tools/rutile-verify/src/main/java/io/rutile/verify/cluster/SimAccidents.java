@@ -160,7 +160,7 @@ final class SimAccidents {
             try {
               generation.advance(true);
             } catch (IOException | StoreRefusedException e) {
-              throw new ClusterViolation("a store was taken for a clone: " + e.getMessage());
+              throw new ClusterViolation("a store was mistaken for a clone: " + e.getMessage());
             } catch (RutileException e) {
               probes.hit("generation not recorded");
             }

@@ -142,7 +142,7 @@ public final class TwoSitesSim {
 
   private Outcome simulate(long seed, int faultSeconds) {
     try {
-      require(runUntil(this::isReplicated), "regions do not become whole");
+      require(runUntil(this::isReplicated), "regions do not become fully replicated");
       split();
       require(runUntil(() -> placement.regions().size() > 1), "the region does not split");
       world.onStep(this::watch);
@@ -335,7 +335,7 @@ public final class TwoSitesSim {
         runUntil(() ->
             placement.regions().stream()
                 .noneMatch(region -> lost.contains(region.leaderStoreId()))),
-        "regions of the second data centre are not led");
+        "regions of the second data center have no leader");
   }
 
   private void judge(DRAutoSyncState last) {
@@ -343,7 +343,7 @@ public final class TwoSitesSim {
     for (List<String> writes : acknowledged) {
       world.start("reader", self -> read(self, writes, wrong));
     }
-    require(world.runToEnd(world.now() + CALM_NANOS), "the last reads get no answers");
+    require(world.runToEnd(world.now() + CALM_NANOS), "the final reads get no responses");
     require(wrong.isEmpty(), "lost in state " + last + ": " + wrong);
   }
 

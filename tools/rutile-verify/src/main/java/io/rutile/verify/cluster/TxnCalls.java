@@ -248,7 +248,7 @@ final class TxnCalls {
                 .setRollbackIfNotExist(true),
             untilNanos);
     if (response.hasError()) {
-      throw new IllegalStateException("a status could not be told: " + response);
+      throw new IllegalStateException("cannot check a transaction's status: " + response);
     }
     return response;
   }
@@ -346,7 +346,7 @@ final class TxnCalls {
                           .build()),
               a -> a.hasRegionError() ? a.getRegionError() : null);
       if (found.hasError()) {
-        throw new IllegalStateException("a secondary could not be told: " + found);
+        throw new IllegalStateException("cannot check a secondary: " + found);
       }
       if (found.getLocksCount() == 0) {
         commitTs = found.getCommitTs();

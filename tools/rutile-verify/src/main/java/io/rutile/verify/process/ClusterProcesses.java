@@ -339,7 +339,7 @@ public final class ClusterProcesses implements AutoCloseable {
   /** Waits until a PD member reports a leader. */
   public void awaitPd(int member) {
     await(
-        pds.get(member).name + " takes part",
+        pds.get(member).name + " reports a leader",
         () -> NAME.matcher(page(pds.get(member), "/pd/api/v1/leader")).find());
   }
 

@@ -152,7 +152,7 @@ public final class RutileProcess implements AutoCloseable {
   private void await(Duration timeout) {
     try {
       if (!process.waitFor(timeout)) {
-        throw new IllegalStateException("process " + pid() + " does not end; see " + log);
+        throw new IllegalStateException("process " + pid() + " did not exit; see " + log);
       }
     } catch (InterruptedException e) {
       Thread.currentThread().interrupt();

@@ -29,7 +29,10 @@ public final class RaftMutants {
         new Mutant(
             "vote not persisted", CORE + "ReadyAssembler", "voteChanged", returnBoolean(false)),
         new Mutant(
-            "promises sent before the write", CORE + "Outbox", "sendAfterWrite", sendImmediately()),
+            "persisted messages sent before the write",
+            CORE + "Outbox",
+            "sendAfterWrite",
+            sendImmediately()),
         new Mutant(
             "own log counted before the write",
             "io.rutile.raft.log.RaftLogView",
@@ -42,7 +45,7 @@ public final class RaftMutants {
                         MethodTypeDesc.ofDescriptor("()J"))
                     .lreturn())),
         new Mutant(
-            "cut tail vouched for by an older write",
+            "truncated tail marked persisted by an older write",
             "io.rutile.raft.log.RaftLogView",
             "truncateFrom",
             dropAssignment("lastIndex")),
@@ -86,7 +89,7 @@ public final class RaftMutants {
             "onAppend",
             insteadOfMin(true)),
         new Mutant(
-            "heartbeat tells a commit index beyond the match",
+            "heartbeat carries a commit index beyond the match",
             CORE + "Reads",
             "sendHeartbeat",
             insteadOfMin(false)),

@@ -160,7 +160,7 @@ public final class RaftSim {
     while (leader() == null) {
       runUntil(clock.now() + SimOptions.TICK);
       SimChecker.require(
-          clock.now() - start < limit * SimOptions.TICK, "no leader after the trouble ended");
+          clock.now() - start < limit * SimOptions.TICK, "no leader after the faults stopped");
     }
     return (clock.now() - start) / SimOptions.TICK;
   }

@@ -32,8 +32,7 @@ final class TxnClient {
           session.end();
           Throwable cause = failure instanceof CompletionException e ? e.getCause() : failure;
           if (cause != null && !(cause instanceof Unanswered)) {
-            sim.history.violation(
-                "a client broke: " + cause + " " + List.of(cause.getStackTrace()));
+            sim.history.violation("client failed: " + cause + " " + List.of(cause.getStackTrace()));
           }
           beginLater();
         });

@@ -114,7 +114,7 @@ final class TxnHistory {
     if (expiry
         && !TimeStamp.isMax(current)
         && TimeStamp.physicalMillis(startTs) + ttl >= TimeStamp.physicalMillis(current)) {
-      violation(startTs + " was rolled back before its time was over: " + request);
+      violation(startTs + " was rolled back before its TTL expired: " + request);
     }
     boolean open =
         lock.getLockType() == Op.PessimisticLock
@@ -214,7 +214,12 @@ final class TxnHistory {
     Intent intent = intents.get(startTs);
     boolean wrote = intent != null && !intent.written().isEmpty();
     if (truth != commitTs && (wrote || truth != 0)) {
-      violation(startTs + " was told to be committed at " + commitTs + ", truth is " + truth);
+      violation(
+          startTs
+              + " was reported as committed at "
+              + commitTs
+              + ", but its commit ts is "
+              + truth);
     }
   }
 

@@ -58,7 +58,7 @@ public final class TxnMutants {
             "acquireNew",
             insteadOfCall("PessimisticLockAction$Spec", "allowConflict", pushed(true))),
         mutant(
-            "lost pessimistic lock made good without a look",
+            "lost pessimistic lock amended without a check",
             ACTION + "PrewriteAction",
             "judgeMissing",
             replaceBody(code ->
@@ -145,7 +145,7 @@ public final class TxnMutants {
         mutant(
             "memory lock not published", CONCURRENCY + "$Slot", "publish", dropAssignment("lock")),
         mutant(
-            "memory lock taken away before the write is applied",
+            "memory lock released before the write is applied",
             ACTION + "TxnChanges",
             "addGuard",
             replaceBody(code ->
@@ -211,7 +211,7 @@ public final class TxnMutants {
                         MethodTypeDesc.ofDescriptor("([JLjava/lang/Runnable;)V"))
                     .areturn())),
         mutant(
-            "latches given back before the write is applied",
+            "latches released before the write is applied",
             "io.rutile.txn.scheduler.CommandRun",
             "propose",
             insteadOfCall(
@@ -235,7 +235,7 @@ public final class TxnMutants {
             "onReplicated",
             doNothing()),
         mutant(
-            "lock lives for no time", ACTION + "CleanupAction", "isExpired", returnBoolean(true)),
+            "lock expires immediately", ACTION + "CleanupAction", "isExpired", returnBoolean(true)),
         mutant(
             "lock of another transaction overwritten",
             ACTION + "PrewriteAction",

@@ -153,7 +153,7 @@ public final class TxnSim {
       runWithFaults();
       settle();
     } catch (RuntimeException broken) {
-      history.violation("broke: " + broken + " " + List.of(broken.getStackTrace()));
+      history.violation("simulation failed: " + broken + " " + List.of(broken.getStackTrace()));
     }
     List<String> violations = new ArrayList<>(history.check());
     if (violations.isEmpty()) {
@@ -192,7 +192,7 @@ public final class TxnSim {
     after(options.collectNanos(), this::collect);
     long deadline = timers.monotonicNanos() + FAULT_PHASE_MAX_NANOS;
     while (clients.stream().anyMatch(client -> !client.isDone())) {
-      advance(deadline, "clients that get nowhere");
+      advance(deadline, "clients make no progress");
     }
   }
 
@@ -247,14 +247,14 @@ public final class TxnSim {
     calm = true;
     long deadline = timers.monotonicNanos() + CALM_MAX_NANOS;
     while (!network.isIdle() || collector.isRunning()) {
-      advance(deadline, "requests that nobody answers");
+      advance(deadline, "unanswered requests");
     }
     // Let the most delayed messages arrive.
     timers.advanceNanos(2 * SimNetwork.TIMEOUT_NANOS);
     Settlement settlement = new Settlement(this);
     settlement.begin();
     while (!settlement.isDone()) {
-      advance(deadline, "locks that nobody can resolve");
+      advance(deadline, "unresolvable locks");
     }
   }
 

@@ -75,7 +75,7 @@ public final class Clients {
   public void check() {
     Throwable failure = broken.get();
     if (failure != null) {
-      throw new IllegalStateException("a client broke", failure);
+      throw new IllegalStateException("a client failed", failure);
     }
   }
 

@@ -203,7 +203,7 @@ public final class ClusterFollower implements AutoCloseable {
   private void take(Feed feed, Event event) {
     Span span = feed.spans.get(event.getRequestId());
     if (span == null) {
-      check(false, "more after an error");
+      check(false, "event after an error");
       return;
     }
     if (event.hasError()) {
@@ -244,7 +244,7 @@ public final class ClusterFollower implements AutoCloseable {
       changes.putAll(ready.next());
       ready.remove();
     }
-    check(timestamp >= taken, "time goes back");
+    check(timestamp >= taken, "timestamp regressed");
     taken = timestamp;
     return changes;
   }

@@ -105,7 +105,7 @@ class JavaClientClusterTest {
 
   private void awaitWrites(Playground playground) {
     int goal = count.get() + WRITES_BETWEEN_KILLS;
-    playground.await("the client's writes go on", () -> count.get() >= goal);
+    playground.await("the client's writes continue", () -> count.get() >= goal);
   }
 
   private void write(RawKVClient raw) {

@@ -73,7 +73,7 @@ final class ScriptedCluster {
 
   void await(BooleanSupplier condition) {
     if (!cluster.runUntil(condition, timeout)) {
-      throw new IllegalStateException("the scenario does not come about");
+      throw new IllegalStateException("timed out waiting for a step of the scenario");
     }
   }
 

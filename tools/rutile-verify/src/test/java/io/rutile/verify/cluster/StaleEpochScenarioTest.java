@@ -28,12 +28,12 @@ class StaleEpochScenarioTest {
             "EpochMutants",
             List.of(
                 new Mutant(
-                    "leased reads do not look at the epoch",
+                    "lease reads do not check the epoch",
                     "io.rutile.store.LocalReads",
                     "matches",
                     returnBoolean(true)),
                 new Mutant(
-                    "leaders do not look at the epoch",
+                    "leaders do not check the epoch",
                     "io.rutile.store.peer.api.RequestChecks",
                     "epochNotMatch",
                     replaceBody(code -> code.aconst_null().areturn())),

@@ -49,7 +49,8 @@ class DashboardsTest {
   private static final Map<String, String> SILENT =
       Map.of(
           "TiDB_tikvclient_gc_action_fail", "TiDB has this metric",
-          "TiKV_thread_apply_worker_cpu_seconds", "takes a pattern for a name, on TiKV too",
+          "TiKV_thread_apply_worker_cpu_seconds",
+              "uses a pattern as a literal name, and fails on TiKV too",
           "TiKV_server_report_failure_msg_total", "appears with the first message that is lost",
           "PD_tidb_handle_requests_duration", "TiDB has this metric",
           "PD_etcd_network_peer_latency", "there is no other member; EtcdClientTest has some");

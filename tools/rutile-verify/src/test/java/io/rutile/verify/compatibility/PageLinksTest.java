@@ -33,7 +33,7 @@ class PageLinksTest {
       }
     }
     assertThat(pages).as("pages").hasSizeGreaterThan(5);
-    assertThat(broken).as("links that lead nowhere").isEmpty();
+    assertThat(broken).as("broken links").isEmpty();
   }
 
   private static List<Path> pages() throws IOException {

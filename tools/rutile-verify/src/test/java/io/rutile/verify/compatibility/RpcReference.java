@@ -171,7 +171,7 @@ final class RpcReference {
         return found.get();
       }
     }
-    throw new AssertionError(service + " serves nothing that was generated");
+    throw new AssertionError(service + " implements no generated service");
   }
 
   private static Map<String, String> notes() throws IOException {

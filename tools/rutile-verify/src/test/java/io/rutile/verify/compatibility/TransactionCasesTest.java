@@ -64,7 +64,7 @@ class TransactionCasesTest {
       List<String> citations =
           CITATION.matcher(row.group(2)).results().map(r -> r.group(1)).toList();
       if (citations.isEmpty()) {
-        missing.add(row.group(1) + " is held by nothing");
+        missing.add(row.group(1) + " cites no test");
       }
       citations.stream()
           .filter(citation -> !exists(citation, sources))

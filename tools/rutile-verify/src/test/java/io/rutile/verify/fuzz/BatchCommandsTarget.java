@@ -156,7 +156,7 @@ final class BatchCommandsTarget implements FuzzTarget {
       try {
         ids.addAll(BatchCommandsResponse.parseFrom(frame).getRequestIdsList());
       } catch (InvalidProtocolBufferException e) {
-        throw new AssertionError("an answer is no message", e);
+        throw new AssertionError("unparsable response", e);
       }
     }
     return ids;

@@ -34,12 +34,12 @@ public final class InterleavingMutants {
             "markContended",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
-            "wake-up lost: a latch is freed over the head of who has begun to wait",
+            "wake-up lost: a latch is freed although a command has begun to wait",
             LATCHES,
             "releaseLatch",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::setSlot)),
         new Mutant(
-            "a latch is looked at and taken in two steps",
+            "a latch is checked and taken in two steps",
             LATCHES,
             "acquireLatch",
             insteadOfCall("AtomicIntegerArray", "compareAndSet", InterleavingMutants::takeFree)));

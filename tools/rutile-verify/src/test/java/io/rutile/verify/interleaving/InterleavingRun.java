@@ -77,7 +77,7 @@ final class InterleavingRun {
       if (scenario instanceof TwoThreadScenario) {
         throw broken; // Lincheck would take the sequential result for the right one.
       }
-      System.out.println("shows without help: " + broken.getMessage());
+      System.out.println("fails without Lincheck: " + broken.getMessage());
     }
   }
 }

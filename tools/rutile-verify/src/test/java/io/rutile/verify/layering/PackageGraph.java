@@ -38,7 +38,7 @@ final class PackageGraph {
           members.add(at);
           at = before;
         } while (!at.equals(start));
-        found.putIfAbsent(members, "circle of packages" + text);
+        found.putIfAbsent(members, "package cycle" + text);
       }
     }
     return new TreeSet<>(found.values());

@@ -62,7 +62,7 @@ abstract class PackageOrderRules {
     assertThat(graph.cycles())
         .containsExactly(
             """
-            circle of packages
+            package cycle
               http -> rpc: Server uses StartException
               rpc -> http: OnePort uses Router\
             """);

@@ -109,7 +109,7 @@ class BankRecoveryTest {
       cluster.await(
           "the log is complete",
           () -> timestamp(run(cluster.pdEndpoint(), "log-backup", "status")) >= last);
-      cluster.await("the follower has all", () -> follower.resolved() >= last);
+      cluster.await("the change feed catches up", () -> follower.resolved() >= last);
       long resolved = follower.resolved();
       assertThat(followed(follower.take(resolved))).isEqualTo(content(connections, resolved));
       assertThat(follower.wrong()).as("seed %d", seed).isEmpty();

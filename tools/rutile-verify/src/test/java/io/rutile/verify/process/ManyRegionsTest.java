@@ -87,7 +87,7 @@ class ManyRegionsTest {
           await("a split", () -> connections.split(part));
         }
         connections.raw().putAll(keys.stream().collect(Collectors.toMap(Bytes::of, Bytes::of)));
-        await("all regions sleep", this::allHibernated);
+        await("all regions hibernate", this::allHibernated);
         report("before", store);
         store.kill();
       }
@@ -100,7 +100,7 @@ class ManyRegionsTest {
         }
         long read = millisSince(from);
         long rss = rssMib(store);
-        await("all regions sleep", this::allHibernated);
+        await("all regions hibernate", this::allHibernated);
         System.out.printf(
             "RESULT many-regions regions=%d restartReadyMillis=%d restartReadMillis=%d"
                 + " restartRssMib=%d restartAsleepMillis=%d%n",
@@ -144,7 +144,7 @@ class ManyRegionsTest {
     long asleep = System.nanoTime();
     double[] share = new double[1];
     await(
-        "the compilers rest",
+        "the JIT compilers are idle",
         () -> {
           long cpu = cpuMillis(store);
           long compilers = compilerMillis(store);
@@ -257,7 +257,8 @@ class ManyRegionsTest {
     long deadline = System.nanoTime() + TimeUnit.MINUTES.toNanos(4);
     while (!condition.getAsBoolean()) {
       if (System.nanoTime() - deadline > 0) {
-        throw new IllegalStateException("in vain: " + what + "; logs in " + directory);
+        throw new IllegalStateException(
+            "timed out waiting until: " + what + "; logs in " + directory);
       }
       LockSupport.parkNanos(TimeUnit.MILLISECONDS.toNanos(50));
     }

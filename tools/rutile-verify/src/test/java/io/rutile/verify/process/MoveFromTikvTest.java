@@ -118,7 +118,7 @@ class MoveFromTikvTest {
   /** Waits until the bank has made progress. */
   private void awaitProgress(BankWorkload bank) {
     int before = bank.moves();
-    await("the bank goes on", () -> bank.moves() > before + MOVES);
+    await("the bank makes progress", () -> bank.moves() > before + MOVES);
   }
 
   private List<Process> start(String name, Launcher launcher) {

@@ -61,7 +61,7 @@ class RollingRestartTest {
           int answered = registers.answered();
           PdClient.await(connections.pd().scatterRegions(ids(connections), "table-" + i));
           scattered++;
-          cluster.await("clients go on", () -> registers.answered() > answered + 200);
+          cluster.await("clients make progress", () -> registers.answered() > answered + 200);
         }
         assertThat(transfersTo(cluster, id, from)).as("seed %d", seed).isEmpty();
         // An election may have brought one back.

@@ -76,7 +76,7 @@ class ScaleOutTest {
       puts.start(seed);
       cluster.await("warm clients", () -> puts.puts() > PUTS);
       puts.take();
-      cluster.await("clients go on", () -> puts.puts() > PUTS);
+      cluster.await("clients make progress", () -> puts.puts() > PUTS);
       PutLatency.Window before = puts.take();
 
       Moves moves = new Moves();
@@ -84,7 +84,7 @@ class ScaleOutTest {
       ctl.run("scheduler", "pause", "all", "600");
       puts.take();
       cluster.addStore();
-      cluster.await("clients go on", () -> puts.puts() > PUTS);
+      cluster.await("clients make progress", () -> puts.puts() > PUTS);
       PutLatency.Window start = puts.take();
       ctl.run("scheduler", "resume", "all");
       moves.sample(connections.regions());
@@ -94,7 +94,7 @@ class ScaleOutTest {
       awaitBalance(cluster, connections, moves, 4);
       long millis = TimeUnit.NANOSECONDS.toMillis(System.nanoTime() - from);
       PutLatency.Window during = puts.take();
-      cluster.await("clients go on", () -> puts.puts() > PUTS);
+      cluster.await("clients make progress", () -> puts.puts() > PUTS);
       moves.sample(connections.regions());
       int regions = connections.regions().size();
       puts.end();

@@ -52,13 +52,15 @@ class UnsafeRecoveryProcessTest {
       keys = new PutLatency(connections, "kept", KEYS).keys();
       keys.forEach(key -> connections.raw().put(Bytes.of(key), Bytes.of(key)));
       commit(connections, "100");
-      cluster.await("all replicas have all", () -> equallyApplied(cluster, connections));
+      cluster.await("all replicas have caught up", () -> equallyApplied(cluster, connections));
       lost =
           List.of(connections.storeAt(cluster.address(1)), connections.storeAt(cluster.address(2)));
       cluster.kill(1);
       cluster.kill(2);
       for (long store : lost) {
-        cluster.await("PD misses the store", () -> cluster.stateInPd(store).equals("Disconnected"));
+        cluster.await(
+            "PD marks the store disconnected",
+            () -> cluster.stateInPd(store).equals("Disconnected"));
       }
     }
 

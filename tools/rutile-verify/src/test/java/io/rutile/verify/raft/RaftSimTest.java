@@ -45,7 +45,7 @@ class RaftSimTest {
     System.out.printf(
         "RESULT %s %s events/s=%.0f violations=0%n", name, totals, totals.events / seconds);
     if (!SeedRange.isReplay()) {
-      assertThat(totals.rarestEventCount()).as("each kind of trouble happened").isPositive();
+      assertThat(totals.rarestEventCount()).as("each kind of event occurred").isPositive();
     }
   }
 

@@ -133,7 +133,7 @@ class SpecificationMutantTest {
       }
     }
     System.out.printf("RESULT SpecificationRules needed=%d/%d%n", rules - unneeded.size(), rules);
-    assertThat(unneeded).as("rules without which all promises hold").isEmpty();
+    assertThat(unneeded).as("rules without which all properties hold").isEmpty();
   }
 
   @Test
