@@ -1,9 +1,4 @@
 package io.rutile.region;
 
-/**
- * Where and when a write took effect.
- *
- * @param term Raft term of its entry
- * @param index Raft index of its entry
- */
+/** The result of a write: the term and index of its Raft entry, and its timing. */
 public record Applied(long term, long index, WriteTimeline timeline) {}

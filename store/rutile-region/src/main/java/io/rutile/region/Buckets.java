@@ -3,9 +3,9 @@ package io.rutile.region;
 import java.util.List;
 
 /**
- * Parts of a region by which large scans are divided.
+ * The buckets of a region, by which large scans are divided.
  *
- * @param version grows with each change of the bounds
- * @param bounds encoded keys, ascending: the region's start, what lies between, its end
+ * @param version increases whenever the bounds change
+ * @param bounds encoded keys, ascending, from the region's start key to its end key
  */
 public record Buckets(long version, List<byte[]> bounds) {}

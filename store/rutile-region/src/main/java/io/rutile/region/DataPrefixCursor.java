@@ -4,7 +4,7 @@ import io.rutile.base.codec.KeyCodec;
 import io.rutile.engine.api.ForwardingPrefixCursor;
 import io.rutile.engine.api.PrefixCursor;
 
-/** An engine's prefix cursor as a region shows it: with keys that lack the data prefix. */
+/** A prefix cursor that adds the engine's data prefix to seek keys and strips it from results. */
 public class DataPrefixCursor extends ForwardingPrefixCursor {
   public DataPrefixCursor(PrefixCursor engine) {
     super(engine);

@@ -10,13 +10,12 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Access to the regions of this store, implemented by replication (and by a single engine in unit
- * tests). All checks of a request's region context (store, peer, epoch, term, leadership,
- * flashback, disk space, key range) happen behind it. Safe for use by any thread; nothing here
- * blocks.
+ * tests). It makes all checks of a request's region context: store, peer, epoch, term, leadership,
+ * flashback, disk space and key range. Thread-safe and non-blocking.
  *
- * <p>Both stages fail with {@link RegionErrorException} and with nothing else, unless the store is
- * broken; but a read of a replica that meets a lock in the leader's memory fails with the lock, as
- * if it stood in the data.
+ * <p>Unless the store has failed, reads and writes fail only with {@link RegionErrorException}. The
+ * exception is a replica read that is blocked by a memory lock on the leader, which fails as it
+ * would for a stored lock.
  */
 public interface RaftKv {
   /**
@@ -26,8 +25,8 @@ public interface RaftKv {
   CompletionStage<RegionSnapshot> snapshot(RegionContext context, ReadGuard guard);
 
   /**
-   * Rows for linearizable reads on the leader that cost no snapshot. Null when the region cannot
-   * serve such a read at once, whatever the reason: {@link #snapshot} tells.
+   * A reader of the row cache, for linearizable reads on the leader without a snapshot. Null if the
+   * region cannot serve such a read immediately; {@link #snapshot} reports why.
    */
   default @Nullable RowCacheReader rowCacheReader(RegionContext context) {
     return null;
@@ -36,24 +35,24 @@ public interface RaftKv {
   /**
    * A region that this store leads.
    *
-   * @param context its id and epoch and this store's peer, as a request for it names them
+   * @param context a request context with the region's ID and epoch and this store's peer
    */
   record Leading(Context context, KeyRange keys) {}
 
-  /** Finds a region by a key, for a read that began elsewhere; null unless this store leads it. */
+  /** Finds the region that contains a key. Returns null unless this store leads it. */
   default @Nullable Leading leading(byte[] encodedKey) {
     return null;
   }
 
   /**
-   * What a client is told of a request that failed while reading a snapshot of the region. Corrupt
-   * data becomes a region error if another replica may serve the request.
+   * Maps a failure in reading a region snapshot to the error for the client. Corruption becomes a
+   * region error if another replica can serve the request.
    */
   default Throwable onReadFailure(long regionId, Throwable failure) {
     return failure;
   }
 
-  /** Whether it is worth noting what keys of the region had before a write changes them. */
+  /** Whether an observer wants the old values of keys that are written in this region. */
   default boolean wantsBefore(long regionId) {
     return false;
   }
@@ -62,26 +61,26 @@ public interface RaftKv {
    * Replicates and applies {@code data} atomically. The stage completes after the write is applied
    * on the leader; a failure with {@code undetermined_result} means that it may still be applied.
    *
-   * <p>Such a failure comes only after this store has stopped serving the region in the term of the
-   * proposal, and it does not serve it again before the write is applied or replaced in the log.
-   * Callers count on that: the latches and memory locks which they hold for the write end with it.
+   * <p>Such a failure comes only after this store has stopped serving the region in the proposal's
+   * term, and it does not serve the region again until the write is applied or overwritten in the
+   * log. Callers rely on this, since they release the write's latches and memory locks on failure.
    *
-   * @param onProposed run once the write is in the leader's log, from where it may still get lost;
-   *     must be short. Not run when the write is refused
+   * @param onProposed runs once the write is in the leader's log, where it may still be lost; must
+   *     be short. Not run if the write is rejected
    */
   CompletionStage<Applied> propose(RegionContext context, WriteBatchData data, Runnable onProposed);
 
-  /** The same for callers that wait until the write is applied. */
+  /** Proposes a write without an {@code onProposed} callback. */
   default CompletionStage<Applied> propose(RegionContext context, WriteBatchData data) {
     return propose(context, data, () -> {});
   }
 
   /**
-   * Begins a flashback of the region, or ends it. While it goes on, ordinary writes and reads at or
-   * above {@code startTs} are refused with flashback_in_progress, and the region keeps its range
-   * and its peers. Survives restarts and changes of leader. Doing it twice does no harm.
+   * Starts or finishes a flashback of the region. In between, ordinary writes, and reads at or
+   * above {@code startTs}, fail with flashback_in_progress, and the region keeps its range and
+   * peers. The state survives restarts and leader changes. Idempotent.
    *
-   * @param startTs of the flashback that begins; 0 when it ends
+   * @param startTs the flashback's start_ts, or 0 to finish it
    */
   default CompletionStage<Void> setFlashback(RegionContext context, long startTs) {
     return CompletableFuture.failedFuture(

@@ -9,9 +9,9 @@ public sealed interface ReadGuard {
   record Leader() implements ReadGuard {}
 
   /**
-   * Linearizable read on any replica. The leader raises its max_ts to {@code startTs} and refuses
-   * with the lock when an in-memory lock blocks a read of the encoded {@code ranges}; startTs 0
-   * skips that (raw reads).
+   * Linearizable read on any replica. The leader raises its max_ts to {@code startTs}, and returns
+   * any memory lock that blocks a read of the encoded {@code ranges}. Raw reads pass 0 to skip
+   * both.
    */
   record Replica(long startTs, List<KeyRange> ranges) implements ReadGuard {}
 

@@ -5,12 +5,12 @@ import io.rutile.proto.kvrpcpb.Context;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What a request says about the region it is for, and its deadline.
+ * A request's region context and deadline.
  *
- * @param proto the request's context as it came
- * @param term the term that a proposal must still find, 0 for any; a command sets the term of its
- *     snapshot
- * @param deadlineNanos monotonic time after which the request is answered "deadline is exceeded";
+ * @param proto the context as received
+ * @param term the term in which a proposal must be made, 0 for any; a command sets it to its
+ *     snapshot's term
+ * @param deadlineNanos monotonic time after which the request fails with "deadline is exceeded";
  *     Long.MAX_VALUE for none
  */
 public record RegionContext(Context proto, long term, long deadlineNanos) {
@@ -20,7 +20,7 @@ public record RegionContext(Context proto, long term, long deadlineNanos) {
     return new RegionContext(proto, proto.getTerm(), Long.MAX_VALUE);
   }
 
-  /** With the request's maximum duration, counted from now. */
+  /** A context that expires after the request's maximum execution duration, counted from now. */
   public static RegionContext withDeadline(Context proto, Clock clock) {
     long asked = proto.getMaxExecutionDurationMs();
     long millis = asked <= 0 ? MAX_DURATION_MILLIS : Math.min(asked, MAX_DURATION_MILLIS);

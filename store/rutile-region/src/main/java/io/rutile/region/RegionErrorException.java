@@ -4,8 +4,8 @@ import io.rutile.base.error.ErrorCategory;
 import io.rutile.base.error.RutileException;
 
 /**
- * A region would not serve a request; {@link #error()} is the answer as it goes on the wire.
- * Carries no stack trace: these are ordinary outcomes, and there can be many a second.
+ * A region error; {@link #error()} is its wire form. Carries no stack trace, since region errors
+ * are ordinary and frequent.
  */
 public final class RegionErrorException extends RutileException {
   private final io.rutile.proto.errorpb.Error error;

@@ -31,8 +31,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The catalogue of region errors: one factory for each variant of {@code errorpb.Error}, with the
- * code that TiKV gives it and a message that is always filled.
+ * Factories for region errors, one for each variant of {@code errorpb.Error}. Each error has TiKV's
+ * code and a non-empty message.
  */
 public final class RegionErrors {
   private RegionErrors() {}
@@ -95,7 +95,7 @@ public final class RegionErrors {
             + regionId);
   }
 
-  /** {@code current} is this region first, then siblings that a split made of it. */
+  /** {@code current} lists this region first, then the regions that were split from it. */
   public static RegionErrorException epochNotMatch(String text, List<Region> current) {
     return elsewhere(
         "EpochNotMatch",
@@ -262,7 +262,7 @@ public final class RegionErrors {
     return message(ErrorCodes.STORAGE_CLOSED, ErrorCategory.RETRY_ELSEWHERE, "TiKV is Closing");
   }
 
-  /** An error that has no field of its own, only a text. */
+  /** An error that has only a message. */
   public static RegionErrorException message(String code, ErrorCategory category, String text) {
     return new RegionErrorException(code, category, Error.newBuilder().setMessage(text).build());
   }
@@ -282,8 +282,8 @@ public final class RegionErrors {
   }
 
   /**
-   * A request that can never fit into memory, for responses that have no other error which clients
-   * look at. RaftEntryTooLarge is the one region error that they report instead of retrying.
+   * A request that can never fit into memory, for responses that have no other error field that
+   * clients check. RaftEntryTooLarge is the only region error that they report instead of retrying.
    */
   public static RegionErrorException requestTooLarge(String message) {
     return new RegionErrorException(

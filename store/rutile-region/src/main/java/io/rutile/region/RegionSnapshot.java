@@ -7,10 +7,10 @@ import io.rutile.engine.api.EngineReader;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A frozen view of one region. Keys are encoded keys without the engine's data prefix, and only
- * those in [{@link #startKey()}, {@link #endKey()}) exist: cursors are clamped to the region, and a
+ * A snapshot of one region. Keys are encoded keys without the engine's data prefix, and only those
+ * in [{@link #startKey()}, {@link #endKey()}) are visible: cursors are clamped to the region, and a
  * get outside it throws {@link RegionErrorException} with key_not_in_region. Any thread may read
- * it; whoever took it closes it.
+ * it; the caller that took it closes it.
  */
 public interface RegionSnapshot extends EngineReader, AutoCloseable {
   long regionId();
@@ -30,39 +30,37 @@ public interface RegionSnapshot extends EngineReader, AutoCloseable {
    */
   long dataVersion();
 
-  /** Index of the very last entry that the snapshot holds; it may cost a read. */
+  /** Index of the last entry that the snapshot reflects. May cost an engine read. */
   default long lastIndex() {
     return dataVersion();
   }
 
   /**
-   * Whether max_ts has been synchronised with the oracle since this peer became leader or took in
-   * another region.
+   * Whether max_ts has been synced with PD since this peer became leader or merged another region.
    */
   boolean maxTsSynced();
 
   /**
-   * What a read found out about the newest state of a row in this snapshot, for others that ask
-   * {@link RaftKv#rowCacheReader}; see {@link RowCacheReader} for the keys. Neither array may
-   * change any more.
+   * Offers the row cache the latest state of a row in this snapshot; see {@link RowCacheReader} for
+   * the key format. The key and the value must not be modified afterwards.
    */
   default void keep(Cf cf, byte[] encodedKey, CachedRow row) {
-    // A snapshot of an engine that keeps no rows.
+    // No row cache by default.
   }
 
-  /** The region's parts; null while it has none. */
+  /** The region's buckets, or null if it has none. */
   default @Nullable Buckets buckets() {
     return null;
   }
 
-  /** The start_ts of a flashback that the region is in, 0 when it is in none. */
+  /** The start_ts of the flashback in progress, or 0. */
   default long flashbackStartTs() {
     return 0;
   }
 
   /**
-   * Pessimistic lock records that the leader has in memory instead of the lock CF, by encoded key.
-   * They never block a read, so only write commands and reads that list locks are shown them.
+   * The leader's in-memory pessimistic locks, by encoded key. They never block a read, so only
+   * write commands and lock scans see them.
    */
   default SortedTree<byte[]> unreplicatedLocks() {
     return SortedTree.empty();

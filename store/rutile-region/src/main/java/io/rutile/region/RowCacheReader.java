@@ -5,20 +5,19 @@ import io.rutile.engine.api.Cf;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads one region's rows from the row cache, each in its current state. Not a snapshot: two rows
- * may be of different moments. Used by one thread, which it never blocks and never makes wait for a
- * disk.
+ * Reads the current rows of one region from the row cache. This is not a snapshot: two rows may
+ * reflect different points in time. Used by one thread; never blocks or touches the disk.
  *
- * <p>Raw rows are asked for by {@link Cf#DEFAULT} and the engine's key, transactional ones by
+ * <p>Raw rows are looked up by {@link Cf#DEFAULT} and the engine's key, transactional rows by
  * {@link Cf#WRITE} and the encoded key without a timestamp.
  */
 public interface RowCacheReader {
-  /** The newest state of a row; null when it is not at hand or lies outside the region. */
+  /** The latest state of a row; null if it is not cached or is outside the region. */
   @Nullable CachedRow find(Cf cf, byte[] encodedKey);
 
   /**
-   * Whether what was found may be told: this peer may have lost the region meanwhile. Asked once,
-   * after the last row; nothing that was found may be used before.
+   * Whether the rows found are valid, since this peer may have lost its lease meanwhile. Call once,
+   * after the last lookup and before using any result.
    */
   boolean confirm();
 }

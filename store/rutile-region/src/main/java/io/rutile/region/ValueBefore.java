@@ -1,8 +1,7 @@
 package io.rutile.region;
 
 /**
- * What a key had before a write that begins to change it, as far as the writer knows. Whoever tells
- * others of the change need not look for it then.
+ * The old value of a key that a write changes, as far as the writer knows it. Saves CDC a lookup.
  */
 public sealed interface ValueBefore {
   /** The changed key, encoded, without a timestamp. */
@@ -15,12 +14,12 @@ public sealed interface ValueBefore {
    */
   record Known(byte[] key, byte[] value) implements ValueBefore {}
 
-  /** A long value, which stands in the default family by the start of its transaction. */
+  /** A long value, stored in the default CF under its transaction's start_ts. */
   record Long(byte[] key, long startTs) implements ValueBefore {}
 
-  /** The record of the last change stands in the write family under this timestamp. */
+  /** The previous version is the write CF record at this commit_ts. */
   record Version(byte[] key, long commitTs) implements ValueBefore {}
 
-  /** Nobody has looked. */
+  /** The writer did not read the old value. */
   record Unknown(byte[] key) implements ValueBefore {}
 }

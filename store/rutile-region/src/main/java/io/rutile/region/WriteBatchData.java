@@ -3,14 +3,14 @@ package io.rutile.region;
 import java.util.List;
 
 /**
- * A write as one atomic Raft entry.
+ * A write that is replicated as one atomic Raft entry.
  *
  * @param modifies the changes, in order
- * @param diskFull how full a disk may be and still take this write
+ * @param diskFull the highest disk usage at which the write is allowed
  * @param flags properties that replicas need at apply
- * @param requests how many requests of clients it carries out
- * @param before what keys had that it begins to change, in the order of the changes; it is not
- *     replicated, but this store's observers hear it
+ * @param requests the number of client requests in the write
+ * @param before old values of the changed keys, in the order of the changes; not replicated, but
+ *     passed to this store's observers
  */
 public record WriteBatchData(
     List<Modify> modifies, DiskFull diskFull, Flags flags, int requests, List<ValueBefore> before) {
@@ -19,8 +19,8 @@ public record WriteBatchData(
   }
 
   /**
-   * The fullest disk on which the write is allowed (the request's disk_full_opt, raised for some
-   * commands).
+   * The highest disk usage at which a write is allowed: the request's disk_full_opt, raised for
+   * some commands.
    */
   public enum DiskFull {
     NOT_ALLOWED,

@@ -9,9 +9,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Delays writes that come faster than a number of bytes per second, so that clients slow down by
- * themselves; none is refused. Without a limit a write passes at the cost of one look. Safe for use
- * by any thread.
+ * Throttles writes to a number of bytes per second by delaying them; none is rejected. Without a
+ * limit, a write costs one volatile read. Thread-safe.
  */
 public final class WriteQuota implements RaftKv {
   private final RaftKv raftKv;
@@ -28,7 +27,7 @@ public final class WriteQuota implements RaftKv {
 
   /**
    * @param bytes per second, 0 for no limit
-   * @param maxDelayNanos of one write
+   * @param maxDelayNanos the longest delay of one write
    */
   public void setLimit(long bytes, long maxDelayNanos) {
     bytesPerSecond = bytes;

@@ -20,7 +20,7 @@ public final class WriteTimeline {
     this.applyStartNanos = proposedNanos;
   }
 
-  /** The entry was in a synced write of the leader's log. */
+  /** Records the synced write that put the entry into the leader's log. */
   public void onPersisted(long writeStartNanos, long writeEndNanos) {
     persisted = true;
     persistNanos = writeEndNanos - proposedNanos;
@@ -32,7 +32,7 @@ public final class WriteTimeline {
     applyStartNanos = nowNanos;
   }
 
-  /** The entry was in a write to the engine that took this long. */
+  /** Records the duration of the engine write that included the entry. */
   public void onWritten(long nanos) {
     engineWriteNanos = nanos;
   }
@@ -58,7 +58,7 @@ public final class WriteTimeline {
     return logSyncNanos;
   }
 
-  /** From proposal to the disks of a majority. */
+  /** From proposal to commit. */
   public long commitNanos() {
     return committedAtNanos - proposedNanos;
   }

@@ -1,6 +1,6 @@
 /**
- * The seam between transactions and replication: a command never knows that Raft exists; Raft never
- * knows that a lock exists.
+ * The boundary between transactions and replication: commands do not depend on Raft, and Raft does
+ * not depend on locks.
  */
 @NullMarked
 package io.rutile.region;

@@ -21,9 +21,9 @@ class WriteQuotaTest {
   void whoWritesFasterWaitsButNoLongerThanTheLongestDelay() {
     quota.setLimit(1000, TimeUnit.MILLISECONDS.toNanos(500));
     write(100); // 100 ms of the quota
-    write(400); // comes at 100
-    write(1); // would come at 500
-    write(1); // would come later than the longest delay allows
+    write(400); // proposed at 100 ms
+    write(1); // due at 500 ms
+    write(1); // due after the maximum delay
     assertThat(proposedMillis).containsExactly(0L);
     clock.advanceNanos(TimeUnit.MILLISECONDS.toNanos(100));
     assertThat(proposedMillis).containsExactly(0L, 100L);

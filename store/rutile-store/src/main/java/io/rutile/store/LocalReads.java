@@ -58,9 +58,9 @@ final class LocalReads {
   }
 
   /**
-   * The lease is tested after the snapshot was taken: were it tested before, the thread might sleep
-   * in between and return what another leader has meanwhile overwritten. So is the view: the data
-   * may have been replaced, or taken back by a flashback.
+   * Checks the lease after taking the snapshot. Otherwise the thread could pause in between and
+   * return data that another leader has since overwritten. The view is rechecked too, since a Raft
+   * snapshot or a flashback may have replaced the data.
    */
   @Nullable RegionSnapshot snapshot(
       RegionHandle handle, RegionContext context, ReadGuard guard, long began) {
@@ -85,7 +85,7 @@ final class LocalReads {
     return new StoreRegionSnapshot(data, handle, view, version);
   }
 
-  /** Why a region cannot be read at once, in TiKV's words. */
+  /** Why a region cannot be read locally, as TiKV's metric label. */
   static String reasonToWait(@Nullable ReadView view, RegionContext context, boolean stale) {
     if (view == null) {
       return "no_region";

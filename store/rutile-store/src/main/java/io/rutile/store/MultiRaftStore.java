@@ -57,8 +57,8 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store as callers see it: turns calls into commands for the loop that owns the region, and
- * serves leased reads on the spot. Safe for use by any thread.
+ * The implementation of {@link Store}. Turns calls into commands for the loop that owns the region,
+ * and serves lease reads on the caller's thread. Thread-safe.
  */
 final class MultiRaftStore implements Store {
   /** Room for a burst in which all regions wake up or hold elections. */
@@ -75,7 +75,7 @@ final class MultiRaftStore implements Store {
   private final LocalReads localReads;
 
   /**
-   * @param rows what the engine keeps of hot rows, null when it keeps none
+   * @param rows the engine's row cache, or null if there is none
    */
   MultiRaftStore(
       StoreContext store, StoreAgents agents, long clusterId, @Nullable CachedRows rows) {
@@ -272,7 +272,10 @@ final class MultiRaftStore implements Store {
     return done;
   }
 
-  /** A key outside the region, where the request knows the region as it is. */
+  /**
+   * The error for a key outside the region. Null if there is none, or if the request's epoch
+   * differs.
+   */
   private static @Nullable RegionErrorException outside(
       ReadView view, RegionContext context, List<Modify> modifies) {
     RegionImage image = view.image();
@@ -363,7 +366,9 @@ final class MultiRaftStore implements Store {
     }
   }
 
-  /** Whether it brings entries for a loop that is too far behind. The leader resends them. */
+  /**
+   * Whether the message carries entries for a loop that is too far behind. The leader resends them.
+   */
   private boolean overflows(RaftMessage message) {
     Message inner = message.getMessage();
     long regionId = message.getRegionId();

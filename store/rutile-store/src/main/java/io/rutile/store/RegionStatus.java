@@ -7,15 +7,15 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A peer of this store as it was at some recent moment.
+ * A recent view of one of this store's peers.
  *
  * @param peer this store's peer
- * @param leader the leader it knows, null when it knows none
+ * @param leader the known leader, or null
  * @param term Raft term
- * @param appliedIndex index of the newest applied entry
+ * @param appliedIndex index of the last applied entry
  * @param dataIndex no applied entry after this one has changed the region's data or range
- * @param hibernating whether the peer keeps no timers
- * @param bucketBounds encoded keys at which its buckets begin, and the region's end; empty when it
+ * @param hibernating whether the peer has stopped ticking
+ * @param bucketBounds the encoded start keys of its buckets, then the region's end key; empty if it
  *     has none
  */
 public record RegionStatus(
@@ -31,7 +31,7 @@ public record RegionStatus(
     return leader != null && leader.getId() == peer.getId();
   }
 
-  /** How a request names this peer, and the region in the epoch that it had. */
+  /** A request context for this peer, with the epoch in this status. */
   public Context context() {
     return Context.newBuilder()
         .setRegionId(region.getId())

@@ -17,10 +17,10 @@ import io.rutile.store.snapshot.SnapshotFiles;
 import io.rutile.store.snapshot.SnapshotInstaller;
 
 /**
- * Finishes what a crash interrupted while snapshots were put in place: data that is half there is
- * installed again from its files, and a log that does not continue from the region's truncation
- * point, because it was to begin anew and had not yet, begins anew. So does the log of a leader
- * that had applied entries before it could write them. Runs before any peer is loaded.
+ * Finishes snapshot installations that a crash interrupted. Partly installed data is installed
+ * again from its files, and a log that does not continue from the region's truncated index is
+ * reset. So is the log of a leader that had applied entries before persisting them. Runs before any
+ * peer is loaded.
  */
 final class SnapshotRecovery {
   private final StoreOptions options;

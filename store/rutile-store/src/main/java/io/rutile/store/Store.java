@@ -24,16 +24,13 @@ import java.util.List;
 import java.util.Optional;
 import java.util.concurrent.CompletionStage;
 
-/**
- * One store: its regions, and the peers of them that live here. Safe for use by any thread; nothing
- * but {@link #close()} blocks.
- */
+/** A store: the region peers on one node. Thread-safe; only {@link #close()} blocks. */
 public interface Store extends RaftKv, AutoCloseable {
   /**
-   * Opens a store on its data: makes itself known to the placement driver, founds the cluster when
-   * nobody has, and starts its threads. Blocks until that is done.
+   * Opens a store: registers it with PD, bootstraps the cluster if necessary, and starts its
+   * threads. Blocks until that is done.
    *
-   * @throws StoreRefusedException when the data belongs to another cluster or API version, or the
+   * @throws StoreRefusedException if the data belongs to another cluster or API version, or the
    *     store was removed
    */
   static Store open(StoreOptions options) {
@@ -42,7 +39,7 @@ public interface Store extends RaftKv, AutoCloseable {
     return assembly.store();
   }
 
-  /** Whether the data belongs to a store that has an id, and may be known to a cluster. */
+  /** Whether the data has a store ID, and so may be known to a cluster. */
   static boolean isMember(KvEngine engine) {
     return engine.get(Cf.RAFT, LocalKeys.storeIdent()) != null;
   }
@@ -51,22 +48,21 @@ public interface Store extends RaftKv, AutoCloseable {
 
   long clusterId();
 
-  /** A Raft message from another store. May be dropped: Raft sends again. */
+  /** Delivers a Raft message from another store. It may be dropped, since Raft retransmits. */
   default void onRaftMessage(RaftMessage message) {
     onRaftMessages(List.of(message));
   }
 
   /**
-   * Raft messages that came together, in their order: each loop is told once of its share. A
-   * snapshot is no such message, since it is nothing without its files: see {@link
-   * #receiveSnapshot}.
+   * Delivers a batch of Raft messages in order, with one command per loop. Snapshot messages are
+   * ignored, since they are useless without their files: see {@link #receiveSnapshot}.
    */
   void onRaftMessages(List<RaftMessage> messages);
 
   /**
-   * Begins to receive a snapshot whose first chunk carries {@code head}.
+   * Starts receiving a snapshot whose first chunk carries {@code head}.
    *
-   * @throws io.rutile.base.error.RutileException when the store refuses it, with the reason
+   * @throws io.rutile.base.error.RutileException if the store rejects it
    */
   SnapshotSink receiveSnapshot(RaftMessage head);
 
@@ -78,71 +74,74 @@ public interface Store extends RaftKv, AutoCloseable {
   /** Which other stores are alive, and whether this one is fit to lead. */
   StoreLiveness liveness();
 
-  /** The other side of a link could not be reached. */
+  /** Reports that another store is unreachable. */
   void onStoreUnreachable(long storeId);
 
   /**
-   * Splits a region at {@code splitKeys} (encoded, strictly inside the region; a timestamp at their
-   * end does not count). The stage completes with all resulting regions in key order once this
-   * store has applied the split; it fails with a region error.
+   * Splits a region at {@code splitKeys}, which are encoded and strictly inside the region; a
+   * timestamp suffix is ignored. The stage completes with all resulting regions in key order once
+   * this store has applied the split, or fails with a region error.
    */
   CompletionStage<List<Region>> splitRegion(
       long regionId, RegionEpoch epoch, List<byte[]> splitKeys);
 
   /**
-   * Has every replica of a region take in files that lie on all their stores. The stage completes
-   * when this store has them in its data; it fails with a region error. Doing it twice does no
-   * harm.
+   * Ingests SSTs that have been uploaded to every replica's store. The stage completes when this
+   * store has ingested them, or fails with a region error. Idempotent.
    */
   CompletionStage<Applied> ingest(RegionContext context, List<SSTMeta> files);
 
-  /** Keeps this store's regions as they are while its volume is copied. */
+  /** Suspends region changes during a volume snapshot backup. */
   Standstill standstill();
 
   /**
-   * The stage completes when this store has applied all that it has proposed to a region by now. It
-   * fails with a region error, also when the region is not as described, or gets another leader.
+   * Completes when this store has applied everything that it has proposed to the region so far.
+   * Fails with a region error, for example if the epoch differs or the leader changes.
    */
   CompletionStage<Void> awaitApplied(Region region);
 
   /**
-   * Whether a change of the region's range or members is under way; fails with a region error where
-   * this store does not lead it.
+   * Whether a split, merge or conf change is in progress. Fails with a region error unless this
+   * store leads the region.
    */
   CompletionStage<Boolean> isChanging(long regionId);
 
   /**
-   * Has the replicas of a region that this store leads compared. The stage completes when each was
-   * told to, and fails with a region error; a replica that differs from the majority is replaced.
+   * Starts a consistency check of a region that this store leads. The stage completes once the
+   * replicas have been asked to hash their data, or fails with a region error. A replica that
+   * differs from the majority is replaced.
    */
   CompletionStage<Void> checkConsistency(long regionId);
 
   /**
-   * Prepares a stop: gives the regions that this store leads to others. The stage completes when
-   * they have taken over, and does not wait for regions that nobody else can lead; the store serves
-   * on meanwhile.
+   * Transfers this store's leaders away before a shutdown. The stage completes when the new leaders
+   * have taken over, and does not wait for regions that no other peer can lead. The store keeps
+   * serving meanwhile.
    */
   CompletionStage<Void> leaveLeadership();
 
   /**
-   * Changes settings while running. Those of elections and of threads stay as they were at the
-   * start.
+   * Applies changed settings online. Most election and thread pool settings keep their startup
+   * values.
    */
   void configure(RaftstoreConfig changed);
 
-  /** What is known of a region whose peer lives here. */
+  /** The status of this store's peer of a region. */
   Optional<RegionStatus> region(long regionId);
 
-  /** Every initialised region of this store, in key order. */
+  /** Every initialized region of this store, in key order. */
   List<RegionStatus> regions();
 
-  /** Those that share encoded keys with [start, end), in key order; an empty end is no bound. */
+  /**
+   * The regions that overlap the encoded range [start, end), in key order. An empty end is
+   * unbounded.
+   */
   List<Region> overlapping(byte[] start, byte[] end);
 
   /** Every region with a peer here, including peers that have no data yet. */
   List<Long> regionIds();
 
-  /** The initialized regions whose peer here knows no leader. */
+  /** The initialized regions whose local peer has no known leader. */
   List<Long> leaderlessRegions();
 
   /** The highest region, peer or store ID in the regions that were here since the start. */
@@ -153,16 +152,16 @@ public interface Store extends RaftKv, AutoCloseable {
 
   Scrubber scrubber();
 
-  /** Safe timestamps of this store's peers. */
+  /** The safe ts of this store's peers. */
   ReadProgress readProgress();
 
-  /** How slow this store's disk is, from 1 (well) to 100. */
+  /** The disk's slow score, from 1 (healthy) to 100. */
   int slowScore();
 
   /** The state of this store's disks. Reading it never blocks. */
   StoreHealth health();
 
-  /** Whether the first failure has stopped the store; its text, or empty while it is healthy. */
+  /** The message of the failure that stopped the store, or empty while it is healthy. */
   Optional<String> failure();
 
   @Override

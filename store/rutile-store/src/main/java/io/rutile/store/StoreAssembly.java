@@ -30,13 +30,13 @@ import java.util.concurrent.atomic.AtomicLong;
 import java.util.concurrent.atomic.AtomicReference;
 
 /**
- * Puts a store together without starting threads: a simulator turns the agents itself, {@link
- * Store#open} gives each a thread.
+ * Wires a store together without starting threads. A simulator drives the agents itself, while
+ * {@link Store#open} starts their threads.
  */
 public record StoreAssembly(
     Store store, StoreAgents agents, RegionDirectory directory, StoreHealth health) {
 
-  /** Reads the data, makes the store known to the placement driver and loads its peers. */
+  /** Recovers the local state, registers the store with PD and loads its peers. */
   public static StoreAssembly of(StoreOptions options) {
     try {
       Files.createDirectories(options.snapshotDir());

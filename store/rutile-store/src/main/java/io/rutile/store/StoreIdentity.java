@@ -16,11 +16,12 @@ import io.rutile.store.region.LocalRecords;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who this store is: takes an id from the placement driver on its first start and founds the
- * cluster when nobody has. Used once, by the thread that opens the store, which may block.
+ * Establishes the store's identity: allocates an ID from PD on the first start, and bootstraps the
+ * cluster if necessary. Used once, by the thread that opens the store; blocks.
  *
- * <p>Every step can be repeated: the identity is stored before it is used, and the first region is
- * stored before it is offered, under a mark that says whether it was taken.
+ * <p>Every step is safe to repeat after a crash. The identity is persisted before it is used, and
+ * the first region is persisted before it is offered to PD, with a marker that stays until the
+ * outcome is known.
  */
 public final class StoreIdentity {
   private final StoreOptions options;
@@ -35,7 +36,7 @@ public final class StoreIdentity {
     this.answers = new PdAnswers(options.clock());
   }
 
-  /** Returns this store's id, after the cluster knows it. */
+  /** Returns this store's ID, once the cluster is bootstrapped. */
   long establish() {
     StoreIdent ident = stored(engine, pd.clusterId());
     if (ident == null) {

@@ -19,16 +19,17 @@ import java.util.Optional;
 import java.util.function.Supplier;
 
 /**
- * Everything a store is given. The engine, the log and the gateway belong to the caller, who closes
- * them after the store; the transport is closed by the store.
+ * The dependencies and settings of a store. The engine, the log and the gateway belong to the
+ * caller, which closes them after the store; the store closes the transport.
  *
- * @param meta the store as it registers itself: addresses, labels, version; its id is filled in
- * @param snapshotDir where snapshot files live; created when missing
- * @param seed of all randomness in the store (election jitter); it also tells this process from
- *     earlier ones of the store, so it must differ after every restart
- * @param disk how full the disk is
- * @param fatal ends the process when an owner thread dies; where it does not, the store closes
- * @param imports files of clients that regions ingest
+ * @param meta what the store registers with PD: addresses, labels and version. The store fills in
+ *     the ID
+ * @param snapshotDir the directory for snapshot files; created if missing
+ * @param seed seeds all randomness in the store (election jitter). It also identifies this
+ *     incarnation of the store, so it must differ after every restart
+ * @param disk reports disk usage
+ * @param fatal ends the process when an owner thread dies; if it returns, the store closes
+ * @param imports uploaded SSTs that regions ingest
  * @param rebuildObstacle why the caller would refuse to rebuild the store; may block on disk
  */
 public record StoreOptions(

@@ -1,6 +1,6 @@
 /**
- * Multi-raft: the regions of one store, replicated. {@link io.rutile.store.Store} is what the
- * layers above see; {@link io.rutile.store.StoreOptions} is everything a store is given.
+ * Multi-Raft: replicates the regions of one store. {@link io.rutile.store.Store} is the interface
+ * for the layers above, and {@link io.rutile.store.StoreOptions} holds its dependencies.
  */
 @NullMarked
 package io.rutile.store;

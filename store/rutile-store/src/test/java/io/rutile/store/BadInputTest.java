@@ -32,7 +32,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What a store does about input that should not be: it refuses it in words, and loses nothing. */
+/** A store rejects invalid input with a clear error, and loses no data. */
 class BadInputTest {
   private static final long SECOND = SimClient.SECOND;
   private static final long FOREIGN_REGION = 9_999;
@@ -174,7 +174,7 @@ class BadInputTest {
     }
   }
 
-  /** The first of them is what protobuf makes of a message without a type. */
+  /** MsgHup is also the protobuf default for a message without a type. */
   @ParameterizedTest
   @EnumSource(
       value = MessageType.class,
@@ -220,7 +220,7 @@ class BadInputTest {
     }
   }
 
-  /** Entries from a peer that is no member, in a region that may be unknown. */
+  /** An append from a non-member, for a region that may be unknown. */
   private static RaftMessage append(SimCluster cluster, long regionId, long version, Region known) {
     return message(cluster, regionId, version, known.getPeers(0).getId())
         .setMessage(
@@ -236,7 +236,7 @@ class BadInputTest {
         .build();
   }
 
-  /** A newer region, whose range a region here still holds, asks for a vote. */
+  /** A vote request from a newer region whose range overlaps a local one. */
   private static RaftMessage vote(SimCluster cluster) {
     return message(cluster, FOREIGN_REGION, 99, FOREIGN_REGION + 2)
         .setStartKey(ByteString.copyFromUtf8("a"))

@@ -14,7 +14,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Buckets of a region, from the look at its size to the placement driver. */
+/** Region buckets, from the split check to the report to PD. */
 class BucketsTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int KEYS = 100;

@@ -39,7 +39,7 @@ class ConsistencyTest {
     return new SimCluster(seed, 3, config, directory);
   }
 
-  /** Changes a value on one store behind the back of Raft. */
+  /** Changes a value on one store, bypassing Raft. */
   private static void damage(SimCluster cluster, int index, String key, String value) {
     try (WriteBatch batch = cluster.engine(index).newWriteBatch()) {
       batch.put(Cf.DEFAULT, SimClient.bytes("z" + key), SimClient.bytes(value));

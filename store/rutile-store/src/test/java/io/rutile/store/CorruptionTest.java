@@ -31,7 +31,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** What a store does about corrupt data. The test plays PD. */
+/** How a store handles corrupt data. The test plays PD. */
 class CorruptionTest {
   /** A key in each of three regions. The corrupt file spans the first two. */
   private static final List<String> KEYS = List.of("a", "h", "t");
@@ -138,7 +138,10 @@ class CorruptionTest {
     assertThat(cluster.runUntil(() -> stored(2, "b99"), 180 * SECOND)).isTrue();
   }
 
-  /** The leader cannot read the first region, of which the only sound store needs a snapshot. */
+  /**
+   * Leaves the leader unable to read the first region, while the only healthy store needs its
+   * snapshot.
+   */
   private void lagBehindTwoCorruptStores(String followersBadKey) {
     config = MergeTest.shortLog();
     start(3, true);
@@ -418,7 +421,7 @@ class CorruptionTest {
     assertThat(KEYS).allMatch(this::leads);
   }
 
-  /** The bad value is that of the second region. */
+  /** Corrupts the value in the second region. */
   private void startAndReport(boolean blob) {
     start(3, true);
     if (blob) {
@@ -444,7 +447,7 @@ class CorruptionTest {
             new KeyRange(bytes(badKey), bytes(badKey + "~")));
   }
 
-  /** What a client is told of a read on the corrupt store. */
+  /** The error that a client gets for a read on the corrupt store. */
   private Throwable read(String key) {
     Throwable failure = catchThrowable(() -> stored(BAD, key));
     return cluster.store(BAD).onReadFailure(region(key).getId(), failure);

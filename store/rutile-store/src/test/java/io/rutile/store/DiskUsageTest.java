@@ -16,7 +16,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Disks fill up under some of a region's peers. */
+/** Writes, leadership and log GC when the disks of some peers fill up. */
 class DiskUsageTest {
   private static final long SECOND = SimClient.SECOND;
 
@@ -52,7 +52,7 @@ class DiskUsageTest {
       DiskFull refusal = refusal(cluster, client[0]);
       assertThat(refusal.getStoreIdList()).containsExactlyInAnyOrderElementsOf(followers);
       assertThat(client[0].get("a")).isEqualTo("1");
-      cluster.runNanos(120 * SECOND); // the region has fallen asleep
+      cluster.runNanos(120 * SECOND); // the region hibernates
       cluster.disk(cluster.indexOf(followers.getFirst())).fill(Usage.NORMAL);
       client[0].put("b", "2");
       assertThat(client[0].get("b")).isEqualTo("2");

@@ -22,13 +22,13 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Three stores, of which the last is a data centre of its own, told the states that PD decides. */
+/** DR auto-sync on three stores, of which the last is in its own data center. The test plays PD. */
 class DrAutoSyncTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int WEST = 2;
   @TempDir Path directory;
 
-  /** A region that both data centres have, led by the first store. */
+  /** A region with replicas in both data centers, led by the first store. */
   private SimCluster cluster(long seed, RaftstoreConfig config) {
     SimCluster cluster = new SimCluster(seed, 3, config, directory);
     for (int i = 0; i < 3; i++) {
@@ -71,7 +71,7 @@ class DrAutoSyncTest {
         .isTrue();
   }
 
-  /** Tells all stores a state and waits until they say that they follow it. */
+  /** Sends a DR state to all stores, and waits until they report it. */
   private static void enter(SimCluster cluster, DRAutoSyncState state, long id, int... alone) {
     DRAutoSync.Builder sync =
         DRAutoSync.newBuilder().setLabelKey("zone").setState(state).setStateId(id);
@@ -121,7 +121,9 @@ class DrAutoSyncTest {
     }
   }
 
-  /** Puts where a majority lives but the second data centre does not answer. */
+  /**
+   * Starts a write, and asserts that a majority without the second data center does not commit it.
+   */
   private static CompletableFuture<Applied> waitsForWest(SimCluster cluster, String value) {
     CompletableFuture<Applied> put = new SimClient(cluster).tryPut("a", value);
     assertThat(cluster.runUntil(put::isDone, 5 * SECOND)).as("a majority is enough").isFalse();

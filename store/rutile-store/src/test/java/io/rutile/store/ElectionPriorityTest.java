@@ -12,11 +12,11 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Two stores of three are near their clients, the third one is far away. */
+/** Election priorities, with two stores near their clients and one far away. */
 class ElectionPriorityTest {
   private static final long SECOND = SimClient.SECOND;
 
-  /** Its peer is the oldest, so it is the first to stand when a leader is lost. */
+  /** Its peer is the oldest, so it campaigns first when a leader is lost. */
   private static final int FAR = 0;
 
   private static final int LOST_LEADERS = 4;
@@ -49,7 +49,7 @@ class ElectionPriorityTest {
     }
   }
 
-  /** Stops a store, whose connections to the others break. */
+  /** Stops a store, and reports it to the others as unreachable. */
   private static void lose(SimCluster cluster, int lost) {
     cluster.stop(lost);
     for (int other = 0; other < cluster.size(); other++) {

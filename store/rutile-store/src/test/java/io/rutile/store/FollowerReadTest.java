@@ -30,20 +30,20 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Reads of a follower that come in one turn and so share one question to the leader. */
+/** Follower reads that arrive in one loop iteration, and so share a ReadIndex request. */
 class FollowerReadTest {
   private static final byte[] LOCKED = SimClient.bytes("locked");
 
   @TempDir Path directory;
 
-  /** Every timestamp that some leader was told of by a read. */
+  /** Every timestamp that a read has raised max_ts to. */
   private final List<Long> raised = new ArrayList<>();
 
   private SimCluster cluster;
   private RegionHeartbeatRequest region;
   private int follower;
 
-  /** One key bears a lock in memory. */
+  /** Hooks with a memory lock on one key. */
   private final class Hooks extends IdleHooks {
 
     @Override
@@ -111,7 +111,7 @@ class FollowerReadTest {
     return read.join();
   }
 
-  /** TiKV is asked for one read at a time, in a form of its own. */
+  /** A TiKV leader gets one ReadIndex request per read, in its own format. */
   private void answerAsTikv(boolean tikv) {
     if (tikv) {
       cluster.behaveAsTikv(cluster.indexOf(region.getLeader().getStoreId()));

@@ -16,7 +16,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Three writes come to each region one after the other, before the first is committed. */
+/** Write batching. Each region receives three writes in a row, before the first is committed. */
 class GatheredWritesTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int WRITES = 3;
@@ -76,7 +76,7 @@ class GatheredWritesTest {
     split.join();
   }
 
-  /** How far the logs of all regions reach together. */
+  /** The sum of the last log indexes of all regions. */
   private static long entries(SimCluster cluster, int store, int regions) {
     long sum = 0;
     for (int i = 0; i < regions; i++) {

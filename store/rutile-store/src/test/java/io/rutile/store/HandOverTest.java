@@ -10,7 +10,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A store is about to stop in good order. */
+/** Leader transfers before a graceful shutdown. */
 class HandOverTest {
   private static final long SECOND = SimClient.SECOND;
 

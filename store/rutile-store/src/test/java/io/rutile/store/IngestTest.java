@@ -31,13 +31,16 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** Files that clients put on the stores become part of a region on all of them. */
+/** SST ingestion on all replicas of a region. */
 class IngestTest {
   private static final long SECOND = SimClient.SECOND;
 
   @TempDir Path directory;
 
-  /** The files of one store: of each a key, which is also its value. They outlive the store. */
+  /**
+   * One store's uploaded SSTs, which survive restarts. Each holds one key, with itself as the
+   * value.
+   */
   private final class Files implements ImportedFiles, SimCluster.Upper {
     private final Map<ByteString, String> keys = new HashMap<>();
     private final List<ByteString> released = new ArrayList<>();
@@ -160,7 +163,7 @@ class IngestTest {
     }
   }
 
-  /** Its file was lost after it had looked. */
+  /** The leader lost the file after checking for it. */
   @Test
   void aLeaderWithoutTheFileHandsOver() {
     try (SimCluster cluster = cluster(3)) {
@@ -315,7 +318,7 @@ class IngestTest {
     }
   }
 
-  /** What a store has taken in is there after a power cut, or is taken in once more. */
+  /** An ingestion either survives a power cut or is replayed. */
   @Test
   void aPowerCutLosesNothing() {
     try (SimCluster cluster = cluster(5)) {

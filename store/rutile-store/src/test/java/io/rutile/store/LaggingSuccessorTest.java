@@ -64,7 +64,7 @@ class LaggingSuccessorTest {
   void aTransferToItByANewLeaderDoesNotBlockWrites() {
     cluster.network().cutRaft(cluster.storeId(0), cluster.storeId(2));
     truncateLog();
-    // It hears of the new leader, but its rejections of that leader's appends are lost.
+    // The store learns of the new leader, but its rejections of that leader's appends are lost.
     cluster.network().cutRaft(cluster.storeId(2), cluster.storeId(1));
     transferTo(1);
     assertThat(cluster.runUntil(() -> leader() == 1, 10 * SECOND)).isTrue();

@@ -13,7 +13,7 @@ import java.util.concurrent.CompletableFuture;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A leader reads on its own only as long as nobody else can be elected. */
+/** A leader serves local reads only while no other peer can be elected. */
 class LeaderLeaseTest {
   private static final long SECOND = SimClient.SECOND;
   private static final long MILLI = SECOND / 1000;
@@ -30,8 +30,8 @@ class LeaderLeaseTest {
   }
 
   /**
-   * The voters stand still for a moment in which a tick falls and a message of the leader comes.
-   * The tick, late by almost a period, counts at once; the nine others must take their time.
+   * The voters are paused across a tick and a message from the leader. The tick, late by almost a
+   * period, counts immediately, but the other nine must still take their full time.
    */
   @Test
   void votersHoldStillForNinePeriodsThoughATickWasLate() {

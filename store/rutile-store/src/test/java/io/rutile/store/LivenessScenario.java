@@ -77,7 +77,7 @@ abstract class LivenessScenario {
     IntStream.range(0, stores).forEach(cluster::resume);
   }
 
-  /** Pauses a store, and then gives it a second to be heard again. */
+  /** Pauses a store, then gives it a second to recover. */
   void stall(int store, long nanos) {
     cluster.pause(store);
     cluster.runNanos(nanos);
@@ -85,7 +85,7 @@ abstract class LivenessScenario {
     cluster.runNanos(SECOND);
   }
 
-  /** Runs until PD hears of a later term, and checks that the old lease has ended by then. */
+  /** Runs until PD sees a later term, and checks that the old lease has ended by then. */
   long nanosToNextLeader() {
     long began = cluster.clock().monotonicNanos();
     long term = term();

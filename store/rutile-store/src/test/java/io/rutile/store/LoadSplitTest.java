@@ -25,7 +25,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** What is read of regions is reported, and a region that is read too much splits. */
+/** Read load reporting and load-based splitting. */
 class LoadSplitTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int READS_PER_SECOND = 400;

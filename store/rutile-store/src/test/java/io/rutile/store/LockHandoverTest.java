@@ -33,7 +33,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** In-memory pessimistic locks survive the changes that a leader plans. */
+/** In-memory pessimistic locks survive leader transfers, splits and merges. */
 class LockHandoverTest {
   private static final long OWNER = 10;
   private static final long RIVAL = 20;
@@ -116,7 +116,7 @@ class LockHandoverTest {
     assertStillLocked();
   }
 
-  /** The new region then has a leader, and all its replicas have caught up. */
+  /** Splits, and waits until the new region has a leader and all its replicas have caught up. */
   private void split() {
     MergeTest.split(cluster, "a", "m");
     cluster.runNanos(10 * SECOND);

@@ -43,7 +43,7 @@ class MergeTest {
     return new SimCluster(seed, 3, config, directory);
   }
 
-  /** Followers that are behind soon need a snapshot. */
+  /** A configuration in which lagging followers soon need a snapshot. */
   static RaftstoreConfig shortLog() {
     return RaftstoreConfig.defaults()
         .with("raftstore.raft-log-gc-threshold", 5)
@@ -104,7 +104,7 @@ class MergeTest {
     }
   }
 
-  /** Orders a merge again and again, as the placement driver does, until it is done. */
+  /** Repeats a merge operator, as PD does, until the merge is done. */
   static void merge(SimCluster cluster, String source, String target) {
     long gone = id(cluster, source);
     long into = id(cluster, target);
@@ -117,7 +117,6 @@ class MergeTest {
     throw new AssertionError("region " + gone + " was not merged into " + into);
   }
 
-  /** What somebody sees who records the process. */
   @Test
   void aRecordingTellsWhatBecameOfRegions() throws Exception {
     Path file = directory.resolve("store.jfr");
@@ -236,8 +235,8 @@ class MergeTest {
   }
 
   /**
-   * PrepareMerge is in the log of the next leader, which did not propose it. Once it is applied the
-   * target may take writes at any time, so that the source must not answer on its own.
+   * The next leader has PrepareMerge in its log, but did not propose it. Once it is applied, the
+   * target may accept writes at any time, so the source must not serve local reads.
    */
   @Test
   void aSourceThatChangesItsLeaderReadsNothingByItself() {
@@ -313,7 +312,7 @@ class MergeTest {
     }
   }
 
-  /** Else that peer would refuse a merge that the others follow. */
+  /** Otherwise that peer would reject a merge that the others apply. */
   @Test
   void aRegionIsNotMergedWhileOnePeerIsBehindTheSnapshotOfAnother() {
     try (SimCluster cluster = new SimCluster(69, 5, shortLog(), directory)) {
@@ -347,7 +346,7 @@ class MergeTest {
     }
   }
 
-  /** Two peers have to give way at the same time, and one of them has to ask the driver first. */
+  /** The snapshot replaces two peers at once, and one of them must check with PD first. */
   @Test
   void peersThatMissedTwoMergesGiveWayTogether() {
     try (SimCluster cluster = cluster(68, shortLog())) {
@@ -373,7 +372,7 @@ class MergeTest {
     }
   }
 
-  /** The other stores know no more what became of a region. */
+  /** Deletes a region's tombstone on all stores except {@code late}. */
   private static void forget(SimCluster cluster, int late, long regionId) {
     for (int store = 0; store < cluster.size(); store++) {
       if (store != late) {
@@ -387,9 +386,9 @@ class MergeTest {
   }
 
   /**
-   * Those who applied the merge are gone, and with them who could tell a late peer of it.
+   * The peers that applied the merge are gone, so none can notify the lagging peer.
    *
-   * @param split whether its keys belong to two regions by then
+   * @param split whether the source's keys belong to two regions by then
    */
   @ParameterizedTest
   @ValueSource(booleans = {false, true})
@@ -420,8 +419,8 @@ class MergeTest {
   }
 
   /**
-   * The target has no peer on the late store either, and the keys that the late peer has belong to
-   * two regions by now.
+   * The target has no peer on the lagging store either, and the stale peer's keys now belong to two
+   * regions.
    */
   @Test
   void aPeerThatWasRemovedBeforeTheMergeGoes() {
@@ -577,7 +576,7 @@ class MergeTest {
     }
   }
 
-  /** On every store the regions follow one another without a gap. */
+  /** Asserts that the regions on every store cover the key space without gaps. */
   private static void assertTiling(SimCluster cluster, long seed) {
     for (int store = 0; store < cluster.size(); store++) {
       List<String> bounds = new ArrayList<>();

@@ -14,7 +14,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A region moves from a store that behaves as TiKV's to those of Rutile, and back. */
+/** A region moves from a store that behaves like TiKV to Rutile stores, and back. */
 class MixedClusterSimTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int TIKV = 0;

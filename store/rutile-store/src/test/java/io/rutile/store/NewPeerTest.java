@@ -50,7 +50,7 @@ class NewPeerTest {
     }
   }
 
-  /** Else the placement driver promotes it, and the part has no majority. */
+  /** Otherwise PD would promote it, and the new region would have no quorum. */
   @Test
   void itIsPendingInTheFirstReportOfAPartThatIsSplitOff() {
     try (SimCluster cluster = new SimCluster(5, 2, RaftstoreConfig.defaults(), directory)) {

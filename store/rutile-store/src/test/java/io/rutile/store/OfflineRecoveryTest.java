@@ -17,7 +17,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A majority is lost for ever; the survivor is changed while it does not run, and serves again. */
+/** Offline recovery: a majority is lost for good, and the survivor is repaired while stopped. */
 class OfflineRecoveryTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;

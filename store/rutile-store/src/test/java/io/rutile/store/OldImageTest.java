@@ -11,7 +11,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A follower's disks are put back to an image, and nothing has refused it at its start. */
+/** A follower's disks are restored from an old image, which the startup checks do not catch. */
 class OldImageTest {
   @Test
   void itStopsWithTheCauseWhenItsLeaderKnowsOfLostEntries(@TempDir Path directory) {

@@ -10,7 +10,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** A store that has recently stalled gets longer before its leaders fail over. */
+/** A store that has recently stalled gets more time before its leaders fail over. */
 class PatienceTest extends LivenessScenario {
   @Test
   void aStoreThatKeepsStallingLosesItsLeadersOnlyOnce() {

@@ -34,7 +34,7 @@ import java.util.function.BooleanSupplier;
 final class RealStore {
   private static final long PATIENCE_NANOS = TimeUnit.SECONDS.toNanos(40);
 
-  /** What the store keeps; belongs to the test. */
+  /** The store's storage, owned by the test. */
   record Data(KvEngine engine, RaftLog log, SimDisk disk) {
     Data(KvEngine engine, RaftLog log) {
       this(engine, log, new SimDisk());
@@ -71,7 +71,7 @@ final class RealStore {
             Optional::empty));
   }
 
-  /** Waits for something that the store's threads bring about. */
+  /** Waits for a condition that the store's threads establish. */
   static void await(String what, BooleanSupplier condition) {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (!condition.getAsBoolean()) {
@@ -92,7 +92,7 @@ final class RealStore {
     return SimClient.context(where);
   }
 
-  /** Puts a key; the future fails when nothing becomes of it for long. */
+  /** Puts a key, with a timeout. */
   static CompletableFuture<Applied> put(Store store, RegionContext context, String key, int bytes) {
     return store
         .propose(
@@ -103,7 +103,7 @@ final class RealStore {
         .orTimeout(PATIENCE_NANOS, TimeUnit.NANOSECONDS);
   }
 
-  /** A snapshot, as soon as the peer serves: it may have to be elected first. */
+  /** Takes a snapshot, retrying until the peer has been elected. */
   static RegionSnapshot readable(Store store, RegionContext context) {
     long end = System.nanoTime() + PATIENCE_NANOS;
     while (true) {

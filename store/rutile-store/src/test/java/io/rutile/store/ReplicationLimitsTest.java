@@ -28,7 +28,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** What a leader keeps for others, in memory and on disk, does not grow for ever. */
+/** Replication state in memory and on disk is bounded. */
 class ReplicationLimitsTest {
   private static final long SECOND = SimClient.SECOND;
   private static final int ENTRY_MAX = 10_000;
@@ -363,7 +363,7 @@ class ReplicationLimitsTest {
     }
   }
 
-  /** What is sent while a follower gets 50 entries of 1 KB that it lacks. */
+  /** Counts the messages sent while a follower catches up on 50 entries of 1 KB. */
   private static long messagesOfCatchingUp(SimCluster cluster, SimClient client, int leader) {
     int follower = (leader + 1) % cluster.size();
     long region = ReplicationTest.where(cluster, "a").getRegion().getId();
@@ -405,7 +405,7 @@ class ReplicationLimitsTest {
     }
   }
 
-  /** Files of snapshots that the first store has built. */
+  /** Counts the snapshot files that the first store has generated. */
   private long built() {
     try (Stream<Path> files = Files.list(directory.resolve("snap-0"))) {
       return files.filter(file -> file.getFileName().toString().startsWith("gen_")).count();

@@ -103,7 +103,7 @@ class ReplicationTest {
     throw new AssertionError("region of " + key + " is not replicated: " + where(cluster, key));
   }
 
-  /** Nothing passes between this store and the others. */
+  /** Partitions a store from all others. */
   static void isolate(SimCluster cluster, int store) {
     for (int other = 0; other < cluster.size(); other++) {
       if (other != store) {
@@ -191,7 +191,7 @@ class ReplicationTest {
     }
   }
 
-  /** None of its entries has a successor with the same index, but for the first. */
+  /** Only the first of its entries is overwritten by a new entry at the same index. */
   @Test
   void writesOfADeposedLeaderAreAnswered() {
     try (SimCluster cluster = cluster(29)) {
@@ -368,7 +368,10 @@ class ReplicationTest {
     }
   }
 
-  /** It hears of its removal when the engine has the snapshot already, but its log not yet. */
+  /**
+   * The peer learns of its removal after the snapshot is in the engine, but before its log is
+   * reset.
+   */
   @Test
   void aReplicaThatIsRemovedWhileItsSnapshotIsPutInPlaceComesBack() {
     try (SimCluster cluster = cluster(28)) {

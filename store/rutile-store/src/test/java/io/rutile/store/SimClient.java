@@ -14,7 +14,7 @@ import java.nio.charset.StandardCharsets;
 import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
-/** A client of a simulated cluster: finds leaders by asking the placement driver, retries. */
+/** A client of a simulated cluster. It locates leaders through PD, and retries. */
 final class SimClient {
   static final long SECOND = 1_000_000_000L;
   private final SimCluster cluster;

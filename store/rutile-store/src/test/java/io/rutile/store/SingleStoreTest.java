@@ -183,7 +183,7 @@ class SingleStoreTest {
       }
       assertThat(cluster.runUntil(() -> reportedSize(cluster) > 400_000, 600 * SimClient.SECOND))
           .isTrue();
-      cluster.runNanos(60 * SimClient.SECOND); // the region has fallen asleep
+      cluster.runNanos(60 * SimClient.SECOND); // the region hibernates
       try (WriteBatch dropped = cluster.engine(0).newWriteBatch()) {
         dropped.deleteRange(Cf.DEFAULT, SimClient.bytes("z"), SimClient.bytes("{"));
         cluster.engine(0).write(dropped, true);

@@ -202,7 +202,7 @@ class SlowSplitTest {
     split(cluster, "a", "f");
     split(cluster, "h", "p");
     client.put("a", "new");
-    // The first target gives way to a snapshot that the second refuses, and is revived.
+    // The first target is stopped for a snapshot that the second rejects, and is then revived.
     assertThat(cluster.runUntil(() -> !cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     assertThat(cluster.runUntil(() -> cluster.hasPeer(SLOW, target), 60 * SECOND)).isTrue();
     ReplicationTest.isolate(cluster, SLOW);
@@ -257,7 +257,7 @@ class SlowSplitTest {
     merge(cluster, "p", "a");
     split(cluster, "a", "t");
     cluster.runNanos(5 * SECOND);
-    // The target's loop hears of the peer's successor before it hears of the merges.
+    // The target's loop sees the peer's successor before it sees the merges.
     slow.stall(targetLoop);
     Peer removed = slowPeer("z");
     ReplicationTest.change(cluster, target, ConfChangeType.RemoveNode, removed);

@@ -9,7 +9,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What the placement driver knows while a region splits. */
+/** PD's view of the key space while a region splits. */
 class SplitReportsTest {
   @TempDir Path directory;
 

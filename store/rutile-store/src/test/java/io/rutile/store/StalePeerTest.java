@@ -19,7 +19,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.EnumSource;
 
-/** Peers that were removed while they could not hear of it. */
+/** Cleanup of peers that were removed while they were unreachable. */
 class StalePeerTest {
   private static final long SECOND = SimClient.SECOND;
   private static final long MINUTE = 60 * SECOND;
@@ -53,7 +53,7 @@ class StalePeerTest {
                 MINUTE);
         assertThat(demoted).isTrue();
       }
-      client.put("a", "2"); // so that nobody sleeps
+      client.put("a", "2"); // so that no peer hibernates
       for (int other = 0; other < 3; other++) {
         if (other != away) {
           cluster.network().cutBoth(cluster.storeId(away), cluster.storeId(other));
@@ -171,7 +171,7 @@ class StalePeerTest {
     }
   }
 
-  /** Its leader was all that it knew; its snapshot never came. */
+  /** The peer knew only its leader, and never received its snapshot. */
   @Test
   void aRemovedPeerWithoutDataGoes() {
     try (SimCluster cluster = new SimCluster(72, 2, RaftstoreConfig.defaults(), directory)) {

@@ -60,7 +60,7 @@ class StoreHealthTest {
     return cluster.store(store).region(regionId).orElseThrow();
   }
 
-  /** The store that leads, whether or not PD has heard of it; -1 for none. */
+  /** The store that leads, even if PD does not know yet; -1 for none. */
   private int leaderNow() {
     return IntStream.range(0, cluster.size())
         .filter(store -> cluster.isUp(store) && status(store).isLeader())

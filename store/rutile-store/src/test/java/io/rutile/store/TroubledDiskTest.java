@@ -37,7 +37,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** Stores with their real threads whose disk is full, broken, or taken up by the Raft log. */
+/** Stores with real threads, whose disk is full, failing, or filled by the Raft log. */
 @Timeout(120)
 class TroubledDiskTest {
   private static final Duration TICK = Duration.ofMillis(20);
@@ -49,7 +49,7 @@ class TroubledDiskTest {
   private final Queue<String> fatal = new ConcurrentLinkedQueue<>();
   private final SimPd pd = new SimPd(io.rutile.base.clock.Clock.system());
 
-  /** Why writes fail now; null when they do not. */
+  /** The failure to inject into writes, or null. */
   private volatile @Nullable Kind trouble;
 
   private static RaftstoreConfig config(int logWriters) {
@@ -106,7 +106,7 @@ class TroubledDiskTest {
             });
   }
 
-  /** Fills the disk; returns the writes that were under way by then. All later ones are refused. */
+  /** Fills the disk, and returns the writes that were in flight. All later ones are rejected. */
   private List<CompletableFuture<Applied>> fill(Store store, RegionContext context) {
     trouble = Kind.NO_SPACE;
     List<CompletableFuture<Applied>> writes = new ArrayList<>();
@@ -117,7 +117,7 @@ class TroubledDiskTest {
           return writes.stream().anyMatch(TroubledDiskTest::isRefused);
         });
     CompletableFuture<Applied> last = RealStore.put(store, context, "refused", 1);
-    RealStore.await("an answer", () -> isRefused(last)); // after those to all before it
+    RealStore.await("an answer", () -> isRefused(last)); // so all earlier rejections have arrived
     writes.removeIf(TroubledDiskTest::isRefused);
     return writes;
   }
@@ -192,7 +192,7 @@ class TroubledDiskTest {
     }
   }
 
-  /** By its own limits no region would cut its log here. */
+  /** No region's own limits would trigger log GC here. */
   @ParameterizedTest
   @CsvSource({"65536, 1000000000", "1000000000, 60000"})
   void regionsCutTheirLogsWhenAllTogetherTakeTooMuchOfTheDisk(long threshold, long available) {

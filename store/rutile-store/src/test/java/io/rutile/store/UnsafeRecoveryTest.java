@@ -29,7 +29,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.ValueSource;
 
-/** A majority is lost for ever, and the survivors serve again: the plans that PD would send. */
+/** Unsafe recovery after a majority is lost for good. The test sends the plans that PD would. */
 class UnsafeRecoveryTest {
   private static final long SECOND = SimClient.SECOND;
   @TempDir Path directory;
@@ -266,7 +266,7 @@ class UnsafeRecoveryTest {
     return cluster.store(store).region(regionId).orElseThrow();
   }
 
-  /** Writes {@code a}, and leaves its region to the first store alone; returns which it is. */
+  /** Writes {@code a}, crashes all stores but the first, and returns the region's ID. */
   private static long loseTwoOfThree(SimCluster cluster, SimClient client) {
     client.put("a", "1");
     ReplicationTest.replicate(cluster, "a");

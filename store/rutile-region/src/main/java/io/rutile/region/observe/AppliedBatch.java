@@ -9,8 +9,8 @@ import java.util.List;
  * One applied entry of a region with the changes it made, in order.
  *
  * @param onePc written by a one-phase commit: committed rows come without a lock before them
- * @param before what its writers knew of the keys that they began to change, in the order of the
- *     changes; empty where this store did not propose the entry
+ * @param before the old values that the writers knew, in the order of the changes; empty unless
+ *     this store proposed the entry
  */
 public record AppliedBatch(
     Region region,

@@ -5,22 +5,22 @@ import io.rutile.proto.importsstpb.SSTMeta;
 import java.util.List;
 
 /**
- * Files that clients have put on this store, so that a region takes them in as a whole. Called on
- * workers, one after the other for a region; may block on the disk.
+ * The SSTs that clients have uploaded to this store for ingestion. Called on workers, serially for
+ * each region; may block on the disk.
  */
 public interface ImportedFiles {
   /**
-   * Has the engine take in the files of one command. May be asked again for files that it has taken
-   * in before: a store does what it does not remember to have done.
+   * Ingests the SSTs of one command. May be called again for the same files when the entry is
+   * replayed after a crash.
    *
-   * @return false when one of them is not here, or is damaged; nothing has changed then
+   * @return false if a file is missing or corrupt, in which case nothing has changed
    */
   boolean ingest(KvEngine engine, List<SSTMeta> files);
 
-  /** The engine has the files, and the store will not ask for them again. */
+  /** Releases files whose ingestion will never be replayed. */
   void release(List<SSTMeta> files);
 
-  /** A store that takes no files from clients. */
+  /** For a store that does not support imports. */
   ImportedFiles NONE =
       new ImportedFiles() {
         @Override

@@ -3,34 +3,33 @@ package io.rutile.region.observe;
 import io.rutile.base.error.CorruptionException;
 
 /**
- * Reads what transactions write into a region, as far as replication has to understand it: replicas
- * that have collected old versions up to different times are still to be compared. Reads one record
- * after the other, for one thread.
+ * Decodes MVCC records for the consistency check, which must compare replicas that have run GC at
+ * different safe points. Reads one record at a time; not thread-safe.
  */
 public interface RecordReader {
   /**
-   * Turns to a record of the write family, which must not change meanwhile.
+   * Moves to a write CF record, which must not be modified while it is current.
    *
-   * @throws CorruptionException when it is not a write record
+   * @throws CorruptionException if it is not a write record
    */
   void readWrite(byte[] value);
 
-  /** When the transaction began that wrote this record. */
+  /** The start_ts of the current record. */
   long startTs();
 
-  /** Whether this version, a Put or a Delete, hides those before it. */
+  /** Whether the current record is a Put or a Delete, and so hides older versions. */
   boolean changesValue();
 
-  /** Whether those who read at {@code readTs}, and find this version first, see a value. */
+  /** Whether a read at {@code readTs} that finds this version first sees a value. */
   boolean hasValueAt(long readTs);
 
-  /** Whether the value stands in the record itself. */
+  /** Whether the value is inlined in the record. */
   boolean hasShortValue();
 
   /**
-   * When the transaction began that holds a lock.
+   * The start_ts of a lock.
    *
-   * @throws CorruptionException when it is not the lock of one transaction
+   * @throws CorruptionException unless it is the lock of a single transaction
    */
   long lockStartTs(byte[] value);
 
@@ -47,7 +46,7 @@ public interface RecordReader {
     return false;
   }
 
-  /** For a store without transactions: nothing in it is a record. */
+  /** For a store without a transaction layer. */
   RecordReader NONE =
       new RecordReader() {
         @Override

@@ -8,52 +8,55 @@ import java.util.OptionalLong;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** What replication asks of transactions. Called on the store loop; must not block. */
+/**
+ * Callbacks from replication into the transaction layer. Called on the store loop unless noted;
+ * must not block.
+ */
 public interface TxnHooks {
 
   /**
-   * Makes sure that every later commit timestamp is above {@code timestamp}, which is a real one.
+   * Ensures that every later commit_ts is above {@code timestamp}, which must be a valid timestamp.
    */
   void raiseMaxTs(long timestamp);
 
   /**
-   * A lock held in memory that blocks a read of {@code ranges} at {@code startTs}; the caller has
-   * raised max_ts before.
+   * A memory lock that blocks a read of {@code ranges} at {@code startTs}. The caller must raise
+   * max_ts first.
    */
   Optional<LockInfo> memoryLock(long regionId, long startTs, List<KeyRange> ranges);
 
-  /** What a reader is told that a lock blocks. */
+  /** The error for a read that is blocked by {@code lock}. */
   RuntimeException blocked(LockInfo lock);
 
-  /** Understands what transactions write; for one thread. */
+  /** A new MVCC record reader, for use by one thread. */
   RecordReader recordReader();
 
   /**
-   * A safe point up to which old versions may be missing from this store's data, so that it may
-   * differ from other replicas' in what nobody at or above it can see; it only grows. Empty while
-   * that is not known. Called by any thread.
+   * The highest safe point at which GC may have removed versions from this store's data. Replicas
+   * may differ in versions that are invisible at or above it. Never decreases; empty while unknown.
+   * Any thread.
    */
   OptionalLong collectedUpTo();
 
   /**
-   * A snapshot is about to be put in place: versions may be missing from it up to a safe point that
-   * this store does not know yet. Called on apply workers.
+   * A snapshot is about to be applied. Its sender may have run GC at a safe point that this store
+   * has not seen yet. Called on apply workers.
    */
   void onForeignData();
 
-  /** Somebody reads above the safe timestamp of a region: it is to move on soon. */
+  /** A stale read arrived above a region's safe ts, which should therefore advance soon. */
   default void onEarlyRead() {}
 
   /**
-   * Whether the leader may answer a read at {@code readTs}, which a client named: then every later
-   * commit timestamp is above it, and no lock held in memory is in its way.
+   * Whether the leader may serve a read at the client-supplied {@code readTs}. If so, every later
+   * commit_ts is above it, and no memory lock blocks the read.
    */
   default boolean admitsEarlyRead(long regionId, long readTs, KeyRange range) {
     return false;
   }
 
   /**
-   * The leader is about to transfer, split or merge the region, which ends its in-memory
+   * The leader is about to transfer, split or merge the region, which drops its in-memory
    * pessimistic locks. Replicates them, and new ones for the next few seconds. The stage completes
    * when they are applied or lost; a call right after that returns a completed stage.
    */

@@ -1,6 +1,6 @@
 /**
- * Who wants to know what happens to regions: change feeds, the deadlock detector, transaction
- * state. Observers run on the thread that owns the fact and must return at once.
+ * Hooks for components that observe regions: CDC, the deadlock detector and transaction state.
+ * Observers run on the thread that produces the event, and must return immediately.
  */
 @NullMarked
 package io.rutile.region.observe;

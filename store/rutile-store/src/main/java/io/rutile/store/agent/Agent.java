@@ -1,8 +1,9 @@
 package io.rutile.store.agent;
 
 /**
- * Something with its own state and one owner at a time. {@link #turn} does what there is to do and
- * returns; it may block on the disk when the agent is made for that, never on another agent.
+ * An actor: private state and a mailbox, run by one thread at a time. {@link #turn} does pending
+ * work and returns. It may block on the disk if that is the agent's job, but never on another
+ * agent.
  */
 public interface Agent extends AutoCloseable {
   String name();
@@ -10,22 +11,25 @@ public interface Agent extends AutoCloseable {
   Mailbox<?> mailbox();
 
   /**
-   * Whether the next turn should wait for other agents of its {@link Crew}, until {@link
-   * #nextTurnNanos} at the latest. Only a turn starts such a wait. Any thread may ask.
+   * Whether the next iteration should wait for other agents of its {@link Crew}, until {@link
+   * #nextTurnNanos} at the latest. Only an iteration can start such a wait. Any thread.
    */
   default boolean lingers() {
     return false;
   }
 
-  /** Does some or all of what is due. Returns whether anything was. */
+  /** Runs one iteration. Returns whether there was any work. */
   boolean turn();
 
-  /** Monotonic time at which a turn is due although nothing arrives; Long.MAX_VALUE for never. */
+  /**
+   * Monotonic time at which the next iteration is due even without new commands; Long.MAX_VALUE for
+   * never.
+   */
   default long nextTurnNanos() {
     return Long.MAX_VALUE;
   }
 
-  /** After the last turn: gives back what the agent holds. */
+  /** Releases the agent's resources after its last iteration. */
   @Override
   default void close() {}
 }

@@ -13,28 +13,28 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Runs agents that work hand in hand, on as many platform threads as there are agents.
+ * Runs a group of cooperating agents on a shared pool of platform threads, one per agent.
  *
  * <p>A write passes from a store loop to the log writer, back, to an apply worker and back again.
- * To wake a thread for each of these steps costs more than the steps do. So a thread whose agent
- * has nothing left to do follows the work: it takes the turn of the agent that got mail. Threads
- * are woken only when several agents have work at once. A thread prefers the agent whose name it
- * bears, so the names tell which agent is busy under load.
+ * Waking a thread for each step costs more than the steps do. So a thread whose agent is idle
+ * follows the work, and runs the agent that just received a command. Other threads are woken only
+ * when several agents have work at once. A thread prefers the agent that it is named after, so
+ * under load the thread names show which agent is busy.
  *
- * <p>Invariants: whoever holds an agent's {@link Seat} owns the agent, and taking the seat makes
- * all of earlier turns visible. A thread rests before it leaves its seat, so for each free seat a
- * thread rests: no agent waits for another one's disk.
+ * <p>Invariants: the thread that holds an agent's {@link Seat} owns the agent, and acquiring it
+ * makes all earlier iterations visible. A thread declares itself idle before it releases an agent,
+ * so there is an idle thread for every free agent, and no agent waits for another's disk I/O.
  *
- * <p>An agent throws only when an invariant or the disk broke. The failure is reported, and the
+ * <p>An agent throws only on a broken invariant or a disk failure. The failure is reported, and the
  * agent never runs again.
  */
 public final class Crew {
   private static final Logger LOG = LoggerFactory.getLogger(Crew.class);
 
-  /** Longest rest without looking around, whatever the agents say. */
+  /** The longest that an idle thread parks before checking the agents again. */
   private static final long REST_NANOS_MAX = TimeUnit.SECONDS.toNanos(1);
 
-  /** An agent whose turn is in flight has not said yet when the next one is due. */
+  /** The recheck interval for a running agent, whose next due time is not known yet. */
   private static final long RECHECK_NANOS = TimeUnit.MILLISECONDS.toNanos(25);
 
   private static final long REST_NANOS_MIN = TimeUnit.MILLISECONDS.toNanos(1);
@@ -50,7 +50,7 @@ public final class Crew {
     this.seats = agents.stream().map(Seat::new).toArray(Seat[]::new);
   }
 
-  /** Each agent begins with a turn. */
+  /** Starts the threads. Each agent runs one iteration immediately. */
   public void start() {
     for (Seat seat : seats) {
       seat.agent.mailbox().onMail(seat::call);
@@ -59,9 +59,9 @@ public final class Crew {
   }
 
   /**
-   * Ends the agents after the turns they are in and waits for that, but not for ever: a turn may
-   * hang at a disk that does not answer. What such a turn writes later is refused or is as good as
-   * a crash.
+   * Stops the agents after their current iterations. The wait is bounded, since an iteration may
+   * hang on an unresponsive disk. Anything that it writes later is rejected, or is equivalent to a
+   * crash.
    */
   public void stop(Duration patience) {
     stopped = true;
@@ -95,13 +95,13 @@ public final class Crew {
     }
   }
 
-  /** The right to take an agent's turns. */
+  /** The exclusive right to run an agent. */
   private final class Seat {
     private final Agent agent;
     private final Hand hand;
     private final AtomicBoolean taken = new AtomicBoolean(true);
 
-    /** What the agent said after its last turn. */
+    /** The due time that the agent reported after its last iteration. */
     private volatile long dueNanos = Long.MAX_VALUE;
 
     private volatile @Nullable Thread lingering;
@@ -126,7 +126,7 @@ public final class Crew {
       return !taken.get() && taken.compareAndSet(false, true);
     }
 
-    /** Who offered mail meanwhile found the seat taken, so it is looked for once more. */
+    /** Rechecks for work, since a command offered while the slot was held woke no thread. */
     void leave(long now) {
       taken.set(false);
       if (stopped || hasWork(now)) {
@@ -134,7 +134,7 @@ public final class Crew {
       }
     }
 
-    /** Gives the seat to a thread that rests, unless somebody has it. */
+    /** Assigns the slot to an idle thread, unless it is already held. */
     void call() {
       if (take() && !hand.give(this)) {
         int next = 0;
@@ -145,12 +145,15 @@ public final class Crew {
     }
   }
 
-  /** One thread. It ends holding a seat, whose agent it closes: so each agent is closed once. */
+  /**
+   * One pool thread. It exits holding a slot, whose agent it closes, so each agent is closed
+   * exactly once.
+   */
   private final class Hand {
     private final Seat own;
     private final Thread thread;
 
-    /** Null while the thread rests; then, and only then, others may set it. */
+    /** Null while the thread is idle. Only then may other threads set it. */
     private final AtomicReference<@Nullable Seat> held;
 
     Hand(Seat own) {
@@ -185,7 +188,10 @@ public final class Crew {
       }
     }
 
-    /** Keeps the seat, because this thread could miss its deadline in another agent's turn. */
+    /**
+     * Keeps the slot while waiting, because this thread could miss the deadline while running
+     * another agent.
+     */
     private Seat linger(Seat seat) {
       seat.lingering = thread;
       long now = clock.monotonicNanos();
@@ -202,7 +208,9 @@ public final class Crew {
       return seat;
     }
 
-    /** The seat for the next turn. Other agents that have work get other threads. */
+    /**
+     * Picks the slot to run next, and wakes other threads for the remaining agents that have work.
+     */
     private Seat moveOn(Seat last) {
       long now = clock.monotonicNanos();
       Seat next = own.hasWork(now) && (own == last || own.take()) ? own : null;
@@ -224,7 +232,7 @@ public final class Crew {
       return next == null ? rest() : next;
     }
 
-    /** Waits for a seat, and meanwhile sees to agents whose time has come. */
+    /** Parks until a slot is assigned, and meanwhile schedules agents that become due. */
     private Seat rest() {
       Seat given = held.get();
       while (given == null) {

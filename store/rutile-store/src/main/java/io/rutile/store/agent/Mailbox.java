@@ -6,9 +6,9 @@ import org.jctools.queues.atomic.MpscUnboundedAtomicArrayQueue;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commands on their way to one agent: any thread offers, the owner polls. It has no bound of its
- * own, since what the store's parts tell each other must not be lost; whoever takes commands from
- * outside looks at {@link #size()}, {@link #messages()} or {@link #bytes()} first.
+ * An agent's command queue: any thread offers, and the owner polls. It is unbounded, since the
+ * store's internal commands must not be lost. Callers that admit outside work check {@link
+ * #size()}, {@link #messages()} or {@link #bytes()} first.
  */
 public final class Mailbox<T> {
   private static final int CHUNK = 1024;
@@ -45,8 +45,8 @@ public final class Mailbox<T> {
   }
 
   /**
-   * Offers without waking a thread: for an agent of the same {@link Crew} whose turn ends soon. The
-   * crew looks for mail after each turn.
+   * Offers a command without waking a thread. For use by an agent of the same {@link Crew} whose
+   * iteration ends soon, since the pool checks all mailboxes after each iteration.
    */
   public void passOn(T command) {
     add(bytes, weigher.applyAsLong(command));
@@ -75,7 +75,7 @@ public final class Mailbox<T> {
     return messages.get();
   }
 
-  /** The payload of the queued commands. */
+  /** The payload size of the queued commands. */
   public long bytes() {
     return bytes.get();
   }
@@ -98,7 +98,7 @@ public final class Mailbox<T> {
     return queue.isEmpty();
   }
 
-  /** Has the owner take its turn now, if something was {@linkplain #passOn passed on}. */
+  /** Wakes the owner if commands are queued, such as those from {@link #passOn}. */
   public void wake() {
     if (!queue.isEmpty()) {
       wake.run();

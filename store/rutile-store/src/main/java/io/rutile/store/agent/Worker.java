@@ -1,8 +1,8 @@
 package io.rutile.store.agent;
 
 /**
- * Runs tasks that may block (building snapshots, scanning for split keys, syncing) one after
- * another, away from the loops. Owned by: its own thread; several of them share nothing.
+ * Runs blocking tasks (building snapshots, scanning for split keys, syncing) one at a time, off the
+ * store loops. Owned by: its own thread; workers share no state.
  */
 public final class Worker implements Agent {
   private final String name;

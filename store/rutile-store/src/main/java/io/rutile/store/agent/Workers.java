@@ -5,11 +5,10 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicInteger;
 
 /**
- * Threads for what may block, by kind of work, so that work that takes long never holds up work
- * that somebody waits for: building a snapshot reads a whole region, installing one waits for the
- * engine to flush, a scan reads every key, while a task in the background takes as long as a sync
- * of the disk. Safe for use by any thread; how much can wait is bounded by those who hand it in, a
- * few tasks for each peer and snapshot.
+ * Thread pools for blocking work, one per kind of task, so that slow tasks never delay urgent ones.
+ * Building a snapshot reads a whole region, installing one waits for an engine flush, and a scan
+ * reads every key, while a background task takes about one fsync. Thread-safe. Callers bound the
+ * queues, at a few tasks per peer and snapshot.
  */
 public final class Workers {
   /** One thread, so that a snapshot and the deletion of a remnant under it never overlap. */
@@ -19,7 +18,7 @@ public final class Workers {
   private static final int FETCHERS = 1;
   private static final int BACKGROUND = 2;
 
-  /** Threads for one kind of work, of which each task takes the next. */
+  /** The workers for one kind of task, used round-robin. */
   private static final class Pool {
     private final List<Worker> workers = new ArrayList<>();
     private final AtomicInteger next = new AtomicInteger();
@@ -49,32 +48,32 @@ public final class Workers {
     this.builds = new Pool("snap-generator", builders);
   }
 
-  /** Runs something short: a sync, the removal of a file. */
+  /** Runs a short task, such as a sync or a file deletion. */
   public void background(Runnable task) {
     background.run(task);
   }
 
-  /** Runs the building of a snapshot. */
+  /** Builds a snapshot. */
   public void build(Runnable task) {
     builds.run(task);
   }
 
-  /** Runs the installation of a snapshot. */
+  /** Installs a snapshot. */
   public void install(Runnable task) {
     installs.run(task);
   }
 
-  /** Runs a read of the Raft log. */
+  /** Reads from the Raft log. */
   public void fetch(Runnable task) {
     fetches.run(task);
   }
 
-  /** Runs a look at all the data of a region. */
+  /** Scans all the data of a region. */
   public void scan(Runnable task) {
     scans.run(task);
   }
 
-  /** In a fixed order, to be given threads or turned. */
+  /** All workers in a fixed order, to be run by threads or by a simulator. */
   public List<Worker> all() {
     List<Worker> all = new ArrayList<>(background.workers);
     all.addAll(builds.workers);

@@ -1,7 +1,7 @@
 /**
- * What runs a store's single-threaded parts. An agent's state belongs to whoever calls {@link
- * io.rutile.store.agent.Agent#turn}: a thread in production, the simulator in tests. Agents talk
- * through mailboxes only.
+ * Runs a store's single-threaded components. An agent's state belongs to the caller of {@link
+ * io.rutile.store.agent.Agent#turn}: a pool thread in production, the simulator in tests. Agents
+ * communicate only through mailboxes.
  */
 @NullMarked
 package io.rutile.store.agent;

@@ -32,8 +32,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Admin commands of one region. Owned by: the region's apply worker. A refused command leaves the
- * state as it was and says why; the same on every peer.
+ * Applies the admin commands of one region. A rejected command leaves the state unchanged, and is
+ * rejected on every peer. Owned by: the region's apply worker.
  */
 final class AdminExecutor {
   private static final Logger LOG = LoggerFactory.getLogger(AdminExecutor.class);
@@ -73,7 +73,7 @@ final class AdminExecutor {
         case PrepareMerge -> prepareMerge(entry, admin.getPrepareMerge());
         case RollbackMerge -> rollbackMerge(entry, admin.getRollbackMerge());
         case UpdateGcPeer, InvalidAdmin ->
-            refused(entry, RegionErrors.staleCommand()); // everywhere
+            refused(entry, RegionErrors.staleCommand()); // on every peer
         case ChangePeer, ChangePeerV2, BatchSwitchWitness, CommitMerge, UNRECOGNIZED ->
             throw new UnknownEntryException("admin command type " + admin.getCmdTypeValue());
       };
@@ -83,8 +83,8 @@ final class AdminExecutor {
   }
 
   /**
-   * Why an admin command has no effect. A region that is being merged only takes that back; one in
-   * flashback is neither split nor moved.
+   * Why an admin command is rejected, or null. A merge source accepts only RollbackMerge, and a
+   * region in flashback is neither split nor moved.
    */
   @Nullable RegionErrorException refusal(RaftRequestHeader header, AdminCmdType type) {
     Region current = region.image().region();
@@ -130,7 +130,10 @@ final class AdminExecutor {
         entry.getIndex(), entry.getTerm(), index, request.getCompactTerm());
   }
 
-  /** Ends the region's own life; refused when entries that peers may lack are compacted already. */
+  /**
+   * Puts the region into the Merging state. Rejected if entries that peers may lack are already
+   * compacted.
+   */
   private AdminOutcome prepareMerge(Entry entry, PrepareMergeRequest request) {
     if (request.getMinIndex() <= region.truncated().getIndex()) {
       return refused(entry, RegionErrors.staleCommand());
@@ -172,8 +175,8 @@ final class AdminExecutor {
   }
 
   /**
-   * Takes in a neighbour whose peer here is complete and stands still: its range is this region's,
-   * and it becomes a tombstone, in one write.
+   * Merges an adjacent region whose local peer has caught up and is frozen. One write extends this
+   * region's range and turns the source into a tombstone.
    */
   AdminOutcome commitMerge(Entry entry, CommitMergeRequest request, RegionLocalState source) {
     Region gone = source.getRegion();
@@ -219,7 +222,9 @@ final class AdminExecutor {
         entry.getIndex(), entry.getTerm(), plan, region.image(), List.copyOf(created));
   }
 
-  /** Founds the peer of a new part, unless a newer peer of that region is or was here. */
+  /**
+   * Creates the peer of a split region, unless a newer peer of that region is or was on this store.
+   */
   private boolean create(Region part, RegionImage parent) {
     Peer peer = peerOnStore(part, parent.self().getStoreId());
     if (peer == null
@@ -262,7 +267,7 @@ final class AdminExecutor {
   }
 
   private static BatchSplitRequest single(AdminRequest admin) {
-    @SuppressWarnings("deprecation") // the command of one split, which old logs may hold
+    @SuppressWarnings("deprecation") // the legacy single split, which old logs may contain
     var split = admin.getSplit();
     @SuppressWarnings("deprecation")
     boolean right = split.getRightDerive();

@@ -11,26 +11,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What an applied admin entry means to the peer that owns the region. Reported by the apply worker
- * to the store loop in log order; never lost.
+ * The result of an applied admin entry. The apply worker reports it to the region's peer in log
+ * order; never lost.
  */
 public sealed interface AdminOutcome {
   long index();
 
   long term();
 
-  /** Why the command was refused, null when it took effect. */
+  /** Why the command was rejected, or null if it took effect. */
   default @Nullable RegionErrorException error() {
     return null;
   }
 
-  /** A command without effect: it was refused, or there was nothing to do. */
+  /** A command without effect: it was rejected, or there was nothing to do. */
   record Refused(long index, long term, @Nullable RegionErrorException error)
       implements AdminOutcome {}
 
   /**
-   * A configuration change entry: the Raft core must be told in every case, with an empty change
-   * when it was refused.
+   * A conf change entry. It must always be passed to the Raft core, as an empty change if it was
+   * rejected.
    */
   record PeersChanged(
       long index,
@@ -42,39 +42,40 @@ public sealed interface AdminOutcome {
       implements AdminOutcome {}
 
   /**
-   * @param created the parts other than the derived one that have a peer here and came to be by
-   *     this split
+   * @param created the new regions whose local peer this split created
    */
   record Split(long index, long term, SplitPlan plan, RegionImage image, List<Region> created)
       implements AdminOutcome {}
 
-  /** The log may be cut up to and including {@code truncatedIndex}. */
+  /** The log may be truncated up to and including {@code truncatedIndex}. */
   record LogCompacted(long index, long term, long truncatedIndex, long truncatedTerm)
       implements AdminOutcome {}
 
-  /** The region takes no more proposals until a neighbour has taken it in. */
+  /** PrepareMerge was applied: the region accepts no more proposals while it waits to be merged. */
   record MergePrepared(long index, long term, RegionImage image, MergeState state)
       implements AdminOutcome {}
 
-  /** The region goes on by itself. */
+  /** The merge was rolled back, and the region resumes normal operation. */
   record MergeRolledBack(long index, long term, RegionImage image) implements AdminOutcome {}
 
-  /** The region has taken in {@code source}, of which this store keeps no peer. */
+  /** The region has absorbed {@code source}, which no longer has a peer on this store. */
   record Merged(long index, long term, RegionImage image, Region source) implements AdminOutcome {}
 
   /**
-   * The region's data as it is after this entry is being hashed.
+   * ComputeHash was applied: the region's data as of this entry is being hashed.
    *
-   * @param context says how, see {@link HashMethod}
+   * @param context selects the method, see {@link HashMethod}
    */
   record HashAsked(long index, long term, ByteString context) implements AdminOutcome {}
 
-  /** The leader's hash of the region's data after the entry at {@code hashedIndex}. */
+  /**
+   * VerifyHash was applied, with the leader's hash of the region's data as of {@code hashedIndex}.
+   */
   record HashTold(long index, long term, long hashedIndex, byte[] hash) implements AdminOutcome {}
 
   /**
-   * The leader has given its locks to the log and wants to hand over to that peer, which answers
-   * once it has come here.
+   * TransferLeader was applied: the leader has replicated its in-memory locks, and the target peer
+   * acknowledges on applying this entry.
    */
   record LeadershipOffered(long index, long term, long peerId) implements AdminOutcome {}
 

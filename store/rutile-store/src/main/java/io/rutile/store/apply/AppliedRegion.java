@@ -41,18 +41,18 @@ import org.slf4j.LoggerFactory;
 /**
  * The applied state of one region. Owned by: its apply worker.
  *
- * <p>Invariants, checked: entries come without a gap; an entry either takes effect completely or
- * not at all; whether it does depends on the entry and on this state only. While a merge waits for
- * the region that it takes in, or the engine takes in files, later entries wait too; the worker's
- * other regions do not. Where a file is lost the region stands still until its data is replaced.
+ * <p>Invariants, checked: entries arrive without gaps; an entry takes effect completely or not at
+ * all; and the outcome depends only on the entry and this state. While a CommitMerge waits for its
+ * source, or SSTs are being ingested, the region's later entries wait too, but the worker's other
+ * regions do not. If an SST is missing, apply is paused until a snapshot replaces the data.
  */
 final class AppliedRegion implements EntryReader.Visitor {
   private static final Logger LOG = LoggerFactory.getLogger(AppliedRegion.class);
 
-  /** A merge that waits for the region it takes in. */
+  /** A CommitMerge that is waiting for its source region. */
   private record Absorbing(Entry entry, CommitMergeRequest request) {}
 
-  /** Files that the engine takes in, which an entry names. */
+  /** An entry whose SSTs are being ingested. */
   private record Ingesting(Entry entry, List<SSTMeta> files) {}
 
   private final RegionHandle handle;
@@ -130,7 +130,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
   }
 
-  /** Whether an entry is not done yet, and those behind it wait. */
+  /** Whether an unfinished entry is blocking later ones. */
   private boolean isHeldUp() {
     return absorbing != null || ingesting != null;
   }
@@ -171,7 +171,9 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
   }
 
-  /** Has the data hashed as it is now, which is as on every replica after the same entry. */
+  /**
+   * Hashes an engine snapshot taken now, which is the same on every replica after the same entry.
+   */
   private void hash(ByteString method) {
     touch();
     context.flush();
@@ -207,7 +209,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         });
   }
 
-  /** Nothing is applied any more until a snapshot, which needs no entry, replaces the data. */
+  /** Pauses apply until a snapshot replaces the data. */
   private void standStill(Entry entry, UnknownEntryException why) {
     LOG.atError()
         .addKeyValue("region_id", image.id())
@@ -229,13 +231,13 @@ final class AppliedRegion implements EntryReader.Visitor {
     }
   }
 
-  /** Whether this region waits for {@code sourceId} to take it in. */
+  /** Whether this region is waiting to merge {@code sourceId}. */
   boolean awaits(long sourceId) {
     Absorbing merge = absorbing;
     return merge != null && merge.request().getSource().getId() == sourceId;
   }
 
-  /** The region that this one waits for is complete: takes it in and goes on. */
+  /** Commits the merge now that its source has caught up, and resumes apply. */
   void absorb(RegionLocalState source) {
     Absorbing merge = absorbing;
     if (merge == null) {
@@ -250,15 +252,15 @@ final class AppliedRegion implements EntryReader.Visitor {
     apply(waited);
   }
 
-  /** The files that the region has to take in before it goes on. */
+  /** The SSTs that must be ingested before apply can continue. */
   List<SSTMeta> awaitedFiles() {
     Ingesting files = ingesting;
     return files == null ? List.of() : files.files();
   }
 
   /**
-   * The engine has taken in the files, or one is not here. They are kept until it is certain that
-   * the entry is not applied once more.
+   * Resumes after an ingestion, or pauses apply if an SST was missing. The files are kept until the
+   * entry can no longer be replayed.
    */
   void ingested(boolean done) {
     Ingesting files = ingesting;
@@ -290,7 +292,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     batch.put(Cf.RAFT, LocalKeys.applyState(image.id()), state.toByteArray());
   }
 
-  /** The batch is readable. */
+  /** Publishes the applied index, once the batch is readable. */
   void publish() {
     if (hasEvent()) {
       handle.countEvent();
@@ -306,7 +308,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     return !outcomes.isEmpty() || appliedTerm != toldTerm;
   }
 
-  /** What the peer has to be told after {@link #publish}, null when it will look for itself. */
+  /** The result to report to the peer after {@link #publish}, or null if the peer polls for it. */
   @Nullable ApplyResult takeResult() {
     touched = false;
     boolean event = hasEvent();
@@ -326,7 +328,7 @@ final class AppliedRegion implements EntryReader.Visitor {
     return result;
   }
 
-  /** Nobody will complete what still waits here: say that its fate is unknown. */
+  /** Fails the pending writes as undetermined, since they will not be applied here. */
   void abandon() {
     for (PendingWrite write : pending) {
       context.completeLater(
@@ -392,7 +394,9 @@ final class AppliedRegion implements EntryReader.Visitor {
     finish(entry, error);
   }
 
-  /** Has the source brought to a stand, if the merge is valid; until then nothing is applied. */
+  /**
+   * If the merge is valid, asks the source to catch up and freeze. Nothing is applied until it has.
+   */
   private boolean beginMerge(Entry entry, RaftRequestHeader header, CommitMergeRequest request) {
     RegionErrorException refusal = admin.refusal(header, AdminCmdType.CommitMerge);
     if (refusal != null || !MergePlan.areNeighbours(image.region(), request.getSource())) {
@@ -463,7 +467,7 @@ final class AppliedRegion implements EntryReader.Visitor {
         : List.of();
   }
 
-  /** Why the state of the region forbids ordinary writes now, null when it does not. */
+  /** Why the region's state forbids the write, or null. */
   private @Nullable RegionErrorException refusal(long flags) {
     boolean flashback = WriteFlags.isFlashback(flags);
     if (inFlashback && !flashback) {

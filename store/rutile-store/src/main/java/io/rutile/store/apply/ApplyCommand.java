@@ -7,7 +7,7 @@ import io.rutile.store.region.RegionHandle;
 import io.rutile.store.region.RegionImage;
 import java.util.List;
 
-/** What store loops ask of an apply worker. Handled in order; never lost. */
+/** Commands for an apply worker. Handled in order; never lost. */
 public sealed interface ApplyCommand {
   long regionId();
 
@@ -22,7 +22,7 @@ public sealed interface ApplyCommand {
     return bytes;
   }
 
-  /** Takes on a region whose applied state is as given. */
+  /** Registers a region with the given applied state. */
   record Register(
       RegionHandle handle,
       RegionImage image,
@@ -38,10 +38,10 @@ public sealed interface ApplyCommand {
   }
 
   /**
-   * Applies committed entries that follow the last ones.
+   * Applies the next committed entries.
    *
    * @param committedNanos when the store loop found them committed
-   * @param durableIndex the last entry that the local log holds durably; a leader applies beyond it
+   * @param durableIndex the last entry that is durable in the local log; a leader applies beyond it
    */
   record Commit(
       long regionId,
@@ -51,18 +51,18 @@ public sealed interface ApplyCommand {
       long durableIndex)
       implements ApplyCommand {}
 
-  /** Runs {@code done} on the worker after everything before it and a write to the engine. */
+  /** Runs {@code done} on the worker after all earlier commands and an engine write. */
   record Probe(long regionId, Runnable done) implements ApplyCommand {}
 
   /**
-   * Forgets the region after everything before was applied; then {@code done} runs on the worker.
+   * Unregisters the region once all earlier commands are applied, then runs {@code done} on the
+   * worker.
    */
   record Remove(long regionId, long peerId, Runnable done) implements ApplyCommand {}
 
   /**
-   * Has {@code task} run, which replaces the region's data, after everything before was applied and
-   * written. The region is forgotten and has to be registered anew; what comes for it before {@link
-   * Replaced} waits.
+   * Runs {@code task}, which replaces the region's data, once all earlier commands are applied and
+   * written. The region must be registered again. Its later commands wait for {@link Replaced}.
    */
   record Replace(long regionId, Runnable task) implements ApplyCommand {}
 
@@ -70,13 +70,13 @@ public sealed interface ApplyCommand {
   record Replaced(long regionId) implements ApplyCommand {}
 
   /**
-   * The engine was asked to take in files for the region, which has stood still meanwhile.
+   * The region's SST ingestion has finished, so its apply can resume.
    *
-   * @param done false when a file is not here
+   * @param done false if a file is missing
    */
   record Ingested(long regionId, boolean done) implements ApplyCommand {}
 
-  /** The region that {@code regionId} waits for to take it in is complete and stands still. */
+  /** The merge source that {@code regionId} is waiting for has caught up and is frozen. */
   record SourceReady(long regionId, RegionLocalState source) implements ApplyCommand {}
 
   /** The merge source that the region may be waiting for will never be ready on this store. */

@@ -12,10 +12,10 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What one apply worker gathers between two engine writes. Owned by: its apply worker.
+ * The state that an apply worker accumulates between two engine writes. Owned by: its apply worker.
  *
- * <p>The order at a flush is what readers rely on: the engine write, then the applied index, then
- * observers, then the writers' completion.
+ * <p>Readers rely on the order of a flush: write to the engine, publish the applied index, notify
+ * observers, then complete the proposals.
  */
 final class ApplyContext {
   private record Completion(PendingWrite write, @Nullable RegionErrorException error) {}
@@ -84,7 +84,7 @@ final class ApplyContext {
     afterWrite.add(task);
   }
 
-  /** What has happened up to the next write must not have to be done again after a crash. */
+  /** Syncs the next write, so that nothing up to it is replayed after a crash. */
   void syncNext() {
     syncNext = true;
   }
@@ -100,7 +100,7 @@ final class ApplyContext {
         services.directory().currentRegions(image, services.rightDerive()));
   }
 
-  /** Writes and publishes everything gathered; the results go to the peers' loops. */
+  /** Writes and publishes the batch, and sends the results to the peers' loops. */
   void flush() {
     if (touched.isEmpty() && batch.count() == 0 && afterWrite.isEmpty()) {
       publish(0);

@@ -4,24 +4,24 @@ import io.rutile.proto.eraftpb.Entry;
 import java.util.List;
 
 /**
- * What an apply worker tells the peers of other regions and its own besides their progress. Called
- * on the worker's thread, or on one that scans for it; must return at once. Nothing may get lost.
+ * Events that an apply worker reports to peers, apart from apply progress. Called on the worker's
+ * thread or on a scan thread. Must return immediately, and must not drop events.
  */
 public interface ApplyListener {
-  /** The data of a region, hashed as it was when {@code index} was applied. */
+  /** Reports the hash of a region's data as of {@code index}. */
   void hashComputed(long regionId, long peerId, long index, RegionHash hash);
 
   /**
-   * Region {@code targetId} applies a merge and needs the one it takes in, complete up to {@code
+   * Region {@code targetId} is applying CommitMerge, and needs the source to apply up to {@code
    * commit}, its last index.
    *
-   * @param entries the end of its log, which its peer may lack
+   * @param entries the tail of the source's log, which its local peer may lack
    */
   void catchUp(long sourceId, long targetId, long commit, List<Entry> entries);
 
   /**
-   * A committed entry names a file that this store has lost, or asks for what it does not know. The
-   * region stands still here until a snapshot replaces its data.
+   * A committed entry refers to an SST that this store has lost, or is not understood. Apply is
+   * paused until a snapshot replaces the region's data.
    */
   void dataMissing(long regionId);
 
@@ -32,6 +32,6 @@ public interface ApplyListener {
     return false;
   }
 
-  /** Nobody takes in the region that was brought to a stand for a merge: it goes on. */
+  /** No target is waiting for this frozen merge source, so it can resume. */
   void thaw(long sourceId);
 }

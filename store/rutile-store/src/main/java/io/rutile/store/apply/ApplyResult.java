@@ -3,12 +3,11 @@ package io.rutile.store.apply;
 import java.util.List;
 
 /**
- * How far a region has been applied, and what happened on the way.
+ * A region's apply progress, as reported to its peer.
  *
  * @param appliedTerm term of the entry at {@code appliedIndex}
- * @param event whether there are outcomes or the term is another one than before; the peer is told
- *     of it in any case
- * @param outcomes of admin entries, in log order
+ * @param event whether there are outcomes or the term has changed; such a result is always reported
+ * @param outcomes results of admin entries, in log order
  */
 public record ApplyResult(
     long regionId,

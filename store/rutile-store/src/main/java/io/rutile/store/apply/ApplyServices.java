@@ -13,14 +13,14 @@ import java.util.function.BiConsumer;
 import java.util.function.Consumer;
 
 /**
- * What an apply worker works with.
+ * The dependencies of an apply worker.
  *
- * @param results takes a region's progress for the loop that owns its peer
- * @param resultsFlush sends what {@code results} took
- * @param listener takes what peers have to know besides
- * @param scan runs a look at all the data of a region away from the worker
- * @param install runs the replacement of a region's data away from the worker
- * @param imports files that entries name
+ * @param results buffers a region's progress for the loop that owns its peer
+ * @param resultsFlush sends the buffered results
+ * @param listener receives all other events for peers
+ * @param scan runs a region scan off the worker
+ * @param install runs the replacement of a region's data off the worker
+ * @param imports the SSTs that entries refer to
  */
 public record ApplyServices(
     KvEngine engine,

@@ -10,16 +10,16 @@ import java.util.List;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * Applies the committed entries of its regions, many regions in one engine write. Regions are
- * spread over the workers by id and stay where they are.
+ * Applies the committed entries of its regions, batching many regions into one engine write. Each
+ * region is pinned to a worker by its ID.
  *
- * <p>A snapshot is installed and files of clients are taken in elsewhere, since that waits for the
- * engine; meanwhile only the commands for the region wait.
+ * <p>Snapshot installation and SST ingestion wait for the engine, so they run on another thread.
+ * Meanwhile, only that region's commands wait.
  *
- * <p>Owned by: the thread that takes its turn; store loops reach it through {@link #mailbox()}.
+ * <p>Owned by: the thread that runs this agent; store loops reach it through {@link #mailbox()}.
  */
 public final class ApplyWorker implements Agent {
-  /** Bytes in the write batch after which it is written although more entries wait. */
+  /** The batch size at which it is written even though more entries are waiting. */
   private static final long BATCH_BYTES = 1 << 20;
 
   private final String name;
@@ -27,7 +27,7 @@ public final class ApplyWorker implements Agent {
   private final ApplyContext context;
   private final Long2ObjectHashMap<AppliedRegion> regions = new Long2ObjectHashMap<>();
 
-  /** Regions whose data is changed elsewhere, with what waits for that. */
+  /** The deferred commands of regions whose data another thread is changing. */
   private final Long2ObjectHashMap<List<ApplyCommand>> held = new Long2ObjectHashMap<>();
 
   public ApplyWorker(int index, ApplyServices services) {
@@ -146,7 +146,7 @@ public final class ApplyWorker implements Agent {
     }
   }
 
-  /** Has the engine take in the files that the region waits for, if there are any. */
+  /** Starts ingesting the SSTs that the region is waiting for, if any. */
   private void ingestFor(long regionId) {
     AppliedRegion region = regions.get(regionId);
     List<SSTMeta> files = region == null ? List.of() : region.awaitedFiles();

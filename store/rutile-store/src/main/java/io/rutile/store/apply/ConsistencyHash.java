@@ -16,20 +16,18 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a consistency check compares: a checksum over the keys and values of a region, and over the
- * region itself, as they are after some entry. Equal on all replicas that applied the same entries.
+ * The hash that a consistency check compares: a checksum of a region's keys, values and metadata as
+ * of some entry. It is equal on all replicas that have applied the same entries.
  *
- * <p>Each replica collects old versions when it likes, so the hash is over what it may not collect
- * at the given safe point: versions above it, and of each row the newest at or below it if that is
- * a Put that readers may use, with its value. The same goes for RawKV versions in API V2. The
- * values of other versions that old are left out, and with them raw keys of API V1 that look like
- * such, and raw keys with a TTL. It holds on a replica that has collected at no larger safe point;
- * at 0 it is over everything.
- *
- * <p>Stateless.
+ * <p>Replicas run GC independently, so the hash covers only what GC must keep at the given safe
+ * point: the versions above it, and each row's newest version at or below it, with its value, if
+ * that is a visible Put. The same goes for RawKV versions in API V2. Values of other old versions
+ * are left out, and so are API V1 raw keys that look like them, and raw keys with a TTL. The hash
+ * is valid on a replica that has not run GC at a higher safe point. With a safe point of 0, it
+ * covers everything.
  */
 public final class ConsistencyHash {
-  /** The mark of the method in a request's context, as TiKV has it: by versions. */
+  /** The first byte of a request's context that selects an MVCC hash, as in TiKV. */
   private static final byte BY_VERSION = 1;
 
   private static final int CONTEXT_LENGTH = 1 + Long.BYTES;
@@ -51,7 +49,7 @@ public final class ConsistencyHash {
     this.safePoint = safePoint;
   }
 
-  /** What tells the replicas the safe point. */
+  /** Encodes the safe point as a ComputeHash context. */
   static ByteString context(long safePoint) {
     return safePoint == 0
         ? ByteString.EMPTY
@@ -59,7 +57,7 @@ public final class ConsistencyHash {
             ByteBuffer.allocate(CONTEXT_LENGTH).put(BY_VERSION).putLong(safePoint).flip());
   }
 
-  /** The safe point that the context names; 0 when it names none. */
+  /** Decodes the safe point of a context; 0 if it has none. */
   static long safePoint(ByteString context) {
     return context.size() == CONTEXT_LENGTH && context.byteAt(0) == BY_VERSION
         ? context.asReadOnlyByteBuffer().getLong(1)
@@ -67,9 +65,9 @@ public final class ConsistencyHash {
   }
 
   /**
-   * Whether a hash for that safe point may be compared.
+   * Whether a hash at this safe point can be compared.
    *
-   * @param collectedUpTo what this replica may have collected by the time the hash was complete
+   * @param collectedUpTo this replica's GC safe point when the hash was finished
    */
   static boolean holds(long safePoint, OptionalLong collectedUpTo) {
     return collectedUpTo.isPresent()
@@ -130,7 +128,10 @@ public final class ConsistencyHash {
     }
   }
 
-  /** Whether this record, the newest at or below the safe point so far, is what readers see. */
+  /**
+   * Hashes a row's newest remaining record at or below the safe point. Returns whether it hides the
+   * older ones.
+   */
   private boolean settles(byte[] key, byte[] value) {
     try {
       records.readWrite(value);

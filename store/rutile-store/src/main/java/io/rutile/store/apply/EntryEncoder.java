@@ -14,9 +14,9 @@ import java.io.IOException;
 import java.util.List;
 
 /**
- * Writes {@code raft_cmdpb.RaftCmdRequest} bytes without building messages. What a write asks for
- * is encoded where it comes from, as a run of {@code requests} fields; the store loop then joins
- * the runs of several writes behind one header, which protobuf reads as one message.
+ * Encodes {@code raft_cmdpb.RaftCmdRequest} bytes without building messages. The caller's thread
+ * encodes a write as a run of {@code requests} fields. The store loop then concatenates the runs of
+ * several writes after one header, which protobuf parses as one message.
  */
 public final class EntryEncoder {
   private static final int HEADER_FIELD = 1;
@@ -50,7 +50,7 @@ public final class EntryEncoder {
     return bytes;
   }
 
-  /** The {@code requests} fields that have a region take in files. */
+  /** The {@code requests} fields that ingest SSTs. */
   public static byte[] ingest(List<SSTMeta> files) {
     RaftCmdRequest.Builder command = RaftCmdRequest.newBuilder();
     for (SSTMeta file : files) {
@@ -62,7 +62,10 @@ public final class EntryEncoder {
     return command.build().toByteArray();
   }
 
-  /** A whole command of {@code header} and runs of requests, {@code totalBytes} long together. */
+  /**
+   * A complete command: {@code header}, then runs of requests that are {@code totalBytes} long in
+   * all.
+   */
   public static ByteString command(RaftRequestHeader header, List<byte[]> runs, int totalBytes) {
     int headerSize = header.getSerializedSize();
     int prefix = 1 + CodedOutputStream.computeUInt32SizeNoTag(headerSize) + headerSize;

@@ -17,14 +17,14 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads {@code raft_cmdpb.RaftCmdRequest} bytes in place: an admin request becomes a message,
- * ordinary requests are visited one by one, their keys straight into engine form, and of the header
- * only what they are judged by is read. What is not known is refused with an {@link
- * UnknownEntryException}, but for reads, which change nothing. One reader is reused for entry after
- * entry by the worker that owns it.
+ * Decodes {@code raft_cmdpb.RaftCmdRequest} bytes in place. An admin request is parsed into a
+ * message. Ordinary requests are visited one by one, with their keys decoded straight into engine
+ * form, and only the epoch version and flags of their header are read. Unknown content causes an
+ * {@link UnknownEntryException}, except for reads, which change nothing. The owning worker reuses
+ * one reader for all entries.
  */
 final class EntryReader {
-  /** Takes the requests of an entry. Keys carry the data prefix. */
+  /** Receives the requests of an entry. Keys carry the data prefix. */
   interface Visitor {
     void put(Cf cf, byte[] dataKey, byte[] value);
 
@@ -32,7 +32,7 @@ final class EntryReader {
 
     void deleteRange(Cf cf, byte[] start, byte[] end, boolean notifyOnly);
 
-    /** Takes an encoded {@code IngestSSTRequest}. */
+    /** Receives an encoded {@code IngestSSTRequest}. */
     void ingest(ByteString request);
   }
 
@@ -48,7 +48,7 @@ final class EntryReader {
   private long flags;
   private @Nullable AdminRequest admin;
 
-  /** Takes the bytes of an entry and finds its parts. */
+  /** Starts reading an entry, and locates its fields. */
   void reset(ByteString entryData) {
     data = entryData;
     requestCount = 0;
@@ -235,7 +235,7 @@ final class EntryReader {
   private byte[] readDataKey(CodedInputStream in) throws IOException {
     int length = in.readRawVarint32();
     int offset = in.getTotalBytesRead();
-    in.skipRawBytes(length); // refuses a length beyond the entry
+    in.skipRawBytes(length); // rejects a length beyond the end of the entry
     byte[] key = new byte[length + 1];
     key[0] = DataKeys.PREFIX;
     data.substring(offset, offset + length).copyTo(key, 1);

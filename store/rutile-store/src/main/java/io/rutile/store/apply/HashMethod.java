@@ -9,23 +9,24 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Hashes a region as the context of a ComputeHash asks: among stores of Rutile by {@link
- * ConsistencyHash}, and as TiKV does ({@link MvccHash}, {@link RawHash}) when one of its stores
- * leads or may hold a replica.
+ * Selects the hash that a ComputeHash context asks for: {@link ConsistencyHash} among Rutile
+ * stores, or TiKV's ({@link MvccHash}, {@link RawHash}) if a TiKV store leads or may hold a
+ * replica.
  *
- * <p>TiKV and Rutile both write a mark and a safe point, in opposite orders of bytes. A timestamp's
- * highest byte is never 0, and the lowest of TiKV's safe point always is.
+ * <p>Both write a method byte and a safe point, in opposite byte orders. They can be told apart
+ * because a timestamp's highest byte is never 0, while the lowest byte of TiKV's safe point always
+ * is.
  */
 public final class HashMethod {
   private HashMethod() {}
 
   /**
-   * What tells the replicas how to hash.
+   * Builds the ComputeHash context.
    *
-   * @param collected up to where the leader has collected old versions
+   * @param collected the leader's GC safe point
    * @param mixed whether TiKV may have a replica
-   * @param tikvs what TiKV compares, {@code mvcc} or {@code raw}; its process ends when it is asked
-   *     for the other
+   * @param tikvs TiKV's configured method, {@code mvcc} or {@code raw}; TiKV exits if asked for the
+   *     other
    */
   public static ByteString context(long collected, boolean mixed, String tikvs) {
     if (!mixed) {
@@ -34,7 +35,7 @@ public final class HashMethod {
     return tikvs.equals("raw") ? RawHash.CONTEXT : MvccHash.context(collected);
   }
 
-  /** The hash, null when this replica cannot take part. Reads the whole region. */
+  /** The hash, or null if this replica cannot take part. Reads the whole region. */
   static @Nullable RegionHash hash(
       EngineReader data,
       Region region,

@@ -16,8 +16,8 @@ import io.rutile.store.region.RegionImage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a region can take in a file: a question to the command and the region only, so that every
- * replica has the same answer. Stateless.
+ * Checks whether a region can ingest an SST. The result depends only on the command and the region,
+ * so it is the same on every replica.
  */
 final class IngestCheck {
   private static final int UUID_BYTES = 16;
@@ -33,13 +33,13 @@ final class IngestCheck {
     }
   }
 
-  /** Both parts of the epoch count: who joined the region after the file was sent lacks it. */
+  /** Checks conf_ver too, since a peer that was added after the upload lacks the file. */
   static boolean isOfEpoch(SSTMeta file, RegionImage image) {
     RegionEpoch epoch = file.getRegionEpoch();
     return epoch.getVersion() == image.version() && epoch.getConfVer() == image.confVer();
   }
 
-  /** Why the region does not take the file, null when it does; the epoch is looked at elsewhere. */
+  /** Why the region rejects the file, or null. Does not check the epoch. */
   static @Nullable RegionErrorException refusal(SSTMeta file, RegionImage image) {
     if (file.getUuid().size() != UUID_BYTES) {
       return invalid("invalid SST UUID length: " + file.getUuid().size() + " bytes");

@@ -20,14 +20,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Applies the unapplied end of a stopped peer's log to its rows, for unsafe recovery. The lost
+ * Applies the unapplied tail of a stopped peer's log to its rows, for unsafe recovery. The lost
  * majority may have acknowledged any of these writes.
  *
  * <p>Splits, merges and conf changes are not carried out, since they may never have committed. They
  * only fence off the writes that they would have made fail. So the rows keep the range and version
  * that the peer had applied. Writes outside that range, and ingested SSTs, are left out.
  *
- * <p>Owned by: the thread that buries the peer.
+ * <p>Owned by: the thread that destroys the peer.
  */
 public final class LogTail implements EntryReader.Visitor {
   private static final Logger LOG = LoggerFactory.getLogger(LogTail.class);

@@ -5,7 +5,9 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.metapb.Region;
 import io.rutile.region.RegionErrors;
 
-/** What a merge makes of two regions, as a pure function: the same on every peer. */
+/**
+ * Computes the region metadata at each step of a merge. Pure, so every peer gets the same result.
+ */
 public final class MergePlan {
   private MergePlan() {}
 
@@ -18,7 +20,7 @@ public final class MergePlan {
     return !a.getEndKey().isEmpty() && a.getEndKey().equals(b.getStartKey());
   }
 
-  /** The region while it waits to be taken in: nothing asked of it before is valid any more. */
+  /** The source after PrepareMerge. The new epoch invalidates all earlier requests. */
   public static Region prepared(Region source) {
     return source.toBuilder()
         .setRegionEpoch(
@@ -28,7 +30,7 @@ public final class MergePlan {
         .build();
   }
 
-  /** The region after its merge was given up. */
+  /** The source after RollbackMerge. */
   public static Region rolledBack(Region source) {
     return source.toBuilder()
         .setRegionEpoch(
@@ -38,9 +40,9 @@ public final class MergePlan {
   }
 
   /**
-   * The target with the source's range.
+   * The target, extended by the source's range.
    *
-   * @throws io.rutile.region.RegionErrorException when they are not neighbours
+   * @throws io.rutile.region.RegionErrorException if they are not adjacent
    */
   public static Region merged(Region target, Region source) {
     Region.Builder merged = target.toBuilder();

@@ -19,14 +19,14 @@ import java.util.zip.CRC32;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The hash that TiKV compares by default: of all versions and locks above a safe point, two minutes
- * ahead of what the leader may have collected. Used once, by one thread.
+ * TiKV's default consistency hash. It covers all versions and locks above a safe point that is two
+ * minutes ahead of the leader's GC safe point. Used once, by one thread.
  *
- * <p>It has to be TiKV's to the bit, whose walk through the three families has its ways: the first
- * lock that is met brings all others with it; a value that belongs to no row stops all values
- * behind it; and the transactions of a row, among which a value's own is looked for by halving, are
- * in order only for the first row that has values. Where they are not, the outcome hangs on the
- * steps of the search, which Rust changed between the releases 8.1 and 8.5 of TiKV: both are taken.
+ * <p>It must match TiKV bit for bit, including the quirks of its scan of the three CFs. The first
+ * lock encountered consumes all remaining locks. A value that belongs to no row blocks all later
+ * values. And a row's start_ts list, which is binary-searched for each value, is sorted only for
+ * the first row that has values. For unsorted lists the result depends on the search algorithm,
+ * which Rust changed between TiKV 8.1 and 8.5, so both results are computed.
  */
 final class MvccHash {
   private static final byte METHOD = 1;
@@ -48,7 +48,7 @@ final class MvccHash {
   }
 
   /**
-   * @param collected up to where the leader has collected old versions
+   * @param collected the leader's GC safe point
    */
   static ByteString context(long collected) {
     long safePoint = TimeStamp.compose(TimeStamp.physicalMillis(collected) + WINDOW_MILLIS, 0);
@@ -70,7 +70,9 @@ final class MvccHash {
     return context.asReadOnlyByteBuffer().order(ByteOrder.LITTLE_ENDIAN).getLong(1);
   }
 
-  /** The hash, null where TiKV has none: without a safe point, and of records it cannot read. */
+  /**
+   * The hash, or null where TiKV computes none: without a safe point, or for unreadable records.
+   */
   static @Nullable RegionHash of(
       EngineReader data, Region region, long safePoint, RecordReader records) {
     if (Long.compareUnsigned(safePoint, TimeStamp.compose(WINDOW_MILLIS, 0)) <= 0) {

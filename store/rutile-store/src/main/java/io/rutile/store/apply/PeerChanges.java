@@ -21,14 +21,14 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a configuration change does to a region's peer list, as a pure function: the same on every
- * peer. No change at all means to leave the joint state, one change is simple, several enter the
- * joint state.
+ * Applies a conf change to a region's peer list. Pure, so every peer gets the same result. An empty
+ * change list leaves the joint state, one change is a simple change, and several enter the joint
+ * state.
  */
 public final class PeerChanges {
   private PeerChanges() {}
 
-  /** The changes that an admin command of either version asks for. */
+  /** The changes in a ChangePeer or ChangePeerV2 command. */
   public static List<ChangePeerRequest> of(AdminRequest admin) {
     return admin.hasChangePeerV2()
         ? admin.getChangePeerV2().getChangesList()
@@ -36,10 +36,10 @@ public final class PeerChanges {
   }
 
   /**
-   * The region after a committed command. The older form of it, which TiKV writes for a single
-   * change, makes no learner of a voter.
+   * The region after a committed command. The legacy ChangePeer, which TiKV writes for a single
+   * change, cannot demote a voter.
    *
-   * @throws RegionErrorException when the region's peers do not allow it: then nothing changes
+   * @throws RegionErrorException if the change is invalid for the region's peers
    */
   static Region apply(Region region, AdminRequest admin) {
     ChangePeerRequest single = admin.getChangePeer();
@@ -55,7 +55,7 @@ public final class PeerChanges {
   /**
    * The region after the changes.
    *
-   * @throws RegionErrorException when the region's peers do not allow them
+   * @throws RegionErrorException if they are invalid for the region's peers
    */
   public static Region apply(Region region, List<ChangePeerRequest> changes) {
     List<Peer> peers = new ArrayList<>(region.getPeersList());
@@ -81,7 +81,7 @@ public final class PeerChanges {
         .build();
   }
 
-  /** Whether some peer is on its way into or out of the voters. */
+  /** Whether the region is in the joint state. */
   public static boolean isJoint(Region region) {
     for (Peer peer : region.getPeersList()) {
       if (peer.getRole() == PeerRole.IncomingVoter || peer.getRole() == PeerRole.DemotingVoter) {
@@ -145,7 +145,7 @@ public final class PeerChanges {
         }
       }
       case RemoveNode -> {
-        if (at < 0 || !peers.get(at).equals(wanted)) { // in another role, TiKV keeps it
+        if (at < 0 || !peers.get(at).equals(wanted)) { // like TiKV, require the same role
           throw refused(
               region, "the region has no peer " + wanted.getId() + " in that role to remove");
         }

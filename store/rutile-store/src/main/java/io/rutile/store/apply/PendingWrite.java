@@ -8,12 +8,12 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 
 /**
- * The writes that share one proposed entry, and who waits for them. Made by the store loop, passed
- * on to the apply worker with the committed entry, completed there.
+ * The writes that share one proposed entry, and their futures. Created by the store loop, passed to
+ * the apply worker with the committed entry, and completed there.
  *
- * @param requests of clients that the writes carry out
- * @param unconditional whether the entry takes effect for certain once it is committed
- * @param before what keys had that the writes begin to change
+ * @param requests the number of client requests in the writes
+ * @param unconditional whether the entry is certain to take effect once it is committed
+ * @param before old values of the changed keys
  */
 public record PendingWrite(
     long term,

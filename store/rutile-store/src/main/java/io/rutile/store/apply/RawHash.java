@@ -11,11 +11,11 @@ import io.rutile.store.region.LocalKeys;
 import java.util.zip.CRC32;
 
 /**
- * TiKV's hash of all that a region holds, which it asks for with {@code
- * coprocessor.consistency-check-method = "raw"}. Stateless.
+ * TiKV's hash of all of a region's data, selected by {@code coprocessor.consistency-check-method =
+ * "raw"}.
  */
 final class RawHash {
-  /** What asks for this hash. */
+  /** The ComputeHash context that selects this hash. */
   static final ByteString CONTEXT = ByteString.copyFrom(new byte[] {0});
 
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);

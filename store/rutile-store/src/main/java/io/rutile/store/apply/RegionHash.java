@@ -5,11 +5,11 @@ import java.nio.ByteBuffer;
 import java.util.Arrays;
 
 /**
- * What the data of a replica hashes to. TiKV up to 8.1 and later ones may disagree about a row with
- * many new versions ({@link MvccHash}); then there are two answers, each right for one of them.
- * Likewise, Rutile's earlier releases leave out old RawKV versions.
+ * The hash of a replica's data. TiKV 8.1 and later releases may disagree about a row with many new
+ * versions ({@link MvccHash}), so there is a value for each. Likewise, Rutile's earlier releases
+ * leave out old RawKV versions.
  *
- * @param isExchanged whether it is of Rutile's own method, whose hashes the replicas exchange
+ * @param isExchanged whether it uses Rutile's own method, whose hashes the replicas exchange
  */
 public record RegionHash(byte[] hash, byte[] ofOlderRelease, boolean isExchanged) {
   static RegionHash of(long checksum) {
@@ -28,12 +28,12 @@ public record RegionHash(byte[] hash, byte[] ofOlderRelease, boolean isExchanged
     return ByteBuffer.allocate(Integer.BYTES).putInt((int) checksum).array();
   }
 
-  /** Whether it can be told to others, whatever they run. */
+  /** Whether the hash is the same in all releases, and so can be sent to any replica. */
   public boolean isCertain() {
     return Arrays.equals(hash, ofOlderRelease);
   }
 
-  /** Whether a leader with the same data may have told this. */
+  /** Whether a leader with the same data could have sent this hash. */
   public boolean matches(byte[] told) {
     return Arrays.equals(hash, told) || Arrays.equals(ofOlderRelease, told);
   }

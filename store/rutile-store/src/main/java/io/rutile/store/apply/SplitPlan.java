@@ -16,16 +16,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * What a split makes of a region, as a pure function.
+ * The regions that result from a split. Computed by a pure function.
  *
- * @param regions all parts in key order, the one that keeps the id included
- * @param derivedIndex which of them keeps the id
+ * @param regions all resulting regions in key order
+ * @param derivedIndex the index of the one that keeps the original ID
  */
 public record SplitPlan(List<Region> regions, int derivedIndex) {
 
   /**
-   * @throws RegionErrorException when the keys do not lie in order strictly inside the region, or
-   *     the ids do not fit its peers
+   * @throws RegionErrorException unless the keys are ascending and strictly inside the region, and
+   *     each new region has an ID for every peer
    */
   public static SplitPlan of(RegionImage image, BatchSplitRequest request) {
     List<SplitRequest> parts = request.getRequestsList();
@@ -58,7 +58,7 @@ public record SplitPlan(List<Region> regions, int derivedIndex) {
     return regions.get(derivedIndex);
   }
 
-  /** Checks split keys before ids are asked for. */
+  /** Validates split keys, before IDs are allocated. */
   public static void checkKeys(RegionImage image, List<SplitRequest> parts) {
     if (parts.isEmpty()) {
       throw refused("missing split requests");

@@ -5,8 +5,8 @@ import io.rutile.base.error.ErrorCodes;
 import io.rutile.base.error.RutileException;
 
 /**
- * A committed entry asks for something that this release does not know, as a newer one or TiKV may.
- * Whoever passed it over would have other data than the leader from then on.
+ * A committed entry that this release does not understand, such as one from a newer release or from
+ * TiKV. Skipping it would make the replica diverge from the leader.
  */
 final class UnknownEntryException extends RutileException {
   UnknownEntryException(String what) {

@@ -9,12 +9,12 @@ public final class WriteFlags {
   private static final long FLASHBACK = 8;
 
   /**
-   * Rutile's first release took this for the mark of a flashback, and a store of it may have a
-   * replica. TiKV gives it to one admin command only, and looks at it when that is proposed.
+   * Rutile's first release used this bit for flashback, and a replica may still run that release.
+   * TiKV sets it on only one admin command, and checks it only at proposal.
    */
   private static final long FIRST_FLASHBACK = 4;
 
-  /** All that TiKV gives out today. */
+  /** All bits that TiKV currently defines. */
   private static final long KNOWN = 0x1F;
 
   private WriteFlags() {}

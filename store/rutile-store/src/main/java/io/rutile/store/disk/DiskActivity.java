@@ -7,11 +7,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * The disk operations that a store has in flight. A hung disk reports no error, so only the age of
- * its oldest operation shows it. Safe for use by any thread; never waits for the disk.
+ * Tracks a store's disk operations in flight. A hung disk reports no error, so only the age of its
+ * oldest operation reveals it. Thread-safe; never waits for the disk.
  */
 public final class DiskActivity {
-  /** What an operation waits for. */
+  /** The kind of an operation. */
   public enum Io {
     /** A write and sync of the Raft log. */
     LOG,

@@ -10,17 +10,16 @@ import java.nio.file.Path;
 import java.util.List;
 
 /**
- * The data engine as the store's own threads use it: a change that finds no room on the disk waits
- * for it, see {@link StoreDisk}. Every change of the store may be made again after it has failed,
- * since a crash in its midst has to be survived as well. Reads, and files that are built beside the
- * engine, are as they are. Writes and syncs are tracked in {@link DiskActivity}.
+ * Wraps the data engine so that writes wait and retry while the disk is full; see {@link
+ * StoreDisk}. Retrying is safe, since every store write must also survive a crash midway. Reads and
+ * SST builders are passed through. Writes and syncs are tracked in {@link DiskActivity}.
  */
 public final class DiskFullRetryEngine extends ForwardingEngine {
   private final StoreDisk disk;
   private final DiskActivity activity;
 
   /**
-   * @param engine belongs to the caller, who closes it
+   * @param engine owned and closed by the caller
    */
   public DiskFullRetryEngine(KvEngine engine, StoreDisk disk, DiskActivity activity) {
     super(engine);

@@ -1,6 +1,6 @@
 package io.rutile.store.disk;
 
-/** How full the store's disk is. Safe for use by any thread; cheap. */
+/** Reports the store's disk usage. Thread-safe and cheap. */
 public interface DiskSpace {
   /** Size of the disk, or the configured capacity when that is smaller. */
   long capacityBytes();
@@ -8,7 +8,7 @@ public interface DiskSpace {
   /** Bytes that may still be written. */
   long availableBytes();
 
-  /** Of the available bytes, those that are kept free: below this the disk is almost full. */
+  /** The available bytes to keep free. Below this, the disk is almost full. */
   default long reservedBytes() {
     return 0;
   }
@@ -16,10 +16,9 @@ public interface DiskSpace {
   /** Bytes that this store uses. */
   long usedBytes();
 
-  /** How near to full. */
   Usage usage();
 
-  /** As in TiKV's disk usage: writes are limited from ALMOST_FULL on. */
+  /** TiKV's disk usage levels. Writes are restricted from ALMOST_FULL on. */
   enum Usage {
     NORMAL,
     ALMOST_FULL,

@@ -3,13 +3,13 @@ package io.rutile.store.disk;
 import java.util.ArrayDeque;
 
 /**
- * How slow the store's disk is, from 1 (well) to 100, as the placement driver judges stores by it.
- * Guarded by {@link DiskActivity}.
+ * The disk's slow score, from 1 (healthy) to 100, which PD uses to detect slow stores. Guarded by
+ * {@link DiskActivity}.
  *
- * <p>Every write of the Raft log that takes longer than {@code raftstore.inspect-interval} counts
- * as slow, and so does a write to either disk that has been in flight that long. At each look the
- * score is multiplied by up to two, in full from one slow write in ten on; without any it falls,
- * from the worst to the best within five minutes.
+ * <p>A Raft log write that takes longer than {@code raftstore.inspect-interval} counts as slow, and
+ * so does a write to either disk that has been in flight that long. Each update multiplies the
+ * score by up to two, the maximum being reached when a tenth of the writes are slow. Without slow
+ * writes, it falls from 100 to 1 within five minutes.
  */
 final class SlowScore {
   private static final double WORST = 100;
@@ -30,7 +30,7 @@ final class SlowScore {
   private long lookedNanos;
 
   /**
-   * @param slowNanos how long a write may take
+   * @param slowNanos the duration from which a write counts as slow
    * @param nowNanos monotonic time
    */
   SlowScore(long slowNanos, long nowNanos) {
@@ -38,7 +38,7 @@ final class SlowScore {
     this.lookedNanos = nowNanos;
   }
 
-  /** A write of the log took this long. */
+  /** Records the duration of a log write. */
   void onWrite(long nowNanos, long nanos) {
     writes++;
     if (nanos >= slowNanos) {

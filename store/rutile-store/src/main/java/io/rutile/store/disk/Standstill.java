@@ -10,12 +10,11 @@ import java.util.concurrent.atomic.AtomicReference;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Regions stay what they are while the volumes of all stores are copied, each at a moment of its
- * own: they keep their ranges, members, leaders and logs, and take in no files. Writes go on, and a
- * merge that has begun may end.
+ * Suspends region changes during a volume snapshot backup, in which each store's volume is copied
+ * at a different time. Regions keep their ranges, peers, leaders and logs, and ingest no SSTs.
+ * Writes continue, and a merge that has started may finish.
  *
- * <p>It lasts as long as somebody asks for, who has to ask again and again. Safe for use by any
- * thread.
+ * <p>The suspension is a lease that the client must keep renewing. Thread-safe.
  */
 public final class Standstill {
   private record Lease(long untilNanos) {}
@@ -27,12 +26,12 @@ public final class Standstill {
     this.clock = clock;
   }
 
-  /** Begins it, or lets it last from now on as long as that; returns whether it was there. */
+  /** Starts or renews the lease. Returns whether it was already held. */
   public boolean hold(Duration length) {
     return isValid(lease.getAndSet(new Lease(clock.monotonicNanos() + length.toNanos())));
   }
 
-  /** Returns whether it was there. */
+  /** Releases the lease. Returns whether it was held. */
   public boolean end() {
     return isValid(lease.getAndSet(null));
   }
@@ -45,7 +44,10 @@ public final class Standstill {
     return one != null && one.untilNanos() - clock.monotonicNanos() > 0;
   }
 
-  /** Why regions cannot change now, and for how long yet; null when they can. */
+  /**
+   * The error for a region change, with the remaining time as its backoff; null if changes are
+   * allowed.
+   */
   public @Nullable RegionErrorException refusal() {
     Lease current = lease.get();
     if (current == null) {

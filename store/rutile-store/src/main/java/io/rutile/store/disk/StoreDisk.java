@@ -8,14 +8,14 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * The disk as the store's writers find it. Safe for use by any thread.
+ * Makes the store's writers wait while the disk is full. Thread-safe.
  *
- * <p>The reserve should keep it from ever being really full, but others may fill it, and quickly.
- * What the store writes by then was promised to other peers or is committed: it can be neither
- * dropped nor taken back, and nothing of it is acknowledged before it is written. So the writer
- * waits and tries again. While one waits, the disk counts as already full, whatever the file system
- * says: new writes are refused at once with disk_full, and the leaders' reads, which need no write,
- * go on. Once there is room again, everything continues where it stood.
+ * <p>The reserved space should keep the disk from filling up, but another process can fill it
+ * quickly. By then the store's pending writes are committed or promised to other peers, so they
+ * cannot be dropped, and none is acknowledged before it is written. The writer therefore waits and
+ * retries. Meanwhile the disk counts as already full, whatever the file system reports: new writes
+ * fail immediately with disk_full, and leader reads continue. Once space is freed, everything
+ * resumes.
  */
 public final class StoreDisk implements DiskSpace, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(StoreDisk.class);
@@ -29,16 +29,16 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
     this.space = space;
   }
 
-  /** Whether the exception says that there is no room, and nothing worse. */
+  /** Whether the failure is only a lack of disk space. */
   public static boolean isFull(EngineException failure) {
     return failure.kind() == EngineException.Kind.NO_SPACE;
   }
 
   /**
-   * Does a write, as often as it takes until the disk has room for it.
+   * Runs a write, retrying while the disk is full.
    *
-   * @param write may be done again after it has failed
-   * @throws EngineException when it fails for another reason, or the store closes meanwhile
+   * @param write must be safe to repeat after a failure
+   * @throws EngineException if it fails for another reason, or the store closes meanwhile
    */
   public void persist(Runnable write) {
     try {
@@ -111,7 +111,7 @@ public final class StoreDisk implements DiskSpace, AutoCloseable {
     return waiting.get() > 0 ? Usage.ALREADY_FULL : space.usage();
   }
 
-  /** Ends the waiting: the store closes, and what was not written was not acknowledged. */
+  /** Aborts the waiting writes, none of which has been acknowledged. */
   @Override
   public void close() {
     closed.countDown();

@@ -1,9 +1,6 @@
 package io.rutile.store.disk;
 
-/**
- * Whether the store is fit to lead regions, as its health watch last found. Safe for use by any
- * thread.
- */
+/** Whether the store is fit to lead regions, as of its last health check. Thread-safe. */
 public final class StoreHealth {
   /** PD and clients avoid a store from this slow score on. */
   private static final int SLOW = 80;
@@ -25,7 +22,7 @@ public final class StoreHealth {
     }
   }
 
-  /** The one verdict on the store's disks; PD and the dashboard report it as it is. */
+  /** The overall state of the store's disks, which PD and the dashboard report unchanged. */
   public enum DiskVerdict {
     OK,
     SLOW,

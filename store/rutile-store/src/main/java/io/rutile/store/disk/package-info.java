@@ -1,6 +1,6 @@
 /**
- * How full and how slow the store's disk is, and what follows: when it has no room left, writes
- * wait and are not lost, new ones are refused, reads go on. When it hangs, leaders move.
+ * Disk usage and latency, and how the store reacts to them. When the disk is full, accepted writes
+ * wait, new ones are rejected and reads continue. When it hangs, leaders move away.
  */
 @NullMarked
 package io.rutile.store.disk;

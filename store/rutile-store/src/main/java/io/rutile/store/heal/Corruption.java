@@ -22,7 +22,7 @@ sealed interface Corruption {
   /** The region keys in which every replica has to be replaced. */
   KeyRange range();
 
-  /** The label of the metrics. */
+  /** The metric label. */
   String type();
 
   /** If not, the corruption is only reported to the operator, and the replicas stay. */
@@ -44,7 +44,7 @@ sealed interface Corruption {
 
   /** An SST file of region data. */
   record OfFile(CorruptFile file, KeyRange range) implements Corruption {
-    /** The file's largest key is deleted by itself, since its successor is no valid bound. */
+    /** The file's largest key is deleted separately, since its successor is not a valid bound. */
     void deleteKeys(WriteBatch batch) {
       byte[] start = DataKeys.of(range.start());
       byte[] end = DataKeys.endOf(range.end());

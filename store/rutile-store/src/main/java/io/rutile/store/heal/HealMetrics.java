@@ -4,7 +4,7 @@ import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
 import java.util.List;
 
-/** Corruption that was found and repaired. Thread-safe. */
+/** Metrics for corruption found and repaired. Thread-safe. */
 final class HealMetrics {
   private final CompatCounter found;
   private final CompatCounter repaired;
@@ -18,7 +18,7 @@ final class HealMetrics {
             "rutile_corruption_removed_total",
             "Corrupt files and replicas removed from this store.",
             "type");
-    // An alert on an increase needs the zero before it.
+    // Export zeros, which an alert on an increase needs.
     for (String type : List.of("sst", "blob", "replica", "metadata")) {
       found.labels(type);
       repaired.labels(type);

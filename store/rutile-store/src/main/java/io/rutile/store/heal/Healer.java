@@ -41,25 +41,25 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Takes corruption from suspicion to repair:
+ * Confirms and repairs corruption:
  *
  * <ol>
- *   <li>It confirms the suspicion and {@linkplain Quarantine quarantines} the key range.
- *   <li>It asks the replicas in that range to transfer their leadership, again and again.
- *   <li>PD hears of them in the store heartbeat, and moves or removes them where that is safe.
+ *   <li>It confirms a suspicion and {@linkplain Quarantine quarantines} the key range.
+ *   <li>It keeps asking the replicas in that range to transfer their leadership.
+ *   <li>The store heartbeat reports them to PD, which moves or removes them where that is safe.
  *   <li>Once no replica is left in the range, the corrupt file is dropped and the range released.
  *       If the file holds the store's own records, the whole store is rebuilt instead. While the
  *       rebuild would be refused, nothing is quarantined.
  *   <li>If there was no spare store, PD adds new peers here, with new IDs.
  * </ol>
  *
- * <p>A read error may pass, so data that was only unreadable is read again at growing intervals,
- * and its range is released if that succeeds.
+ * <p>A read error may be transient, so data that was only unreadable is reread at growing
+ * intervals, and its range is released if that succeeds.
  *
  * <p>Invariants: the healer never removes a replica. It drops a file only if the stored region
  * states show no replica in the file's range, and no snapshot enters the range until the file is
- * gone. What it knows is {@linkplain QuarantineFile saved}, and {@linkplain #restore restored}
- * before the first heartbeat, or PD would count a restarted store's replicas as sound.
+ * gone. Its findings are {@linkplain QuarantineFile saved}, and {@linkplain #restore restored}
+ * before the first heartbeat, or PD would count a restarted store's replicas as healthy.
  *
  * <p>Owned by: its own thread, which may block on disk.
  */
@@ -68,14 +68,14 @@ public final class Healer implements Agent {
   private static final long RETRY_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
   private static final long REREAD_MAX_NANOS = TimeUnit.MINUTES.toNanos(10);
 
-  // How long the result of a successor's probe holds. Read errors come and go.
+  // How long the probe of a leader transfer target stays valid. Read errors can be intermittent.
   private static final long READABLE_NANOS = TimeUnit.SECONDS.toNanos(10);
   private static final long UNREADABLE_NANOS = TimeUnit.MINUTES.toNanos(1);
 
   /**
-   * @param evacuate has the leader of a region offer it to the other voters
+   * @param evacuate asks a region's leader to transfer leadership to another voter
    * @param background runs a compaction
-   * @param compare has the replicas of a region compared, if this store leads it
+   * @param compare starts a consistency check of a region, if this store leads it
    * @param rebuildObstacle why a rebuild of the store would be refused
    * @param stateDir where the list of corrupt data is kept
    */
@@ -105,7 +105,7 @@ public final class Healer implements Agent {
   /** When each known corruption is next read again. */
   private final Map<Corruption, Reread> rereads = new HashMap<>();
 
-  /** Files that go when the engine is closed. */
+  /** Files that will be dropped when the engine is closed. */
   private final Set<String> awaitingClose = new HashSet<>();
 
   private final ArrayDeque<Recheck> rechecks = new ArrayDeque<>();
@@ -122,8 +122,8 @@ public final class Healer implements Agent {
   }
 
   /**
-   * Verifies again what was corrupt before the restart, and restores the verdicts, which only the
-   * other replicas could verify. Call it once the peers are loaded, before the first turn.
+   * Rechecks the data that was corrupt before the restart, and restores the verdicts, which only
+   * the other replicas could verify. Call it once the peers are loaded, before the first iteration.
    */
   public void restore() {
     if (!saved.load()) {
@@ -240,7 +240,7 @@ public final class Healer implements Agent {
     }
   }
 
-  /** Reads one suspected replica, unless a known file explains its failure. */
+  /** Reads one suspected replica, unless a known corrupt file explains its failure. */
   private void probeSuspect() {
     Map.Entry<Long, String> suspect = quarantine.takeSuspect();
     ReadView view = suspect == null ? null : viewOf(suspect.getKey());
@@ -270,7 +270,7 @@ public final class Healer implements Agent {
     if (ReplicaProbe.run(engine, range) == null) {
       return;
     }
-    // Only a failure that repeats is worth a replica.
+    // Replace the replica only if the failure repeats.
     EngineException failure = ReplicaProbe.run(engine, range);
     inspectFiles();
     if (failure != null && !isExplained(String.valueOf(failure.getMessage()))) {
@@ -421,7 +421,7 @@ public final class Healer implements Agent {
     }
   }
 
-  /** Blob garbage collection fails at a corrupt value until a compaction has dropped its key. */
+  /** Blob GC fails on a corrupt value until a compaction has dropped its key. */
   private void compact(KeyRange range) {
     try {
       for (Cf cf : Cf.data()) {

@@ -26,8 +26,8 @@ import java.util.stream.IntStream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The corruption that a store knows of, as its {@link Healer} last published it, and the way to
- * report more. A replica in a quarantined range avoids leading and is reported to PD. It still
+ * The store's known corruption, as last published by its {@link Healer}, and the entry point for
+ * reporting more. A replica in a quarantined range avoids leading and is reported to PD. It still
  * votes, applies and serves what it can read, since it may be the only copy. Thread-safe.
  */
 public final class Quarantine {
@@ -42,7 +42,10 @@ public final class Quarantine {
   private final AtomicLong version = new AtomicLong();
   private volatile List<Corruption> known = List.of();
 
-  /** By region, the epoch version at which a read met corruption. A split may leave that behind. */
+  /**
+   * By region, the epoch version at which a read hit corruption. A split may move the bad data to
+   * another region.
+   */
   private final Map<Long, Long> failedReads = new ConcurrentHashMap<>();
 
   private final ConcurrentSkipListSet<Long> toProbe = new ConcurrentSkipListSet<>();
@@ -56,7 +59,7 @@ public final class Quarantine {
   }
 
   /**
-   * Takes note of a failed read of a replica.
+   * Records a failed read of a replica.
    *
    * @return false if the failure is not corruption, and so is the caller's to handle
    */
@@ -74,7 +77,10 @@ public final class Quarantine {
     return true;
   }
 
-  /** A check has found that the replicas of a region differ; the first time, it is repeated. */
+  /**
+   * A consistency check found that a region's replicas differ. The first mismatch schedules a
+   * recheck.
+   */
   public void onReplicasDiffer(long regionId, boolean repeated) {
     differences.incrementAndGet();
     if (repeated) {
@@ -85,7 +91,7 @@ public final class Quarantine {
     }
   }
 
-  /** The replica here has differed from the majority twice, last at that log index. */
+  /** The local replica has differed from the majority twice, most recently at {@code index}. */
   public void onOutvoted(RegionImage image, long index) {
     verdicts.add(
         new Corruption.Outvoted(
@@ -97,7 +103,7 @@ public final class Quarantine {
     wake();
   }
 
-  /** How many checks have found replicas that differ, here or elsewhere. */
+  /** The number of consistency checks that have found a mismatch, on any replica. */
   public long differences() {
     return differences.get();
   }
@@ -142,8 +148,7 @@ public final class Quarantine {
   }
 
   /**
-   * Whether the rows in a range can all be read in two tries, and were not outvoted. Blocks on
-   * disk.
+   * Whether a range was not outvoted, and can be read in full within two attempts. Blocks on disk.
    */
   public boolean isIntact(EngineReader engine, KeyRange range) {
     return known.stream()
@@ -164,7 +169,7 @@ public final class Quarantine {
       failedReads.remove(image.id());
     }
     probed.put(image.id(), new Probed(image.version(), readable, expiresNanos));
-    toProbe.remove(image.id()); // Offers repeat while it is being read.
+    toProbe.remove(image.id()); // The request may have been repeated during the probe.
   }
 
   private boolean isCondemned(RegionImage image) {
@@ -206,12 +211,12 @@ public final class Quarantine {
     return known.isEmpty();
   }
 
-  /** Grows just before corruption is added or released. */
+  /** Increases just before corruption is added or released. */
   public long version() {
     return version.get();
   }
 
-  /** What is corrupt, a line each. */
+  /** A one-line description of each corruption. */
   public List<String> causes() {
     return known.stream().map(Corruption::cause).toList();
   }
@@ -221,7 +226,9 @@ public final class Quarantine {
     return reopen.minimalCompletionStage();
   }
 
-  /** What is corrupt in the store's own records. Only a rebuild of the store repairs that. */
+  /**
+   * Describes any corruption in the store's own records, which only a rebuild of the store repairs.
+   */
   public Optional<String> corruptMetadata() {
     return known.stream()
         .filter(Corruption.OfMetadata.class::isInstance)
@@ -243,7 +250,7 @@ public final class Quarantine {
     }
   }
 
-  /** A region and the failure that it met; null if there is none. */
+  /** The next suspected region and its read failure; null if there is none. */
   Map.@Nullable Entry<Long, String> takeSuspect() {
     return suspects.pollFirstEntry();
   }

@@ -82,7 +82,10 @@ final class QuarantineFile {
     return stored.contains(line(UNREADABLE, replica));
   }
 
-  /** What was listed for the peer that left these rows. It stays listed while it is known. */
+  /**
+   * Restores the verdicts on the peer that left this remnant. They stay listed until they are
+   * released.
+   */
   List<Corruption> verdictsOn(Region remnant) {
     KeyRange range =
         new KeyRange(remnant.getStartKey().toByteArray(), remnant.getEndKey().toByteArray());

@@ -9,13 +9,13 @@ import io.rutile.engine.api.ReadOptions;
 import io.rutile.store.region.DataKeys;
 import org.jspecify.annotations.Nullable;
 
-/** Reads all of a replica to see whether that is possible. Blocks on disk. Stateless. */
+/** Reads all of a replica's data to check that it is readable. Blocks on disk. */
 final class ReplicaProbe {
   private static final ReadOptions ONCE = ReadOptions.DEFAULT.withFillCache(false);
 
   private ReplicaProbe() {}
 
-  /** The corruption that the read met; null if there is none. */
+  /** The corruption that the read hit, or null. */
   static @Nullable EngineException run(EngineReader engine, KeyRange range) {
     byte[] start = DataKeys.of(range.start());
     byte[] end = DataKeys.endOf(range.end());

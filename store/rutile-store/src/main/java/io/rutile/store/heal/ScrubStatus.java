@@ -1,11 +1,11 @@
 package io.rutile.store.heal;
 
 /**
- * What a store's scrub is doing. The JSON of this record is a public API.
+ * The progress of a store's scrub. The JSON of this record is a public API.
  *
  * @param percent of the running scrub, by estimated bytes; 0 if none is running
  * @param files verified by the running or last scrub since the store started
- * @param regions whose replicas it has asked to compare themselves
+ * @param regions for which it has started a consistency check
  * @param skipped files and regions that it could not check
  * @param finishedMillis when the last scrub finished; 0 if none has
  */

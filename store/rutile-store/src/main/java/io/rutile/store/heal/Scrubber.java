@@ -29,12 +29,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Looks for corruption before a reader meets it. A scrub verifies every SST file of the store, then
- * has the replicas of each region that the store leads hash their data, which also reads their blob
- * files. What it finds goes to the {@link Healer}.
+ * Looks for corruption before a read hits it. A scrub verifies every SST file of the store, then
+ * runs a consistency check on each region that the store leads, which also reads the replicas' blob
+ * files. Findings go to the {@link Healer}.
  *
- * <p>It checks one file or region at a time, and then pauses for as long as those bytes take at its
- * rate. Files that are written during a scrub are left to the next one.
+ * <p>It checks one file or region at a time, then pauses to stay within its rate limit. Files that
+ * are written during a scrub are left to the next one.
  *
  * <p>Owned by: its own thread, which may block on disk. Any thread may call {@link #request} and
  * {@link #status}.
@@ -50,7 +50,10 @@ public final class Scrubber implements Agent {
 
   private static final long MIN_BYTES_PER_SECOND = 1 << 20;
 
-  /** What even an empty file or region counts as, since it costs a wakeup or a Raft entry. */
+  /**
+   * The minimum size charged for a file or region, since even an empty one costs a wakeup or a Raft
+   * entry.
+   */
   private static final long MIN_STEP_BYTES = 1 << 20;
 
   /** File numbers have leading zeros only up to six digits. */
@@ -58,7 +61,8 @@ public final class Scrubber implements Agent {
       Comparator.comparingInt(String::length).thenComparing(Comparator.naturalOrder());
 
   /**
-   * @param compare has a region's replicas compared; completes once this store has hashed its own
+   * @param compare runs a region's consistency check; completes once this store has hashed its
+   *     replica
    */
   public record Parts(
       KvEngine engine,
@@ -67,7 +71,7 @@ public final class Scrubber implements Agent {
       Supplier<ScrubConfig> config,
       LongFunction<CompletionStage<Void>> compare) {}
 
-  /** None is lost. */
+  /** Commands for the scrubber; never lost. */
   public enum Event {
     REQUESTED,
     COMPARED,
@@ -83,7 +87,7 @@ public final class Scrubber implements Agent {
   private ScrubRecord record;
   private long nextNanos;
 
-  // The running scrub.
+  // State of the running scrub.
   private boolean planned;
   private boolean requested;
   private boolean comparing;

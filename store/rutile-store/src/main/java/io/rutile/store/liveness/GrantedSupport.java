@@ -36,8 +36,8 @@ final class GrantedSupport {
   }
 
   /**
-   * Renews the promise, or begins an epoch. Another incarnation of the neighbor waits for the
-   * promise to run out: the request may be a late one from a process that is gone.
+   * Renews the promise, or begins an epoch. A different incarnation of the neighbor must wait for
+   * the promise to expire, since the request may be a delayed one from a dead process.
    */
   void onRequest(SupportRequest request, long timeoutNanos) {
     if (grant != null && grant.getRequest().getIncarnation() != request.getIncarnation()) {
@@ -74,8 +74,8 @@ final class GrantedSupport {
   }
 
   /**
-   * Whether the neighbor may have lost leaders to a withdrawal that recent. It has not if the same
-   * process is back and never released the epoch, as after a pause.
+   * Whether the neighbor may have lost leaders to a withdrawal in the last {@code nanos}. It has
+   * not if the same process is back and never released the epoch, as after a pause.
    */
   boolean wasLostWithin(long nanos) {
     if (withdrawn == null || time.hasPassed(withdrawnAt, nanos)) {

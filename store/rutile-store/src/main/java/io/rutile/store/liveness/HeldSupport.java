@@ -43,7 +43,9 @@ final class HeldSupport {
     return releasedEpoch;
   }
 
-  /** The end of the promise. It ends for good with the epoch, which has a bound of its own. */
+  /**
+   * The expiry of the promise. Each epoch has its own bound, which ends permanently with the epoch.
+   */
   LeaseBound bound() {
     return bound;
   }
@@ -71,7 +73,7 @@ final class HeldSupport {
     return true;
   }
 
-  /** Gives the epoch up for good: the neighbor may withdraw it as soon as it is told. */
+  /** Releases the epoch permanently. The neighbor may withdraw it as soon as it is notified. */
   void release(long nowNanos) {
     if (held) {
       held = false;

@@ -8,14 +8,13 @@ import java.util.TreeSet;
 import org.agrona.collections.Long2ObjectHashMap;
 
 /**
- * What a store knows about its neighbors. Immutable, except that the deadline of each {@link
- * #bound} moves. A new view is published only when something else changes, so readers compare by
- * identity.
+ * This store's view of its neighbors. Immutable, except that the deadline of each {@link #bound}
+ * moves. A new view is published only when something else changes, so readers compare by identity.
  */
 public final class LivenessView {
-  /** How a neighbor stands toward this store. */
+  /** The state of a neighbor's support for this store. */
   public enum State {
-    /** Just met: it has not had the time to answer. */
+    /** Newly discovered, and has not had time to answer. */
     PENDING,
     /** It does not take part: TiKV, an earlier release, or a store with liveness turned off. */
     LEGACY,
@@ -72,7 +71,7 @@ public final class LivenessView {
     return of(storeId).bound();
   }
 
-  /** Whether this store is unfit and leaves its regions to the others. */
+  /** Whether this store is unfit and is giving up its leaders. */
   public boolean isStandingDown() {
     return standingDown;
   }
@@ -106,7 +105,7 @@ public final class LivenessView {
     return of(storeId).unfit();
   }
 
-  /** Whether {@code storeId} says that it has given up on the leaders of {@code suspectId}. */
+  /** Whether {@code storeId} reports that it has given up on the leaders of {@code suspectId}. */
   public boolean suspects(long storeId, long suspectId) {
     return of(storeId).suspects().contains(suspectId);
   }

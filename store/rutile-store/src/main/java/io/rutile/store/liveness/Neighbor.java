@@ -11,13 +11,13 @@ import java.util.List;
  * Another store that shares regions with this one, and the support in both directions.
  *
  * <p>Support is renewed only by a round trip over the connections of both stores, so a link that
- * works in one direction fails like a dead one. The store that hears nothing releases its support,
- * which tells the one that still hears it.
+ * works in one direction fails like a dead one. The store that receives nothing releases its
+ * support, which notifies the store that still receives its heartbeats.
  *
  * <p>Owned by: the liveness thread.
  */
 final class Neighbor {
-  /** Timeouts for which a withdrawal is reported: long enough to fail over every region. */
+  /** How many timeouts a withdrawal is reported for: long enough to fail over every region. */
   private static final int SUSPECTED_TIMEOUTS = 10;
 
   private final Clock clock;
@@ -70,7 +70,7 @@ final class Neighbor {
       granted.onRequest(heartbeat.getRequest(), timeoutNanos);
     }
     if (standingDown) {
-      // No grant is expected, so being heard is enough not to be down.
+      // No grant is expected, so any heartbeat shows that the neighbor is up.
       noteRenewal(clock.monotonicNanos());
     } else if (heartbeat.hasGrant()
         && held.onGrant(heartbeat.getGrant(), clock.monotonicNanos(), timeoutNanos)) {

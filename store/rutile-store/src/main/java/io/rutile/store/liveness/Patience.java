@@ -3,12 +3,12 @@ package io.rutile.store.liveness;
 import java.time.Duration;
 
 /**
- * How long this store's support outlasts a silence, if it has recently stalled or been cut off.
- * Failing over thousands of leaders is itself load, so on overloaded machines each false alarm
- * would cause the next.
+ * The extra time for which neighbors keep supporting this store when it is silent, if it has
+ * recently stalled or been cut off. Failing over thousands of leaders is itself load, so on
+ * overloaded machines each false alarm would cause the next.
  *
- * <p>A store asks for patience only for its own leaders, so a healthy store's still fail over at
- * once. Patience delays withdrawal and release, but no lease relies on it.
+ * <p>A store asks for patience only for its own leaders, so a healthy store's leaders still fail
+ * over immediately. Patience delays withdrawal and release, but no lease relies on it.
  *
  * <p>Owned by: the liveness thread.
  */

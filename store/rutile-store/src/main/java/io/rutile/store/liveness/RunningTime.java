@@ -5,8 +5,8 @@ import io.rutile.base.clock.Ticker;
 import java.time.Duration;
 
 /**
- * The time for which this store has been listening, counted in ticks. A pause of any length counts
- * as one tick, so a store that was stopped or starved of CPU does not blame its neighbors for the
+ * The time for which this store has been running, counted in ticks. A pause of any length counts as
+ * one tick, so a store that was stopped or starved of CPU does not blame its neighbors for the
  * silence.
  *
  * <p>Owned by: the liveness thread.

@@ -23,11 +23,11 @@ import org.slf4j.LoggerFactory;
  * as a {@link LivenessView}. It has its own thread and touches no disk, so neither a busy store
  * loop nor a hung write delays a heartbeat.
  *
- * <p>The order within a turn keeps leases safe: end lease bounds, publish the view, and only then
- * send heartbeats. A neighbor therefore hears of a release only after every lease that relied on it
- * has ended, and of a grant only after peers here can see it.
+ * <p>The order within an iteration keeps leases safe: end lease bounds, publish the view, and only
+ * then send heartbeats. A neighbor therefore sees a release only after every lease that relied on
+ * it has ended, and a grant only after local peers can see it.
  *
- * <p>Owned by: the liveness thread. Public methods other than {@link Agent}'s are for any thread.
+ * <p>Owned by: the liveness thread. Public methods other than {@link Agent}'s are thread-safe.
  */
 public final class StoreLiveness implements Agent {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLiveness.class);
@@ -37,7 +37,7 @@ public final class StoreLiveness implements Agent {
 
   private static final Duration FORGET_INTERVAL = Duration.ofMinutes(1);
 
-  /** The rest of the store. Called on the liveness thread; must not block. */
+  /** Callbacks into the rest of the store. Called on the liveness thread; must not block. */
   public interface Host {
     void send(Heartbeat heartbeat);
 
@@ -97,7 +97,9 @@ public final class StoreLiveness implements Agent {
     this.view = new LivenessView(self.incarnation(), newStandings(), false);
   }
 
-  /** Connects it to the rest of the store, which needs it to be built. Before the first turn. */
+  /**
+   * Connects it to the rest of the store, which is built later. Call before the first iteration.
+   */
   public void attach(Host store) {
     host = store;
   }
@@ -144,7 +146,7 @@ public final class StoreLiveness implements Agent {
     doubts.merge(storeId, 1L, Long::sum);
   }
 
-  /** A store holds a replica of a region of this store. */
+  /** Starts monitoring a store that shares a region with this one. */
   public void watch(long storeId) {
     if (storeId != self.storeId() && !view.knows(storeId)) {
       offer(new Input.Watch(storeId));
@@ -152,9 +154,9 @@ public final class StoreLiveness implements Agent {
   }
 
   /**
-   * Says whether this store's disk hangs. An unfit store stands down: it releases all support, so
-   * its leases end and its regions elect other leaders at once. It does so only while a majority of
-   * the stores is fit, because otherwise no other store could take over, and it can still serve
+   * Reports whether this store's disk is hung. An unfit store stands down: it releases all support,
+   * so its leases end and its regions elect other leaders at once. It does so only while a majority
+   * of the stores is fit, because otherwise no other store could take over, and it can still serve
    * reads.
    */
   public void setUnfit(boolean unfit) {
@@ -246,9 +248,7 @@ public final class StoreLiveness implements Agent {
     }
   }
 
-  /**
-   * Publishes a view if anything has changed. Returns whether the neighbors should hear at once.
-   */
+  /** Publishes a view if anything has changed. Returns whether to send heartbeats immediately. */
   private boolean publish() {
     LivenessView old = view;
     boolean standingDown = unfit && isMajorityFit();

@@ -9,8 +9,8 @@ import io.rutile.store.region.SplitScan;
 import io.rutile.store.settings.RaftstoreConfig;
 
 /**
- * What the store as a whole accepts. Its peers decide by these rules and its heartbeat reports
- * their outcome, so PD and the store cannot disagree. Stateless.
+ * The store-wide rules for accepting leaders, writes and snapshots. Peers decide by these rules and
+ * the store heartbeat reports their outcome, so PD and the store cannot disagree.
  */
 public final class Admission {
   private Admission() {}

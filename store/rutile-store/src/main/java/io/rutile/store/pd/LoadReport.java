@@ -10,9 +10,9 @@ import java.util.Comparator;
 import java.util.List;
 
 /**
- * What the store as a whole was asked since its last report, and which of its peers are hot to
- * read: leaders report what is written, but any peer may be read. Owned by: the store heartbeat
- * worker.
+ * Computes the load statistics of a store heartbeat: totals since the last one, and the read-hot
+ * peers. Leaders report writes in region heartbeats, but any peer may serve reads. Owned by: the
+ * store heartbeat worker.
  */
 public final class LoadReport {
   private static final int HOT_MAX = 1_000;
@@ -22,7 +22,7 @@ public final class LoadReport {
 
   private LoadReport() {}
 
-  /** Fills in what came since the last call, {@code seconds} ago. */
+  /** Fills in the load since the last call, {@code seconds} ago. */
   public static void fill(
       StoreStats.Builder stats, Collection<RegionHandle> handles, long seconds) {
     long span = Math.max(1, seconds);

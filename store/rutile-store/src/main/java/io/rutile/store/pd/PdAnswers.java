@@ -12,9 +12,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * What a store asks the placement driver while it starts. Without answers it cannot go on, and a
- * driver that is busy or changes its leader answers later: so the store asks until it does. Used by
- * the thread that opens the store, which may block.
+ * Makes blocking PD calls during store startup. The store cannot start without PD, so calls are
+ * retried while PD is busy or changing its leader. Used by the thread that opens the store.
  */
 public final class PdAnswers {
   private static final Logger LOG = LoggerFactory.getLogger(PdAnswers.class);
@@ -27,10 +26,10 @@ public final class PdAnswers {
   }
 
   /**
-   * Waits for an answer.
+   * Waits for the response.
    *
-   * @param call may be made again after nobody answered it
-   * @throws RutileException when the placement driver refuses, or the store closes
+   * @param call repeated while PD is unavailable
+   * @throws RutileException if PD rejects the call, or the store closes
    */
   public <T> T await(Supplier<CompletionStage<T>> call) {
     while (true) {

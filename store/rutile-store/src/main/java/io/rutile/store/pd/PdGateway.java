@@ -17,26 +17,26 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.Consumer;
 
 /**
- * The placement driver as a store needs it. No method blocks; stages complete on any thread and
- * fail with a {@link io.rutile.base.error.RutileException} after the implementation's own retries.
- * Request headers are filled by the implementation.
+ * The PD operations that a store needs. No method blocks; stages complete on any thread and fail
+ * with a {@link io.rutile.base.error.RutileException} after the implementation's own retries. The
+ * implementation fills in request headers.
  */
 public interface PdGateway {
   long clusterId();
 
   CompletionStage<Boolean> isBootstrapped();
 
-  /** One new id, unique in the cluster. */
+  /** Allocates a cluster-wide unique ID. */
   CompletionStage<Long> allocId();
 
   /**
-   * Offers the first store and region.
+   * Bootstraps the cluster with its first store and region.
    *
-   * @return false when the cluster was bootstrapped before
+   * @return false if it was already bootstrapped
    */
   CompletionStage<Boolean> bootstrap(Store store, Region region);
 
-  /** Makes the store known, and says how commits have to be replicated. */
+  /** Registers the store, and returns the replication mode. */
   CompletionStage<ReplicationStatus> putStore(Store store);
 
   /** The store's metadata; tombstones included. */
@@ -47,18 +47,21 @@ public interface PdGateway {
 
   CompletionStage<StoreHeartbeatResponse> storeHeartbeat(StoreHeartbeatRequest report);
 
-  /** Queues a region's report; lost while there is no stream, which then asks for reports anew. */
+  /** Queues a region heartbeat. It is lost while the stream is down; see {@link #onReconnected}. */
   void regionHeartbeat(RegionHeartbeatRequest report);
 
-  /** Tells of a region's buckets and what was counted in them; may be lost. */
+  /** Reports a region's buckets and their statistics; may be lost. */
   void reportBuckets(RegionEpoch epoch, Buckets buckets);
 
-  /** Where orders to regions of this store go; called once, before the first report. */
+  /**
+   * Sets the listener for PD's operators on this store's regions. Called once, before the first
+   * heartbeat.
+   */
   void onRegionOrders(Consumer<RegionHeartbeatResponse> listener);
 
   /**
-   * Runs {@code listener} whenever the stream of reports comes back after it broke: who reads them
-   * now may not have heard the earlier ones. Called once, before {@link #onRegionOrders}.
+   * Runs {@code listener} whenever the region heartbeat stream reconnects, since PD may have missed
+   * earlier heartbeats. Called once, before {@link #onRegionOrders}.
    */
   void onReconnected(Runnable listener);
 
@@ -66,12 +69,12 @@ public interface PdGateway {
 
   CompletionStage<Void> reportBatchSplit(List<Region> regions);
 
-  /** The region as the placement driver knows it. */
+  /** PD's view of a region. */
   CompletionStage<Optional<Region>> regionById(long regionId);
 
-  /** The region that holds an encoded key, as the placement driver knows it. */
+  /** PD's view of the region that contains an encoded key. */
   CompletionStage<Optional<Region>> regionByKey(byte[] key);
 
-  /** One timestamp of the oracle. */
+  /** Fetches one timestamp from the TSO. */
   CompletionStage<Long> tso();
 }

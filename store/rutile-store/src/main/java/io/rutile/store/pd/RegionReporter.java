@@ -20,8 +20,8 @@ import java.util.function.LongFunction;
 import java.util.function.Supplier;
 
 /**
- * What one leader reports of its region: flow since the last report, size, peers that are down or
- * behind. Owned by: the peer's store loop.
+ * Builds and sends a leader's region heartbeats: flow since the last one, size, and down and
+ * pending peers. Owned by: the peer's store loop.
  */
 public final class RegionReporter {
   private static final long MILLIS_PER_SECOND = 1_000L;
@@ -32,28 +32,31 @@ public final class RegionReporter {
   private final Supplier<Duration> maxDown;
   private final LongFunction<Duration> storeDown;
 
-  /** Whom the last report named as pending. */
+  /** The pending peers in the last heartbeat. */
   private List<Peer> reportedPending = List.of();
 
   private RegionLoad.Totals reported = RegionLoad.Totals.ZERO;
 
-  /** What the region had when as much as {@code atBytes} and {@code atKeys} had been written. */
+  /** The region's size when the write counters were at {@code atBytes} and {@code atKeys}. */
   private long baseBytes;
 
   private long baseKeys;
   private long atBytes;
   private long atKeys;
 
-  /** Whether the size is known: before, it is only what was written since the peer came. */
+  /**
+   * Whether the size has been measured. Until then, it covers only writes since the peer was
+   * loaded.
+   */
   private boolean measured;
 
   private long lastReportSeconds;
   private RegionReplicationStatus replication = RegionReplicationStatus.getDefaultInstance();
 
   /**
-   * @param tick of the peer's Raft node, whose time stands still while the region sleeps
-   * @param maxDown peers that were silent for so long are down
-   * @param storeDown for how long a store has been down, which a sleeping region does not count
+   * @param tick the Raft tick interval; ticks stop while the region hibernates
+   * @param maxDown the silence after which a peer is down
+   * @param storeDown how long a store has been down, which covers hibernating regions
    */
   public RegionReporter(
       Consumer<RegionHeartbeatRequest> pd,
@@ -68,7 +71,7 @@ public final class RegionReporter {
     this.maxDown = maxDown;
   }
 
-  /** A look at the engine said how large the region is. */
+  /** Records a size measured by a split check. */
   public void onMeasured(long bytes, long keys) {
     rebase(bytes, keys);
     measured = true;
@@ -90,27 +93,27 @@ public final class RegionReporter {
   }
 
   /**
-   * Which replication state the region follows, and how far.
+   * Sets the region's replication status.
    *
-   * @param status with state id 0 where a majority always does
+   * @param status has state ID 0 in majority mode
    */
   public void onReplication(RegionReplicationStatus status) {
     replication = status;
   }
 
-  /** The region became one of so many: what it has is taken for an equal part. */
+  /** Assumes that a split into {@code parts} regions divided the data evenly. */
   public void onSplit(int parts) {
     rebase(approximateBytes() / parts, approximateKeys() / parts);
   }
 
-  /** A leadership begins, and with it the interval of the next report. */
+  /** Starts a new reporting interval when the peer becomes leader. */
   public void onLeading(long wallMillis) {
     reportedPending = List.of();
     reported = handle.load().totals();
     lastReportSeconds = wallMillis / MILLIS_PER_SECOND;
   }
 
-  /** PD takes a size of 0 for unknown, so an empty region has one byte, as in TiKV. */
+  /** PD treats a size of 0 as unknown, so an empty region reports one byte, as in TiKV. */
   private RegionHeartbeatRequest.Builder withSize() {
     RegionHeartbeatRequest.Builder request = RegionHeartbeatRequest.newBuilder();
     if (measured) {
@@ -127,7 +130,7 @@ public final class RegionReporter {
     return !reportedPending.isEmpty();
   }
 
-  /** Whether the last report named the peer as pending. */
+  /** Whether the last heartbeat listed the peer as pending. */
   public boolean reportedPending(long peerId) {
     for (Peer peer : reportedPending) {
       if (peer.getId() == peerId) {
@@ -137,7 +140,7 @@ public final class RegionReporter {
     return false;
   }
 
-  /** Peers whose log does not reach the leader's truncation point. */
+  /** Peers whose log does not reach the leader's truncated index. */
   public static List<Peer> pendingPeers(Region region, RaftStatus status, long truncatedIndex) {
     List<Peer> pending = new ArrayList<>();
     for (PeerProgress progress : status.progress()) {
@@ -172,7 +175,7 @@ public final class RegionReporter {
     return down;
   }
 
-  /** Requests by kind; the store does not know what the writes were, so all are puts. */
+  /** Requests by kind. The store does not distinguish writes, so all count as puts. */
   static QueryStats queries(RegionLoad.Totals load) {
     return QueryStats.newBuilder()
         .setGet(load.gets())
@@ -182,9 +185,9 @@ public final class RegionReporter {
   }
 
   /**
-   * Tells of a region that came out of a split before it has a leader, which will be the peer here:
-   * else nobody could find its keys until then. Its own reports follow. Peers that are behind here
-   * have nothing of the part either, and must not be promoted.
+   * Reports a new split region before it has elected a leader, naming the local peer as the
+   * expected one. Otherwise clients could not locate its keys until then. Peers that are pending in
+   * the parent lack the new region's data too, and must not be promoted.
    */
   public void reportPart(Region part, long storeId) {
     List<Peer> pending =

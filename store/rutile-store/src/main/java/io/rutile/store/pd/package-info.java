@@ -1,6 +1,5 @@
 /**
- * The placement driver as a store sees it: region reports, and the way there, {@link
- * io.rutile.store.pd.PdGateway}, which never blocks.
+ * The store's side of PD: heartbeats, and the non-blocking {@link io.rutile.store.pd.PdGateway}.
  */
 @NullMarked
 package io.rutile.store.pd;

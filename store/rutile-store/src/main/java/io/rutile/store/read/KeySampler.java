@@ -46,7 +46,7 @@ final class KeySampler {
         sorted.getFirst(), sorted.get(sorted.size() / 2), sorted.getLast(), entries);
   }
 
-  /** The keys of a get or batch get, each as a read of its own. */
+  /** The keys of a get or batch get, each as a separate read. */
   synchronized List<ReadRange> asGets() {
     return keys.stream().map(ReadRange::point).toList();
   }

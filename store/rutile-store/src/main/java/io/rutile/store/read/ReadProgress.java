@@ -12,13 +12,12 @@ import java.util.Objects;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The safe timestamps of all peers of this store, and what other stores ask to get theirs ahead:
- * whether a peer here still follows a leader. Safe for use by any thread; nothing blocks, no peer
- * is woken.
+ * Exposes the safe ts of this store's peers, and answers the CheckLeader requests with which other
+ * stores advance theirs. Thread-safe; never blocks or wakes a peer.
  *
- * <p>Why a follower's word counts: a peer publishes its term before it sends a vote of that term.
- * So when a majority says after some moment that it follows the leader of term T, whoever is
- * elected next is elected after that moment, and begins with a newer timestamp of the oracle.
+ * <p>A follower's answer can be trusted because a peer publishes its term before it sends a vote in
+ * that term. So if a majority confirms the leader of term T after some point in time, the next
+ * leader is elected after that point, and starts with a newer timestamp from the TSO.
  */
 public final class ReadProgress {
   private final RegionDirectory directory;
@@ -28,10 +27,10 @@ public final class ReadProgress {
   }
 
   /**
-   * A peer of this store as it is now.
+   * The current state of a local peer.
    *
-   * @param leader whether it leads and its range is its own: while the region is being split or
-   *     merged others may write there what this peer will never see
+   * @param leader whether it leads and owns its range; during a split or merge, other regions may
+   *     accept writes there that this peer will never see
    * @param appliedIndex everything up to it is readable
    */
   public record State(
@@ -59,16 +58,13 @@ public final class ReadProgress {
         : 0;
   }
 
-  /** Whether the store's observers have been told of the region's entries up to that one. */
+  /** Whether the store's observers have seen the region's entries up to {@code index}. */
   public boolean isObserved(long regionId, long index) {
     RegionHandle handle = directory.handle(regionId);
     return handle != null && handle.observedIndex() >= index;
   }
 
-  /**
-   * Whether the peer here follows (or is) that leader. If so, takes over what the leader says about
-   * the safe timestamp.
-   */
+  /** Whether the local peer follows (or is) that leader. If so, adopts the leader's safe ts. */
   public boolean confirm(LeaderInfo leader) {
     RegionHandle handle = directory.handle(leader.getRegionId());
     ReadView view = handle == null ? null : handle.view();
@@ -88,8 +84,8 @@ public final class ReadProgress {
   }
 
   /**
-   * The least safe timestamp of the regions that share encoded keys with [start, end), empty ends
-   * meaning no bound; those that have none yet are left out. 0 when there is no other.
+   * The minimum safe ts of the regions that overlap the encoded range [start, end), where empty
+   * keys are unbounded. Regions without a safe ts are ignored; 0 if none has one.
    */
   public long safeTs(byte[] start, byte[] end) {
     Collection<RegionHandle> handles =

@@ -5,11 +5,11 @@ import io.rutile.engine.api.InPlaceCursor;
 import io.rutile.store.region.DataKeys;
 import org.jspecify.annotations.Nullable;
 
-/** Entries of one region in place, under keys without the data prefix. */
+/** An in-place cursor over one region, whose keys lack the data prefix. */
 final class RegionCursor extends InPlaceCursor {
   private static final int PREFIX_BYTES = 1;
 
-  /** Is told at the end how much was read. */
+  /** Receives the read totals when the cursor closes. */
   interface Counter {
     void add(long entries, long bytes);
   }
@@ -24,7 +24,7 @@ final class RegionCursor extends InPlaceCursor {
   private long sampleAfter;
 
   /**
-   * @param inner stays within the region by its own bounds
+   * @param inner must already be bounded by the region
    */
   RegionCursor(InPlaceCursor inner, Counter counter, @Nullable KeySampler sampler) {
     this.sampler = sampler;

@@ -13,9 +13,9 @@ import java.util.function.BooleanSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The cached rows of one region under its leader's lease. As with snapshots, the view and its lease
- * are tested after the rows were read. Counts what is read; the sums go to the region's heartbeat.
- * Owned by one thread.
+ * Reads one region's cached rows under its leader's lease. As with snapshots, the view and its
+ * lease are checked after the read. Reads are counted for the region heartbeat. Owned by one
+ * thread.
  */
 public final class RegionRowCacheReader implements RowCacheReader {
   private final CachedRows rows;
@@ -28,8 +28,8 @@ public final class RegionRowCacheReader implements RowCacheReader {
   private byte[] lastKey = Bytes.EMPTY;
 
   /**
-   * @param leased whether {@code view} is still the region's and its lease valid at the time of the
-   *     call; a view that was replaced may have given keys to another region
+   * @param leased whether {@code view} is still current and its lease still valid; a replaced view
+   *     may have lost keys to another region
    */
   public RegionRowCacheReader(
       CachedRows rows, RegionHandle handle, ReadView view, BooleanSupplier leased) {

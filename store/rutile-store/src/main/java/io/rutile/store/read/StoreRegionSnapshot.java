@@ -27,9 +27,9 @@ import java.util.concurrent.atomic.AtomicBoolean;
 import org.jspecify.annotations.Nullable;
 
 /**
- * An engine snapshot seen through one region: keys without the data prefix, nothing outside the
- * range. Counts what is read, and how often; the sums go to the region's load when it is closed.
- * Any thread may read; the counts may miss a few reads made by several threads at once.
+ * An engine snapshot restricted to one region, with keys that lack the data prefix. Counts reads,
+ * and adds them to the region's load when it is closed. Any thread may read, but concurrent reads
+ * may be undercounted.
  */
 public final class StoreRegionSnapshot implements RegionSnapshot {
   private final EngineSnapshot data;
@@ -112,7 +112,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
         data.inPlace(cf, range.lower, range.upper, options), this::onEntries, samplerOf(cf));
   }
 
-  /** The next lock may lie far beyond the last row of a scan. */
+  /** The lock CF is not sampled, since the next lock may be far beyond the last row of a scan. */
   private @Nullable KeySampler samplerOf(Cf cf) {
     return cf == Cf.LOCK ? null : sampler;
   }
@@ -122,10 +122,10 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     readBytes += bytes;
   }
 
-  /** Bounds in the engine. */
+  /** A range of data keys. */
   private record DataRange(byte[] lower, byte[] upper) {}
 
-  /** The part of a scan's range that the region has, which is noted as the range that was read. */
+  /** Clamps a scan's range to the region, and records it for the load statistics. */
   private DataRange clamp(byte[] lower, byte[] upper) {
     byte[] first = Bytes.compare(lower, image.start()) < 0 ? image.start() : lower;
     byte[] end = upper;
@@ -268,7 +268,7 @@ public final class StoreRegionSnapshot implements RegionSnapshot {
     }
   }
 
-  /** A cursor that shows keys without the data prefix and stays between two data keys. */
+  /** An iterator that strips the data prefix and stays between two data keys. */
   private final class Cursor implements EngineIterator {
     private final EngineIterator inner;
     private final byte[] lower;

@@ -1,8 +1,8 @@
 /**
- * Reads that do not visit the store loop: snapshots of one region, and its hot rows.
+ * Reads that bypass the store loop: region snapshots and the row cache.
  *
- * <p>Invariant: a snapshot handed out under a lease was taken while no other peer could lead the
- * region, and holds every write that had been acknowledged before it was asked for.
+ * <p>Invariant: a snapshot served under a lease was taken while no other peer could lead the
+ * region, and contains every write that was acknowledged before it was requested.
  */
 @NullMarked
 package io.rutile.store.read;

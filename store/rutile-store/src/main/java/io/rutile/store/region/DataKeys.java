@@ -2,7 +2,7 @@ package io.rutile.store.region;
 
 import java.util.Arrays;
 
-/** User keys as they stand in the engine: with the byte 'z' before them. */
+/** Converts between region keys and the engine's data keys, which have the prefix 'z'. */
 public final class DataKeys {
   public static final byte PREFIX = 'z';
   private static final byte[] MAX = {PREFIX + 1};
@@ -16,12 +16,12 @@ public final class DataKeys {
     return dataKey;
   }
 
-  /** An exclusive upper bound; the empty key, no bound, becomes the end of all data. */
+  /** The data key for an exclusive end key. The empty key maps to the end of all data. */
   public static byte[] endOf(byte[] endKey) {
     return endKey.length == 0 ? MAX.clone() : of(endKey);
   }
 
-  /** The user key of a data key. */
+  /** Strips the data prefix. */
   public static byte[] origin(byte[] dataKey) {
     return Arrays.copyOfRange(dataKey, 1, dataKey.length);
   }

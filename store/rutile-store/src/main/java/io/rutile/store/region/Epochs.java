@@ -4,7 +4,7 @@ import io.rutile.proto.metapb.RegionEpoch;
 import io.rutile.proto.raftcmdpb.AdminCmdType;
 
 /**
- * Which commands look at which half of an epoch, and which change it. Every peer must decide the
+ * Which commands check and which change an epoch's version and conf_ver. Every peer must decide the
  * same, at propose and again at apply, so this table is part of the replicated state machine.
  */
 public final class Epochs {
@@ -35,9 +35,9 @@ public final class Epochs {
   }
 
   /**
-   * Whether a region in flashback refuses the command: it keeps its range and its peers. The second
-   * half of a merge that began before is let through, or a flashback of both regions would
-   * deadlock: its source can be prepared only after the merge.
+   * Whether a region in flashback rejects the command, in order to keep its range and peers. A
+   * merge that has already begun may finish, or a flashback of both regions would deadlock: its
+   * source can be prepared only after the merge.
    */
   public static boolean isHeldByFlashback(AdminCmdType type) {
     return switch (type) {
@@ -58,20 +58,20 @@ public final class Epochs {
   }
 
   /**
-   * Whether ordinary writes that were proposed for a region at {@code version} may still take
-   * effect: its members may have changed since, its range may not.
+   * Whether ordinary writes proposed at {@code version} may still take effect. The region's peers
+   * may have changed since, but its range may not.
    */
   public static boolean admitsWrites(long version, RegionImage current) {
     return version == current.version();
   }
 
-  /** Whether an admin command with {@code asked} may run on a region at {@code current}. */
+  /** Whether an admin command with epoch {@code asked} may run on a region at {@code current}. */
   public static boolean admits(Rule rule, RegionEpoch asked, RegionEpoch current) {
     return (!rule.checksVersion() || asked.getVersion() == current.getVersion())
         && (!rule.checksConfVer() || asked.getConfVer() == current.getConfVer());
   }
 
-  /** Whether {@code a} is older than {@code b} in either half. */
+  /** Whether {@code a} is older than {@code b} in version or conf_ver. */
   public static boolean isStale(RegionEpoch a, RegionEpoch b) {
     return a.getVersion() < b.getVersion() || a.getConfVer() < b.getConfVer();
   }

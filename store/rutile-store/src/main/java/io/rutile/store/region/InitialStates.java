@@ -11,8 +11,8 @@ import io.rutile.proto.raftserverpb.RaftTruncatedState;
 import io.rutile.proto.raftserverpb.RegionLocalState;
 
 /**
- * State of a region that was founded, not copied: its log begins at index 5 in term 5, so that a
- * peer without data, whose log begins at 0, always needs a snapshot.
+ * The initial state of a region created by bootstrap or split. Its log begins at index 5 in term 5,
+ * so that an uninitialized peer, whose log begins at 0, always needs a snapshot.
  */
 public final class InitialStates {
   public static final long LOG_INDEX = 5;
@@ -35,7 +35,7 @@ public final class InitialStates {
         .build();
   }
 
-  /** The log state of a founded region; term and vote that the peer already gave are kept. */
+  /** The initial Raft state, keeping any term and vote that the peer already has. */
   public static RaftLocalState raftState(RaftLocalState given) {
     HardState hard = given.getHardState();
     return RaftLocalState.newBuilder()

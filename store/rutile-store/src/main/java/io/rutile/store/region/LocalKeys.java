@@ -23,7 +23,9 @@ public final class LocalKeys {
     return new byte[] {LOCAL, 0x01};
   }
 
-  /** The region that this store means to found the cluster with, until it is known to have. */
+  /**
+   * The first region, from before it is offered to PD until the outcome of the bootstrap is known.
+   */
   public static byte[] prepareBootstrap() {
     return new byte[] {LOCAL, 0x02};
   }

@@ -42,7 +42,7 @@ public final class LocalRecords {
     return stored == null ? null : parseRegionState(regionId, stored);
   }
 
-  /** How far a region has applied its log; null if it has no data here. */
+  /** The apply state of a region; null if it has no data here. */
   public static @Nullable RaftApplyState applyState(EngineReader engine, long regionId) {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.applyState(regionId));
     return stored == null
@@ -64,8 +64,8 @@ public final class LocalRecords {
   }
 
   /**
-   * @param what the record and its region, for the message
-   * @throws CorruptionException when the bytes are not such a message
+   * @param what names the record in the error message
+   * @throws CorruptionException if the bytes cannot be parsed
    */
   public static <M> M parse(Parser<M> parser, byte[] bytes, String what) {
     try {

@@ -1,7 +1,7 @@
 package io.rutile.store.region;
 
 /**
- * What one read looked at, in encoded keys.
+ * The range that one read covered, in encoded keys.
  *
  * @param from the lowest key
  * @param middle the median key

@@ -3,19 +3,18 @@ package io.rutile.store.region;
 import io.rutile.raft.core.LeaderLease;
 
 /**
- * A peer as readers see it, published by its store loop whenever one of these facts changes.
- * Immutable but for the lease, which has its own rules.
+ * The state of a peer that readers need, published by its store loop on every change. Immutable
+ * except for the lease and the safe ts.
  *
  * @param leader whether the peer leads the region in {@code term}
- * @param rangeChanging whether a split or merge is under way, after which others may write to keys
- *     of this region while the peer does not know yet: until then it reads nothing on its own
- * @param leaderId the leader it knows of, 0 for none
- * @param appliedTerm term of the newest applied entry: a leader reads locally only once an entry of
- *     its own term is applied, for then everything committed before it is
- * @param maxTsSynced whether max_ts was brought up to the oracle since the peer began to lead
- * @param flashbackStartTs start_ts of a running flashback, which alone may read; 0 when there is
- *     none
- * @param safeTs what stale reads may count on
+ * @param rangeChanging whether a split or merge is in progress. Another region may accept writes to
+ *     these keys before this peer applies it, so local reads are suspended
+ * @param leaderId the known leader, or 0
+ * @param appliedTerm term of the last applied entry. A leader reads locally only once it has
+ *     applied an entry of its own term, and hence all earlier committed entries
+ * @param maxTsSynced whether max_ts has been synced with PD since the peer became leader
+ * @param flashbackStartTs start_ts of the flashback in progress, which alone may read; 0 for none
+ * @param safeTs the bound for stale reads
  */
 public record ReadView(
     RegionImage image,
@@ -30,14 +29,14 @@ public record ReadView(
     SafeTs safeTs) {
 
   /**
-   * Whether the region's keys are this leader's alone, as long as nobody else is elected: all that
-   * earlier leaders left is applied, and no other region is about to take keys over.
+   * Whether this leader has its range to itself until another is elected: all entries of earlier
+   * terms are applied, and no split or merge is in progress.
    */
   public boolean ownsRange() {
     return leader && !rangeChanging && appliedTerm == term;
   }
 
-  /** Whether a read at {@code nowNanos} needs no word with the group. */
+  /** Whether a read at {@code nowNanos} can be served without ReadIndex. */
   public boolean leasedAt(long nowNanos) {
     return ownsRange() && lease.validAt(nowNanos);
   }

@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.concurrent.atomic.AtomicLongArray;
 
 /**
- * Parts of one region of about the same size, and what is read and written in each. The placement
- * driver and readers of whole tables work with them where a region is too coarse.
+ * A region's buckets: subranges of similar size, each with read and write statistics. PD and table
+ * scans use them where a region is too coarse.
  *
- * <p>The bounds never change: a new look at the region makes new buckets, with a higher version.
- * Counts go to the bucket in which a request begins; a scan's are spread evenly over the buckets
- * that it covers. Safe for use by any thread; a request that ends while the counts are taken counts
- * in this report or in the next.
+ * <p>The bounds are immutable; a split check creates a new instance with a higher version. A
+ * request is counted in the bucket where it starts, and a scan's keys and bytes are spread evenly
+ * over the buckets that it covers. Thread-safe; a request that ends while a report is being taken
+ * counts in that report or the next.
  */
 public final class RegionBuckets {
   private final long epochVersion;
@@ -29,9 +29,9 @@ public final class RegionBuckets {
   private final AtomicLongArray writtenBytes;
 
   /**
-   * @param epochVersion of the region whose range the bounds cover
-   * @param version grows with each change of bounds, over all leaders of the region
-   * @param bounds encoded keys, ascending: the region's start, what lies between, its end
+   * @param epochVersion the region's version when the bounds were computed
+   * @param version increases with each change of bounds, across leaders
+   * @param bounds encoded keys, ascending, from the region's start key to its end key
    */
   public RegionBuckets(long epochVersion, long version, List<byte[]> bounds) {
     if (bounds.size() < 2) {
@@ -57,19 +57,18 @@ public final class RegionBuckets {
     return bounds;
   }
 
-  /** What requests say and hear of them. */
+  /** The version and bounds, as exchanged with clients. */
   public Buckets published() {
     return published;
   }
 
-  /** Whether these are the same parts. */
   public boolean sameBounds(List<byte[]> others) {
     return Arrays.deepEquals(bounds.toArray(), others.toArray());
   }
 
   /**
-   * The bucket of a key that begins at {@code offset}; keys outside the region fall to the first or
-   * the last one.
+   * The bucket of the key that starts at {@code offset}. Keys outside the region map to the first
+   * or last bucket.
    */
   int indexOf(byte[] key, int offset) {
     int low = 0;
@@ -100,14 +99,14 @@ public final class RegionBuckets {
     }
   }
 
-  /** A key as it stands in the engine, with one byte before it, was written or deleted. */
+  /** Counts a put or delete of a data key. */
   public void onWritten(byte[] dataKey, long bytes) {
     int bucket = indexOf(dataKey, 1);
     writes.incrementAndGet(bucket);
     writtenBytes.addAndGet(bucket, bytes);
   }
 
-  /** What was counted since the last call, which is forgotten. */
+  /** Returns the statistics since the last call, and resets them. */
   public io.rutile.proto.metapb.Buckets takeReport(long regionId, long periodMillis) {
     BucketStats.Builder stats = BucketStats.newBuilder();
     for (int i = 0; i < starts.length; i++) {

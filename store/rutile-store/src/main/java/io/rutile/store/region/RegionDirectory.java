@@ -15,18 +15,18 @@ import java.util.stream.Stream;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Every region with a peer on this store: by id for requests, which take no lock, and by key for
- * the rare questions about neighbours. Safe for use by any thread.
+ * Indexes the regions that have a peer on this store: by ID for requests, without locking, and by
+ * key for the rarer range lookups. Thread-safe.
  *
- * <p>Invariant: the ranges of the initialised regions in it do not overlap. A region's entry is
- * changed only by the loop that owns its peer; because neighbours may belong to other loops, the
- * key order is guarded by this object's monitor, held for a few map operations.
+ * <p>Invariant: the ranges of its initialized regions do not overlap. A region's entry is changed
+ * only by the loop that owns its peer. Adjacent regions may belong to other loops, so the key index
+ * is guarded by this object's monitor, which is held for only a few map operations.
  */
 public final class RegionDirectory {
-  /** Regions named in epoch_not_match besides the one that was asked for. */
+  /** The most siblings that an epoch_not_match error lists. */
   private static final int MAX_SIBLINGS = 10;
 
-  /** The heap of an idle peer, if its keys are short. */
+  /** The heap usage of an idle peer with short keys. */
   private static final long PEER_BYTES = 8 << 10;
 
   private static final int SHORT_KEY_BYTES = 256;
@@ -35,7 +35,7 @@ public final class RegionDirectory {
   private final Map<Long, RegionHandle> byId = new ConcurrentHashMap<>();
   private final TreeMap<byte[], RegionImage> byStart = new TreeMap<>(Bytes.ORDER);
 
-  /** By the region that they are reserved for. */
+  /** Ranges reserved for incoming snapshots, by region ID. */
   private final Map<Long, List<RegionImage>> rangeClaims = new HashMap<>();
 
   /** Ranges of removed peers whose data has yet to be deleted. */
@@ -47,7 +47,7 @@ public final class RegionDirectory {
   /** Ranges with corrupt data. */
   private volatile List<KeyRange> quarantined = List.of();
 
-  /** Regions that a split has written, until their peers exist. */
+  /** Regions that a split has persisted, until their peers exist. */
   private final Map<Long, RegionImage> splitClaims = new HashMap<>();
 
   private long highestId;
@@ -64,7 +64,7 @@ public final class RegionDirectory {
     return byId.values();
   }
 
-  /** The initialized regions whose peer here knows no leader. */
+  /** The initialized regions whose local peer has no known leader. */
   public List<Long> leaderless() {
     List<Long> found = new ArrayList<>();
     for (RegionHandle handle : byId.values()) {
@@ -77,10 +77,10 @@ public final class RegionDirectory {
   }
 
   /**
-   * Adds a peer. One that was made for a message, before it knew its region's range, gives way to a
-   * split that founds the region here.
+   * Adds a peer. An uninitialized peer that was created for a Raft message yields to a split that
+   * creates the region here.
    *
-   * @return false when a split has claimed the region for another peer
+   * @return false if a split has claimed the region for another peer
    */
   public synchronized boolean add(RegionHandle handle) {
     RegionImage claimed = splitClaims.get(handle.regionId());
@@ -91,7 +91,10 @@ public final class RegionDirectory {
     return true;
   }
 
-  /** A split means to found the region here. Refused when a newer peer of it came by message. */
+  /**
+   * Claims a region that a split is about to create. Fails if a Raft message has created a newer
+   * peer of it.
+   */
   public synchronized boolean claimForSplit(RegionImage part) {
     RegionHandle held = byId.get(part.id());
     if (held != null && held.peerId() > part.self().getId()) {
@@ -110,7 +113,7 @@ public final class RegionDirectory {
     return isFree(image.start(), image.end()) && claimForSplit(image);
   }
 
-  /** The peer that a split founded is there. */
+  /** Releases a split's claim once its peer exists. */
   public synchronized void releaseClaim(long regionId) {
     splitClaims.remove(regionId);
   }
@@ -121,12 +124,12 @@ public final class RegionDirectory {
   }
 
   /**
-   * Reserves a range for a region whose snapshot is coming, in addition to what it has reserved
-   * before, until {@link #releaseRange}.
+   * Reserves a range for a region's incoming snapshot, in addition to its earlier reservations,
+   * until {@link #releaseRange}.
    *
-   * @param others regions that have to give way for it, whose ranges are reserved as well
-   * @return false while a split is creating the region, when another region has reserved keys of
-   *     them, or when they are being cleared or are quarantined
+   * @param others regions that the snapshot will replace, whose ranges are reserved as well
+   * @return false while a split is creating the region, or if the ranges are reserved by another
+   *     region, being cleared or quarantined
    */
   public synchronized boolean claimRange(RegionImage image, List<RegionImage> others) {
     List<RegionImage> wanted = new ArrayList<>(others);
@@ -143,7 +146,9 @@ public final class RegionDirectory {
     return true;
   }
 
-  /** Whether a reserved range is ready for its snapshot, after other regions have given way. */
+  /**
+   * Whether a reserved range is ready for its snapshot, now that other regions have been removed.
+   */
   public synchronized boolean isVacant(RegionImage image) {
     return isVacant(image, List.of(image));
   }
@@ -180,8 +185,8 @@ public final class RegionDirectory {
   }
 
   /**
-   * Refuses snapshots in a removed peer's range until {@link #endClearing}. The deletion of its
-   * data would otherwise take theirs with it.
+   * Rejects snapshots in a removed peer's range until {@link #endClearing}, since deleting its data
+   * would delete theirs too.
    */
   public synchronized void beginClearing(RegionImage image) {
     clearing.add(image);
@@ -191,7 +196,9 @@ public final class RegionDirectory {
     clearing.remove(image);
   }
 
-  /** Refuses snapshots in these ranges: dropping a corrupt file would take their data with it. */
+  /**
+   * Rejects snapshots in these ranges, since dropping a corrupt file would delete their data too.
+   */
   public synchronized void setQuarantined(List<KeyRange> ranges) {
     quarantined = List.copyOf(ranges);
   }
@@ -227,7 +234,7 @@ public final class RegionDirectory {
     }
   }
 
-  /** Records the range of a region that has taken in another one, whose own range goes. */
+  /** Records the range of a merge target, and removes the source's. */
   public synchronized void putMerged(RegionImage previous, RegionImage merged, Region source) {
     removeRange(source.getId(), source.getStartKey().toByteArray());
     putRange(previous, merged);
@@ -244,7 +251,7 @@ public final class RegionDirectory {
     }
   }
 
-  /** Initialised regions that share keys with [start, end). */
+  /** Initialized regions that overlap [start, end). */
   public synchronized List<RegionImage> overlapping(byte[] start, byte[] end) {
     List<RegionImage> found = new ArrayList<>();
     byte[] from = byStart.floorKey(start);
@@ -265,14 +272,14 @@ public final class RegionDirectory {
     return entry != null && entry.getValue().contains(key) ? entry.getValue() : null;
   }
 
-  /** All initialised regions in key order. */
+  /** All initialized regions in key order. */
   public synchronized List<RegionImage> images() {
     return new ArrayList<>(byStart.values());
   }
 
   /**
-   * What a client with an old epoch should learn: the region itself, then those that a split has
-   * probably made of it, which are its neighbours on the side that split off.
+   * The regions for an epoch_not_match error: the region itself, then its neighbors on the side
+   * that splits off, which were probably split from it.
    */
   public synchronized List<Region> currentRegions(RegionImage image, boolean rightDerive) {
     List<Region> regions = new ArrayList<>();

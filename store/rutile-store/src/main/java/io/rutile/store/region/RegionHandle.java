@@ -3,7 +3,7 @@ package io.rutile.store.region;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What other threads may hold of a peer: where its owner is, and the images that the owner
+ * The part of a peer that other threads may access: its owning loop, and the state that it
  * publishes. Written by the peer's store loop and apply worker, read by any thread.
  */
 public final class RegionHandle {
@@ -40,7 +40,7 @@ public final class RegionHandle {
     return loopIndex;
   }
 
-  /** The newest image for readers, null while the peer is not initialised. */
+  /** The latest read view, or null while the peer is uninitialized. */
   public @Nullable ReadView view() {
     return view;
   }
@@ -51,8 +51,8 @@ public final class RegionHandle {
   }
 
   /**
-   * Index of the newest entry whose changes are readable. Published after the engine has them and
-   * before their writers hear of it.
+   * Index of the last entry whose changes are readable. Published after the engine write and before
+   * the proposals complete.
    */
   public long appliedIndex() {
     return appliedIndex;
@@ -69,19 +69,20 @@ public final class RegionHandle {
     appliedIndex = index;
   }
 
-  /** Observers have been told of the entries up to it, which is later than they can be read. */
+  /** Index of the last entry that observers have seen. It trails the applied index. */
   public long observedIndex() {
     return observedIndex;
   }
 
-  /** Apply worker only: observers have been told of all that is applied. */
+  /** Apply worker only. Call once observers have seen all applied entries. */
   public void publishObserved() {
     observedIndex = appliedIndex;
   }
 
   /**
-   * How many results with events the apply worker has sent to the peer, which must not go beyond
-   * one that it has not taken yet. Counted before the applied index that includes it is published.
+   * How many results with events the apply worker has sent to the peer, which must not advance past
+   * one that it has not handled yet. Incremented before the applied index that includes the event
+   * is published.
    */
   public int events() {
     return events;
@@ -94,9 +95,9 @@ public final class RegionHandle {
   }
 
   /**
-   * Whether the peer waits for entries to be applied, and so wants to hear of each step; else it
-   * looks at {@link #appliedIndex()} when it has something to do. The apply worker asks after it
-   * has published a step, the peer looks once more after it has said so: one of them notices.
+   * Whether the peer is waiting for entries to be applied, and so needs every apply result.
+   * Otherwise it reads {@link #appliedIndex()} when it next runs. The apply worker checks this flag
+   * after publishing, and the peer rereads the index after setting it, so no progress is missed.
    */
   public boolean isFollowed() {
     return followed;
@@ -107,7 +108,7 @@ public final class RegionHandle {
     followed = on;
   }
 
-  /** Whether the peer sleeps because its region is idle; may lag behind by a tick. */
+  /** Whether the peer is hibernating; may lag by a tick. */
   public boolean hibernating() {
     return hibernating;
   }
@@ -127,7 +128,7 @@ public final class RegionHandle {
     mergedInto = targetId;
   }
 
-  /** The region's parts, null while they are not known or not wanted. */
+  /** The region's buckets; null if they are disabled or not computed yet. */
   public @Nullable RegionBuckets buckets() {
     return buckets;
   }
@@ -137,7 +138,7 @@ public final class RegionHandle {
     buckets = found;
   }
 
-  /** What is asked of the peer. */
+  /** The peer's read and write statistics. */
   public RegionLoad load() {
     return load;
   }

@@ -9,8 +9,8 @@ import java.util.function.Predicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A region as of one epoch, seen by one store: an immutable value with the fields that hot paths
- * need already unpacked.
+ * An immutable view of a region at one epoch, from one store, with the fields that hot paths need
+ * already unpacked.
  */
 public final class RegionImage {
   private final Region region;
@@ -25,7 +25,7 @@ public final class RegionImage {
   private final Peer[] peers;
 
   /**
-   * @param self this store's peer, which need not be a member (any more)
+   * @param self this store's peer, which need not be a member
    */
   public RegionImage(Region region, Peer self) {
     this.region = region;
@@ -72,7 +72,7 @@ public final class RegionImage {
     return confVer;
   }
 
-  /** A region has peers once its peer here was founded, split off or restored from a snapshot. */
+  /** Whether the local peer has been initialized by bootstrap, a split or a snapshot. */
   public boolean initialized() {
     return peerIds.length > 0;
   }
@@ -81,7 +81,7 @@ public final class RegionImage {
     return Bytes.inRange(key, start, end);
   }
 
-  /** Whether the exclusive range end {@code key} (empty: no bound) lies within. */
+  /** Whether the exclusive end key {@code key} (empty for unbounded) is within the region. */
   public boolean containsEnd(byte[] key) {
     if (key.length == 0) {
       return end.length == 0;
@@ -116,7 +116,7 @@ public final class RegionImage {
     return null;
   }
 
-  /** The same peer in a changed region; a changed role of the peer is taken over. */
+  /** The image of a changed region, with the local peer's new role. */
   public RegionImage with(Region changed) {
     Peer member = self;
     for (Peer peer : changed.getPeersList()) {

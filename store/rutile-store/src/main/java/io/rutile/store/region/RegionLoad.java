@@ -6,19 +6,18 @@ import java.util.concurrent.atomic.AtomicLongArray;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * What was read and written in one region since its peer is here. Totals only grow. Safe for use by
- * any thread.
+ * Cumulative read and write statistics of one region since its local peer was loaded. Thread-safe.
  *
- * <p>While somebody looks for a key at which to split, every n-th read is remembered. Which one
- * that is may be off by a few when several threads count at once, which is as good.
+ * <p>While load-based splitting is looking for a split key, every nth read is sampled. Concurrent
+ * readers may shift the sampling by a few reads, which is harmless.
  */
 public final class RegionLoad {
-  /** Reads remembered between two looks. */
+  /** The most samples kept between two calls of {@link #takeSamples}. */
   private static final int SAMPLES_MAX = 64;
 
   private static final int NEVER = Integer.MAX_VALUE;
 
-  /** Totals at one moment. */
+  /** A snapshot of the counters. */
   public record Totals(
       long gets,
       long scans,
@@ -29,7 +28,7 @@ public final class RegionLoad {
       long writtenBytes) {
     public static final Totals ZERO = new Totals(0, 0, 0, 0, 0, 0, 0);
 
-    /** What has come since {@code earlier}. */
+    /** The increase since {@code earlier}. */
     public Totals since(Totals earlier) {
       return new Totals(
           gets - earlier.gets,
@@ -51,12 +50,12 @@ public final class RegionLoad {
   private final LongAdder readKeys = new LongAdder();
   private final LongAdder readBytes = new LongAdder();
 
-  /** Requests, keys and bytes written, close together and counted by one thread. */
+  /** Requests, keys and bytes written. Adjacent in memory, and updated by a single thread. */
   private final AtomicLongArray written = new AtomicLongArray(3);
 
   private final List<ReadRange> samples = new ArrayList<>();
 
-  // Written without a lock: a lost step only shifts the next sample.
+  // Updated without a lock: a lost update only shifts the next sample.
   private volatile int sampleEvery = NEVER;
   private int untilSample;
 
@@ -93,7 +92,7 @@ public final class RegionLoad {
     return written.get(2);
   }
 
-  /** Whether the next read is to be described by {@link #sample}. */
+  /** Whether the next read should be passed to {@link #sample}. */
   public boolean wantsSample() {
     int every = sampleEvery;
     if (every == NEVER) {
@@ -120,7 +119,7 @@ public final class RegionLoad {
     }
   }
 
-  /** From now on every n-th read is remembered. */
+  /** Starts sampling every nth read. */
   public void sampleEvery(long reads) {
     sampleEvery = Math.clamp(reads, 1, NEVER - 1);
   }
@@ -132,7 +131,7 @@ public final class RegionLoad {
     }
   }
 
-  /** What was remembered since the last call. */
+  /** Returns and clears the samples. */
   public List<ReadRange> takeSamples() {
     synchronized (samples) {
       List<ReadRange> taken = List.copyOf(samples);

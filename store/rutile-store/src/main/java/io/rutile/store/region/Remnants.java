@@ -18,7 +18,7 @@ import java.util.List;
 /**
  * Records of rows that no peer on this store owns any more. A store cannot tell whether it has the
  * last copy, so such rows stay until PD has seen their range alive elsewhere. Until then, unsafe
- * recovery can found a region on them. See {@code specs/RangeRecovery.tla}. Stateless.
+ * recovery can create a region from them. See {@code specs/RangeRecovery.tla}.
  *
  * <p>Invariant: a remnant overlaps neither another one nor a stored region. The write that takes
  * rows from a peer records them, on any thread. The write that gives a range to a peer cuts it out
@@ -87,7 +87,10 @@ public final class Remnants {
     }
   }
 
-  /** Restores the invariant at a start: an earlier release installs snapshots over the records. */
+  /**
+   * Restores the invariant at startup, since an earlier release may have installed snapshots over
+   * the records.
+   */
   public static void reconcile(KvEngine engine) {
     if (from(engine, Bytes.EMPTY, 1).isEmpty()) {
       return;
@@ -104,7 +107,7 @@ public final class Remnants {
     }
   }
 
-  /** The remnants that have keys of [start, end), in key order. */
+  /** The remnants that overlap [start, end), in key order. */
   public static List<Remnant> overlapping(EngineReader engine, byte[] start, byte[] end) {
     List<Remnant> found = new ArrayList<>();
     try (EngineIterator it = iterator(engine)) {

@@ -4,10 +4,10 @@ import java.util.function.LongSupplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The timestamp up to which a replica has everything: no write with a lower commit timestamp can
- * still arrive. The leader announces it together with the log index that a replica must have
- * applied first; whoever asks looks whether it has. Two announcements wait: the newest, and the
- * oldest, which a replica that always lags will still reach. Safe for use by any thread.
+ * A replica's safe ts: no write with a lower commit_ts can still arrive. The leader announces each
+ * value with the log index that a replica must have applied first, and reads check lazily whether
+ * it has. Two announcements are kept pending: the newest, and the oldest, which even a replica that
+ * always lags will reach. Thread-safe.
  */
 public final class SafeTs {
   private record Announcement(long index, long ts, long epochVersion) {}
@@ -18,13 +18,13 @@ public final class SafeTs {
   private volatile Announcement reached = new Announcement(0, 0, 0);
 
   /**
-   * @param appliedIndex of the replica, as its readers see it
+   * @param appliedIndex the replica's published applied index
    */
   public SafeTs(LongSupplier appliedIndex) {
     this.appliedIndex = appliedIndex;
   }
 
-  /** The leader says that {@code ts} is safe once {@code index} is applied. */
+  /** Records that {@code ts} is safe once {@code index} is applied. */
   public synchronized void announce(long index, long ts, long epochVersion) {
     settle();
     if (Long.compareUnsigned(ts, (newest == null ? reached : newest).ts()) > 0) {
@@ -35,7 +35,7 @@ public final class SafeTs {
     }
   }
 
-  /** What a merge took in may lag behind: nothing above {@code ts} is safe any more. */
+  /** Lowers the safe ts to {@code ts} after a merge, since the source region may lag behind. */
   public synchronized void lower(long ts) {
     oldest = null;
     newest = null;

@@ -19,7 +19,7 @@ final class SplitEstimate {
   /** A split key is good enough when the piece before it is within this share of its target. */
   private static final double TOLERANCE = 0.03;
 
-  /** Two seeks close in on the data at each step, so far fewer are usually needed. */
+  /** Two seeks narrow the range at each step, so far fewer steps are usually needed. */
   private static final int MAX_STEPS = 256;
 
   private static final ReadOptions SEEKS = ReadOptions.DEFAULT.withFillCache(false);
@@ -29,7 +29,7 @@ final class SplitEstimate {
   private final long pieceBytes;
   private final long pieceKeys;
 
-  /** A piece is full at either size. */
+  /** A piece is full when it reaches either limit. */
   SplitEstimate(KvEngine engine, RegionImage image, long pieceBytes, long pieceKeys) {
     this.engine = engine;
     this.image = image;

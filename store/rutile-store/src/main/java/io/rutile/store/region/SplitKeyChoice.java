@@ -7,11 +7,11 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the key that halves a load, from a sample of what was read, as a pure function.
+ * Chooses the key that halves a region's read load, from a sample of reads.
  *
- * <p>The keys at which sampled reads began are candidates. One is good when about as many reads lie
- * left of it as right of it, and few reach over it, since those would become two. If no key is good
- * because long scans overlap, the range that they read is halved.
+ * <p>The candidates are the start keys of the sampled reads. A good key has about as many reads on
+ * each side, and few that span it, since those would become two. If no key is good because long
+ * scans overlap, the range that they read is halved.
  */
 public final class SplitKeyChoice {
   private static final int CANDIDATES = 20;
@@ -23,7 +23,7 @@ public final class SplitKeyChoice {
 
   private SplitKeyChoice() {}
 
-  /** Null when no key is good enough, as when all read the same key. */
+  /** Null if no key is good enough, such as when all reads hit the same key. */
   public static byte @Nullable [] choose(List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     if (reads.size() < config.sampleThreshold()) {
       return null;
@@ -62,7 +62,7 @@ public final class SplitKeyChoice {
     return chosen;
   }
 
-  /** The smaller the better; infinite for a key that is no good. */
+  /** Lower is better; infinite for an unacceptable key. */
   private static double score(byte[] key, List<ReadRange> reads, RaftstoreConfig.LoadSplit config) {
     int left = 0;
     int right = 0;

@@ -12,16 +12,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Measures a region and finds keys that cut it into parts of the wanted size. Runs on a background
- * worker. Large regions are cut by {@link SplitEstimate}; a small one, for which estimates are too
- * coarse, is scanned when it has to split.
+ * The split check: measures a region and finds keys that split it into regions of the target size.
+ * Runs on a background worker. Large regions use {@link SplitEstimate}. Estimates are too coarse
+ * for a small one, which is scanned when it has to split.
  *
- * <p>Keys of the transactional families end with a timestamp; a split key must not separate the
- * versions of one user key, so it is cut to the encoded user key when it has that form.
+ * <p>A split key must not separate the versions of one user key, so a timestamp suffix is removed
+ * from keys that have that form.
  *
- * <p>Only committed versions are counted as keys, as in TiKV: regions of raw keys split by their
- * bytes alone. The Rust client needs that: where a region ends at one of the ranges of a batch
- * scan, it asks for an empty range, which is refused.
+ * <p>As in TiKV, only committed versions count as keys, so RawKV regions split by size alone. The
+ * Rust client depends on that: if a region ends at one of the ranges of a batch scan, it requests
+ * an empty range, which is rejected.
  */
 public final class SplitScan {
   private static final Cf[] FAMILIES = {Cf.DEFAULT, Cf.LOCK, Cf.WRITE};
@@ -30,11 +30,11 @@ public final class SplitScan {
   private static final int TIMESTAMP = 8;
 
   /**
-   * What a scan found.
+   * The result of a split check.
    *
-   * @param splitKeys ascending, strictly inside the region; empty when it need not split
-   * @param bucketKeys bounds between the region's buckets, likewise; empty when it has one, or when
-   *     the configuration wants none
+   * @param splitKeys ascending, strictly inside the region; empty if it need not split
+   * @param bucketKeys the bounds between its buckets, likewise; empty if it has only one, or
+   *     buckets are disabled
    */
   public record Result(long bytes, long keys, List<byte[]> splitKeys, List<byte[]> bucketKeys) {}
 
@@ -49,7 +49,7 @@ public final class SplitScan {
   }
 
   /**
-   * @param force find a key in the middle whatever the size
+   * @param force whether to split in half regardless of size
    */
   public static Result run(
       KvEngine engine, RegionImage image, RaftstoreConfig.Split config, boolean force) {
@@ -88,7 +88,7 @@ public final class SplitScan {
     return new Result(bytes, keys, cut.of(engine), List.of());
   }
 
-  /** A region that splits gets its buckets later, when each part is looked at. */
+  /** A region that splits gets its buckets later, from the split checks of the new regions. */
   private static List<byte[]> buckets(
       KvEngine engine, RegionImage image, long bytes, RaftstoreConfig.Buckets config) {
     return !config.enabled() || bytes <= config.bytes()
@@ -96,9 +96,9 @@ public final class SplitScan {
         : new Cut(image, config.bytes(), Long.MAX_VALUE).of(engine);
   }
 
-  /** Sees the entries of a region in the order of their keys. */
+  /** Visits the entries of a region in key order. */
   private interface Visitor {
-    /** Returns whether to go on. */
+    /** Returns whether to continue. */
     boolean visit(Cf cf, byte[] key, int valueBytes);
   }
 
@@ -127,13 +127,13 @@ public final class SplitScan {
     return !b.valid() || (a.valid() && Bytes.compare(a.key(), b.key()) <= 0) ? a : b;
   }
 
-  /** Where to split at an entry, null when its key is that of the part's first entry. */
+  /** The split key at an entry; null unless it is after {@code first} and inside the region. */
   static byte @Nullable [] placeAt(RegionImage image, byte[] key, byte[] first) {
     byte[] splitKey = userKey(DataKeys.origin(key));
     return Bytes.compare(splitKey, first) > 0 && image.contains(splitKey) ? splitKey : null;
   }
 
-  /** Parts of a region, each as soon as it has the wanted size. */
+  /** Cuts a region into pieces, ending each as soon as it reaches the target size. */
   private static final class Cut {
     private final RegionImage image;
     private final long partBytes;
@@ -141,12 +141,15 @@ public final class SplitScan {
     private final List<byte[]> found = new ArrayList<>();
     private int limit = Integer.MAX_VALUE;
 
-    /** What the last two parts have to exceed together, so that no tiny one is left at the end. */
+    /**
+     * The size that the last two pieces must reach together, so that no tiny one is left at the
+     * end.
+     */
     private long maxBytes;
 
     private long maxKeys;
 
-    /** The first key of the part that is being measured. */
+    /** The first key of the current piece. */
     private byte[] first;
 
     private long bytes;
@@ -192,15 +195,15 @@ public final class SplitScan {
   }
 
   /**
-   * The key with as many bytes before as behind it. Estimates are of no use for that, being of
-   * compressed files and of overwritten values: so places are noted at even distances, and every
-   * other one is forgotten when there are too many.
+   * Finds the key that halves a region by bytes. Estimates are useless here, since they reflect
+   * compression and overwritten values. So the scan records evenly spaced candidates, and drops
+   * every other one when there are too many.
    */
   private static final class Middle {
     private static final int MOST_PLACES = 1024;
 
     /**
-     * @param before bytes of the region in front of the key
+     * @param before the region's bytes before the key
      */
     private record Place(byte[] key, long before) {}
 
@@ -244,7 +247,7 @@ public final class SplitScan {
     }
   }
 
-  /** Without the timestamp, when the rest is a whole memory-comparable encoding. */
+  /** Strips the timestamp, if the rest of the key is a complete memcomparable encoding. */
   public static byte[] userKey(byte[] key) {
     int length = key.length - TIMESTAMP;
     if (length <= 0 || length % GROUP != 0) {

@@ -6,9 +6,9 @@ import io.rutile.proto.raftserverpb.RegionLocalState;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What is stored about one region. Each part may be missing.
+ * The stored records of one region, each of which may be missing.
  *
- * @param raft term, vote and commit index, with the last index that the log holds
+ * @param raft term, vote and commit index, with the last index in the log
  */
 public record RegionRecords(
     long regionId,

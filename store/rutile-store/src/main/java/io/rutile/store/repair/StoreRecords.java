@@ -25,7 +25,7 @@ import java.util.Map;
 import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
-/** Reads the records of a store that does not run. Stateless besides its engine and log. */
+/** Reads the records of a stopped store. */
 public final class StoreRecords {
   private static final int CHECKED_AT_ONCE_BYTES = 4 << 20;
 
@@ -46,7 +46,7 @@ public final class StoreRecords {
   }
 
   /**
-   * @throws SurgeryException when no store was ever founded here
+   * @throws SurgeryException if the store was never bootstrapped
    */
   public StoreIdent ident() {
     byte[] stored = engine.get(Cf.RAFT, LocalKeys.storeIdent());
@@ -56,7 +56,7 @@ public final class StoreRecords {
     return LocalRecords.parse(StoreIdent.parser(), stored, "the store's identity");
   }
 
-  /** States of all regions, those that left as well, by id. */
+  /** The states of all regions, including tombstones, ordered by ID. */
   public List<RegionLocalState> regions() {
     return LocalRecords.regionStates(engine);
   }
@@ -78,12 +78,12 @@ public final class StoreRecords {
         : LocalRecords.parse(parser, bytes, what + " of region " + regionId);
   }
 
-  /** An entry of a region's log, null when the log does not hold it. */
+  /** An entry of a region's log, or null if the log does not have it. */
   public @Nullable Entry entry(long regionId, long index) {
     return parsed(Entry.parser(), log.entry(regionId, index), "entry " + index, regionId);
   }
 
-  /** Approximate bytes of a region's data in one family. */
+  /** The approximate size of a region's data in one CF. */
   public long size(Region region, Cf cf) {
     return engine.approximateSize(
         cf,
@@ -91,7 +91,7 @@ public final class StoreRecords {
         DataKeys.endOf(region.getEndKey().toByteArray()));
   }
 
-  /** Regions with a living peer here that could not be served, each with the reason. */
+  /** The regions whose local peer could not start, each with the reason. */
   public Map<Long, String> badRegions() {
     Map<Long, String> bad = new TreeMap<>();
     Map<Long, Region> sound = new LinkedHashMap<>();
@@ -169,7 +169,7 @@ public final class StoreRecords {
     }
   }
 
-  /** Fails where an entry is missing or damaged. */
+  /** Throws if an entry is missing or corrupt. */
   private void readLog(long regionId, long first, long last) {
     long next = first;
     while (next <= last) {

@@ -24,15 +24,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Changes a store that does not run, in ways that Raft would never allow: to serve what is left
- * when a majority is destroyed, and to get rid of a region that keeps a store from starting.
+ * Offline repairs of a stopped store that bypass Raft: to serve the surviving data after a majority
+ * is lost, or to remove a region that prevents the store from starting.
  *
- * <p>Membership is what the store itself believes, so what is changed here holds for this store
- * only: all survivors have to be treated alike before any of them starts. Epochs stay as they are;
- * the placement driver takes over what the survivors' leaders then report.
+ * <p>Each store has its own view of membership, so a change applies to this store only. Apply it to
+ * all survivors before starting any of them. Epochs are unchanged; PD adopts what the surviving
+ * leaders then report.
  */
 public final class StoreSurgery {
-  /** What became of the members of one region. */
+  /** The peers of one region before and after a repair. */
   public record Change(long regionId, List<Peer> before, List<Peer> after) {}
 
   private final StoreRecords records;
@@ -46,12 +46,11 @@ public final class StoreSurgery {
   }
 
   /**
-   * Strikes all peers on lost stores off the members of regions.
+   * Removes all peers on failed stores from the regions.
    *
-   * @param regionIds which regions; null for all
-   * @param promoteLearner whether a region with a single learner and no voter left goes on with the
-   *     learner as voter
-   * @throws SurgeryException when this store is among the lost, or a region is not here
+   * @param regionIds null for all regions
+   * @param promoteLearner whether to promote a learner that is a region's only remaining peer
+   * @throws SurgeryException if this store is listed as failed, or a region is not here
    */
   public List<Change> removeFailedStores(
       Set<Long> failed, @Nullable Set<Long> regionIds, boolean promoteLearner) {
@@ -92,7 +91,7 @@ public final class StoreSurgery {
     return left;
   }
 
-  /** Living regions, all or those of that id. */
+  /** The given regions, or all if null, without tombstones. */
   private List<RegionLocalState> chosen(@Nullable Set<Long> regionIds) {
     List<RegionLocalState> states = records.regions();
     if (regionIds == null) {
@@ -113,11 +112,11 @@ public final class StoreSurgery {
   }
 
   /**
-   * Regions whose log holds a change of members beyond the applied entry. The change will be
-   * applied once the region is led again, and may bring lost peers back; to {@link
-   * #dropUnappliedLog drop} it first is what helps, or to start the store once before.
+   * Regions whose log has an unapplied conf change. It will be applied once the region has a leader
+   * again, and may bring lost peers back. To prevent that, {@link #dropUnappliedLog drop} it, or
+   * start the store once before the repair.
    *
-   * @param regionIds which regions; null for all
+   * @param regionIds null for all regions
    */
   public List<Long> unappliedMemberChanges(@Nullable Set<Long> regionIds) {
     List<Long> found = new ArrayList<>();
@@ -138,11 +137,11 @@ public final class StoreSurgery {
   }
 
   /**
-   * Cuts off what a region's log holds beyond the applied entry, committed or not, so that a peer
-   * whose log is damaged there, or carries a change that cannot be applied, goes on without.
+   * Truncates each region's log after its applied index, even if the entries are committed. This
+   * lets a peer start whose log is corrupt there, or has an entry that cannot be applied.
    *
-   * @param regionIds which regions; null for all
-   * @return the regions whose log was longer
+   * @param regionIds null for all regions
+   * @return the regions whose log was truncated
    */
   public List<Long> dropUnappliedLog(@Nullable Set<Long> regionIds) {
     List<Long> cut = new ArrayList<>();
@@ -171,7 +170,7 @@ public final class StoreSurgery {
     return cut;
   }
 
-  /** To append an entry once more is what makes a log end with it. */
+  /** Appending an entry again truncates the log after it. */
   private void cutAfter(long regionId, long last, RaftLogBatch batch) {
     byte[] entry = log.entry(regionId, last);
     if (entry == null) {
@@ -182,11 +181,9 @@ public final class StoreSurgery {
   }
 
   /**
-   * Makes tombstones of regions whose peers were removed from here, as the placement driver knows
-   * them. Their data goes.
+   * Tombstones regions whose local peer has been removed according to PD, and deletes their data.
    *
-   * @throws SurgeryException when one of them still has its peer here, or is not newer than what is
-   *     known here
+   * @throws SurgeryException if a region still has a peer here, or is not newer than the local one
    */
   public void tombstone(List<Region> regions) {
     long storeId = records.ident().getStoreId();
@@ -217,14 +214,14 @@ public final class StoreSurgery {
     bury(buried);
   }
 
-  /** Makes tombstones of regions whatever others know of them. Their data goes. */
+  /** Tombstones regions without consulting PD, and deletes their data. */
   public void tombstoneByForce(Set<Long> regionIds) {
     bury(chosen(regionIds));
   }
 
   /**
-   * Each with the region as it is to stand in its tombstone. Data under keys that another living
-   * region here holds as well stays.
+   * Writes the given states as tombstones. A region's data is kept if it overlaps another live
+   * region on this store.
    */
   private void bury(List<RegionLocalState> regions) {
     Set<Long> ids = Set.copyOf(regions.stream().map(state -> state.getRegion().getId()).toList());
@@ -266,9 +263,10 @@ public final class StoreSurgery {
   }
 
   /**
-   * Founds a region whose data is lost, empty, with its only peer here.
+   * Recreates a lost region, empty and with its only peer on this store.
    *
-   * @throws SurgeryException when its id or some of its keys are taken here, or its range is none
+   * @throws SurgeryException if its ID is in use here, or its range is empty or overlaps another
+   *     region
    */
   public void recreate(Region region) {
     long id = region.getId();

@@ -1,8 +1,8 @@
 /**
- * What can be seen of and changed in a store that does not run: its regions' records, its Raft log,
- * its data. For operators who lost a majority for good, or who look for damage. Used by one thread
- * that has the store's directories to itself; every change is durable when its method returns, and
- * a refused one has changed nothing.
+ * Offline inspection and repair of a stopped store's region records, Raft log and data, for
+ * operators who have lost a majority or are looking for corruption. Used by one thread with
+ * exclusive access to the store's directories. Every change is durable when its method returns, and
+ * a rejected one changes nothing.
  */
 @NullMarked
 package io.rutile.store.repair;

@@ -140,7 +140,9 @@ public record ElectionConfig(
     return baseTick.multipliedBy(electionTicks);
   }
 
-  /** Zero when store liveness is off: an operator who has tuned Raft's timers means them. */
+  /**
+   * Zero if store liveness is off, which is the default when the operator has tuned Raft's timers.
+   */
   public Duration livenessTimeout() {
     if (storeLivenessTimeout != null) {
       return storeLivenessTimeout;
@@ -153,13 +155,13 @@ public record ElectionConfig(
     return untuned ? LIVENESS_TIMEOUT : Duration.ZERO;
   }
 
-  /** Length of a leader's lease: as long as voters hold still, or less. */
+  /** The length of a leader lease: at most the time for which voters withhold their votes. */
   public long leaseNanos() {
     return Math.min(
         maxLeaderLease.toNanos(), LeaderLease.length(electionTicks, baseTick.toNanos()));
   }
 
-  /** How long before its vote embargo ends a follower tells its leader's store. */
+  /** How many ticks before its vote embargo ends a follower notifies its leader's store. */
   public int noticeTicks() {
     return electionTicks / 2;
   }

@@ -6,13 +6,13 @@ import io.rutile.base.metric.MetricRegistry;
 import io.rutile.raft.core.Ready;
 
 /**
- * What passes through store loops, log writer and apply workers, under TiKV's names and with its
- * buckets. Safe for use by any thread.
+ * Metrics of the store loops, log writer and apply workers, with TiKV's names and buckets.
+ * Thread-safe.
  */
 public final class LoopMetrics {
   private static final String TYPE = "type";
 
-  /** Sizes of one written pair in so many are looked at; a power of two. */
+  /** The sampling interval for key and value sizes; a power of two. */
   private static final int MEASURED_PAIRS = 64;
 
   private final CompatCounter.Child readies;
@@ -108,11 +108,11 @@ public final class LoopMetrics {
     return registry.histogram(name, help, Histogram.exponentialBuckets(8, 2, 23)).labels();
   }
 
-  /** How far the split of a region that is read too much has come. */
+  /** The stages of a load-based split. */
   public enum LoadEvent {
-    /** It is above the thresholds, and its reads are sampled. */
+    /** The region is above the thresholds, and its reads are being sampled. */
     OVERLOADED("load_fit"),
-    /** Nowhere would both parts get their share. */
+    /** No key divides the load evenly enough. */
     NO_KEY("no_fit_key"),
     SPLITS("ready_to_split");
 
@@ -123,7 +123,7 @@ public final class LoopMetrics {
     }
   }
 
-  /** What a peer's Raft node wants done is being done. */
+  /** Counts the contents of a Ready. */
   public void handled(Ready ready) {
     readies.increment();
     messages.add(ready.messages().size() + ready.persistedMessages().size());
@@ -137,40 +137,40 @@ public final class LoopMetrics {
     dropped.labels(reason).increment();
   }
 
-  /** So many peers of a loop have something to do. */
+  /** Records the number of peers processed in one loop iteration. */
   public void driven(int count) {
     peers.observe(count);
   }
 
-  /** A region proposes what has gathered. */
+  /** Records the number of entries that a region proposes in one batch. */
   public void proposedAtOnce(int entries) {
     proposalsAtOnce.observe(entries);
   }
 
-  /** An entry of that size was proposed. */
+  /** Records the size of a proposed entry. */
   public void proposed(int bytes) {
     proposalBytes.observe(bytes);
   }
 
-  /** Something other than data was proposed: {@code conf_change} or {@code transfer_leader}. */
+  /** Counts a {@code conf_change} or {@code transfer_leader} proposal. */
   public void proposed(String kind) {
     proposals.labels(kind).increment();
   }
 
-  /** The log writer took up entries that had waited for so long. */
+  /** Records how long entries waited for the log writer. */
   public void logWait(long nanos) {
     logWait.observeNanos(nanos);
   }
 
-  /** It put a write together. */
+  /** Records how long the log writer took to build a batch. */
   public void logGathered(long nanos) {
     logGathering.observeNanos(nanos);
   }
 
   /**
-   * Samples the sizes of an applied pair.
+   * Samples the key and value size of a put.
    *
-   * @param count how many pairs the worker has applied before
+   * @param count how many puts the worker has applied before
    */
   public void written(long count, int keySize, int valueSize) {
     if ((count & MEASURED_PAIRS - 1) == 0) {
@@ -179,7 +179,7 @@ public final class LoopMetrics {
     }
   }
 
-  /** The size of a region was looked at. */
+  /** Records a split check. */
   public void splitChecked(long nanos) {
     splitCheck.observeNanos(nanos);
     splitChecks.labels("success").increment();
@@ -189,7 +189,7 @@ public final class LoopMetrics {
     loadSplits.labels(event.label).increment();
   }
 
-  /** A log has too little that could go. */
+  /** Counts a log GC that was skipped because too few entries could be compacted. */
   public void cutSkipped() {
     cutsSkipped.labels("threshold_limit").increment();
   }

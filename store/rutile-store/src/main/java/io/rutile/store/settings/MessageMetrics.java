@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Locale;
 import org.jspecify.annotations.Nullable;
 
-/** Counts messages between stores and their failures. Safe for use by any thread. */
+/** Metrics of the messages between stores. Thread-safe. */
 public final class MessageMetrics {
   private final CompatCounter.@Nullable Child[] accepted;
   private final CompatCounter.@Nullable Child[] dropped;
@@ -64,7 +64,7 @@ public final class MessageMetrics {
     storesDown.labels(Long.toString(storeId)).increment();
   }
 
-  /** So many came in from one store at once. */
+  /** Records a batch of messages from one store. */
   public void received(int count) {
     received.add(count);
     receivedAtOnce.observe(count);
@@ -96,9 +96,9 @@ public final class MessageMetrics {
   }
 
   /**
-   * A loop's turn had these for one store.
+   * Counts the messages of one loop iteration for one store.
    *
-   * @param taken how many of them, from the first on, the link took
+   * @param taken how many of them the transport accepted, counted from the first
    */
   public void sent(long storeId, List<RaftMessage> messages, int taken) {
     flushes.add(taken > 0 ? 1 : 0);

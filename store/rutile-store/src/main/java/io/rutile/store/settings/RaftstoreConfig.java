@@ -8,8 +8,8 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Settings of the store, grouped by what they tune: section {@code [raftstore]}, and what sections
- * {@code [coprocessor]}, {@code [split]} and {@code [server]} say of splits and snapshots.
+ * The store's settings, grouped by topic: the {@code [raftstore]} section, and the split and
+ * snapshot settings of {@code [coprocessor]}, {@code [split]} and {@code [server]}.
  */
 public record RaftstoreConfig(
     ElectionConfig election,
@@ -197,7 +197,7 @@ public record RaftstoreConfig(
       LoadSplit load,
       Buckets buckets) {}
 
-  /** Parts into which regions are divided for those to whom a region is too coarse. */
+  /** Region buckets. */
   @Section("coprocessor")
   public record Buckets(
       @Setting(
@@ -222,7 +222,7 @@ public record RaftstoreConfig(
               online = true)
           Duration reportInterval) {}
 
-  /** When regions split because they are read too much. */
+  /** Load-based splitting. */
   @Section("split")
   public record LoadSplit(
       @Setting(
@@ -271,7 +271,7 @@ public record RaftstoreConfig(
               online = true)
           double containedScore) {}
 
-  /** Reports. */
+  /** PD heartbeats and store health. */
   @Section("raftstore")
   public record Heartbeat(
       @Setting(
@@ -311,7 +311,7 @@ public record RaftstoreConfig(
               online = true)
           Duration warmUp) {}
 
-  /** Peers that come and go. */
+  /** Peer lifecycle, leader transfers, merges and consistency checks. */
   @Section("raftstore")
   public record Peers(
       @Setting(
@@ -488,8 +488,8 @@ public record RaftstoreConfig(
   }
 
   /**
-   * What follows from the size of a region, by key: a log is kept for slow followers as long as it
-   * costs less than a snapshot.
+   * The defaults that depend on the region size, by key. A log is kept for slow followers as long
+   * as it is cheaper than a snapshot.
    */
   public static Map<String, String> derived(long regionBytes) {
     long logBytes = regionBytes * 3 / 4;
@@ -507,12 +507,14 @@ public record RaftstoreConfig(
     return log.appendBacklogBytes() / pools.storeLoops();
   }
 
-  /** The same but for one setting, by its whole key: {@code raftstore.cmd-batch}. */
+  /**
+   * A copy with one setting changed, given by its full key, such as {@code raftstore.cmd-batch}.
+   */
   public RaftstoreConfig with(String key, Object value) {
     return with(Map.of(key, value));
   }
 
-  /** The same but for some settings. */
+  /** A copy with several settings changed. */
   public RaftstoreConfig with(Map<String, ?> settings) {
     return ConfigRecords.with(this, settings);
   }

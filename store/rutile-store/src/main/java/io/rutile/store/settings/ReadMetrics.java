@@ -4,10 +4,7 @@ import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
 import java.util.Map;
 
-/**
- * Which snapshots readers get without a word to anybody, and why others have to wait, under TiKV's
- * names. Safe for use by any thread.
- */
+/** Metrics of local, stale and follower reads, with TiKV's names. Thread-safe. */
 public final class ReadMetrics {
   private static final String PREFIX = "tikv_raftstore_local_read_";
 
@@ -48,23 +45,23 @@ public final class ReadMetrics {
     return registry.counter(PREFIX + name, help).labels();
   }
 
-  /** A read under a lease got its snapshot. */
+  /** Counts a lease read. */
   public void local() {
     local.increment();
   }
 
-  /** A leader is asked up to where its log is committed. */
+  /** Counts a ReadIndex request. */
   public void readIndex() {
     indexes.increment();
   }
 
-  /** A read of old data came; whether it was served at once. */
+  /** Counts a stale read, and whether it was served locally. */
   public void stale(boolean served) {
     staleAsked.increment();
     staleGiven.add(served ? 1 : 0);
   }
 
-  /** A follower is read. */
+  /** Counts a follower read. */
   public void followerAsked() {
     followerAsked.increment();
   }
@@ -73,7 +70,7 @@ public final class ReadMetrics {
     followerGiven.increment();
   }
 
-  /** A read has to go by the region's loop. */
+  /** Counts a read that has to go through the store loop. */
   public void waits(String reason) {
     waits.labels(reason).increment();
   }

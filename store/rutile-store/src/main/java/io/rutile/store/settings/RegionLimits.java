@@ -7,7 +7,7 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 import java.util.Set;
 
-/** How the limits above which a region splits follow from the size of its parts. */
+/** Derives the limits above which a region splits from the target size of a split. */
 public final class RegionLimits {
   static final String MAX_SIZE = "coprocessor.region-max-size";
   static final String MAX_KEYS = "coprocessor.region-max-keys";
@@ -20,7 +20,7 @@ public final class RegionLimits {
   /**
    * The limits by key, as TiKV derives them.
    *
-   * @param open items that nobody has set
+   * @param open the keys that are not set explicitly
    */
   public static Map<String, String> derived(Split split, Set<String> open) {
     long byBytes = Math.max(1, (long) (split.regionSplitBytes() * KEYS_A_BYTE));
@@ -33,8 +33,8 @@ public final class RegionLimits {
   }
 
   /**
-   * New maxima, by key, for parts that a change lets outgrow theirs. Only a maximum of one and a
-   * half parts follows; any other is an operator's choice.
+   * New maxima, by key, for when a change raises the split size above its maximum. Only a maximum
+   * of 1.5 times the old split size is adjusted; any other is the operator's choice.
    */
   public static Map<String, String> grown(Split before, Split after) {
     Map<String, String> maxima = new LinkedHashMap<>();
@@ -56,9 +56,9 @@ public final class RegionLimits {
   }
 
   /**
-   * Not the record's own check, since the defaults stand in until the limits are derived.
+   * Not checked by the record itself, which holds defaults until the limits are derived.
    *
-   * @throws ConfigException when a part would be greater than the region that splits
+   * @throws ConfigException if a split size exceeds its maximum
    */
   public static void requirePartsFit(Split split) {
     if (split.regionMaxBytes() < split.regionSplitBytes()) {

@@ -4,9 +4,7 @@ import io.rutile.base.config.Section;
 import io.rutile.base.config.Setting;
 import java.time.Duration;
 
-/**
- * The scrub, which looks for corruption before a reader meets it, and the repair of a whole store.
- */
+/** Settings for the background scrub and for rebuilding a corrupt store. */
 @Section("raftstore")
 public record ScrubConfig(
     @Setting(

@@ -5,7 +5,7 @@ import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 
-/** Snapshots of regions on their way, under TiKV's names. Safe for use by any thread. */
+/** Metrics of region snapshots, with TiKV's names. Thread-safe. */
 public final class SnapshotMetrics {
   private static final String GENERATE = "generate";
   private static final String APPLY = "apply";
@@ -75,7 +75,7 @@ public final class SnapshotMetrics {
     received = tasks.labels("recv");
   }
 
-  /** One is about to be made, so long after it was wished for. */
+  /** Records how long a snapshot request waited for generation to start. */
   public void makes(long waitedNanos) {
     makingWait.observeNanos(waitedNanos);
   }
@@ -86,25 +86,23 @@ public final class SnapshotMetrics {
     made.labels(GENERATE, "success").increment();
   }
 
-  /** None could be made now. */
   public void notMade() {
     made.labels(GENERATE, "fail").increment();
   }
 
-  /** A region took one in. */
   public void installed(long nanos) {
     installing.observeNanos(nanos);
     made.labels(APPLY, "success").increment();
     received.increment();
   }
 
-  /** One was sent, or not. */
+  /** Records an attempt to send a snapshot, successful or not. */
   public void sent(long nanos) {
     sending.observeNanos(nanos);
     sent.increment();
   }
 
-  /** How many there are now. */
+  /** Sets the number of snapshots in each stage. */
   public void underWay(int sendingNow, int receivingNow, int applyingNow) {
     underWay.labels("sending").set(sendingNow);
     underWay.labels("receiving").set(receivingNow);

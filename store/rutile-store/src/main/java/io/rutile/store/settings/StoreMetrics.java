@@ -11,10 +11,10 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's metrics, under TiKV's names and with its buckets. Safe for use by any thread.
+ * The store's metrics, with TiKV's names and buckets. Thread-safe.
  *
- * <p>Reads under a lease are too quick and too many for each to be timed: one in {@value
- * #TIMED_READS} is, and stands for as many.
+ * <p>Lease reads are too fast and too frequent to record each latency, so one in {@value
+ * #TIMED_READS} is sampled, with that weight.
  */
 public final class StoreMetrics {
   private static final double[] LOG_SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 26);
@@ -26,7 +26,7 @@ public final class StoreMetrics {
 
   private static final int BYTES_PER_KIB = 1024;
 
-  /** A power of two: bits of the clock choose them. */
+  /** A power of two, since bits of the clock select the samples. */
   private static final int TIMED_READS = 64;
 
   private final Histogram.Child appendLog;
@@ -225,7 +225,7 @@ public final class StoreMetrics {
     share(registry);
   }
 
-  /** What dashboards ask for under further names. */
+  /** Exports some histograms under the additional names that dashboards query. */
   private void share(MetricRegistry registry) {
     Histogram polls =
         registry.histogram(
@@ -270,17 +270,15 @@ public final class StoreMetrics {
         .share(logBytes);
   }
 
-  /** Short times, in the buckets that TiKV has for most of them. */
+  /** A latency histogram with TiKV's usual buckets. */
   static Histogram.Child seconds(MetricRegistry registry, String name, String help) {
     return registry.histogram(name, help, LOG_SECONDS).labels();
   }
 
-  /** Raft messages that leave. */
   public MessageMetrics messages() {
     return messages;
   }
 
-  /** What passes through the threads. */
   public LoopMetrics loops() {
     return loops;
   }
@@ -300,17 +298,17 @@ public final class StoreMetrics {
     logBytes.observe(bytes);
   }
 
-  /** A store loop did something in a turn. */
+  /** Records the duration of a store loop iteration that had work. */
   public void storeTurn(long nanos) {
     storeTurn.observeNanos(nanos);
   }
 
-  /** Peers of a store loop worked off what had happened to them. */
+  /** Records the time that a store loop spent handling its peers' Readies. */
   public void processed(long nanos) {
     ready.observeNanos(nanos);
   }
 
-  /** All peers of a store loop took a tick. */
+  /** Records the time that a store loop spent ticking its peers. */
   public void ticked(long nanos) {
     tick.observeNanos(nanos);
   }
@@ -319,22 +317,22 @@ public final class StoreMetrics {
     applyTurn.observeNanos(nanos);
   }
 
-  /** A write was proposed so long after it had arrived. */
+  /** Records the time from a write's arrival to its proposal. */
   public void requestWait(long nanos) {
     requestWait.observeNanos(nanos);
   }
 
-  /** Entries were committed so long before their application began. */
+  /** Records the time from commit to the start of apply. */
   public void applyWait(long nanos) {
     applyWait.observeNanos(nanos);
   }
 
-  /** The slowest follower of a region lacks so many entries. */
+  /** Records how many entries a region's slowest follower lags by. */
   public void logLag(long entries) {
     logLag.observe(entries);
   }
 
-  /** A write was answered. */
+  /** Records a finished write. */
   public void written(long nanos, int requests, @Nullable Throwable failure) {
     if (failure == null) {
       asyncWrite.observeNanos(nanos, requests);
@@ -344,7 +342,7 @@ public final class StoreMetrics {
     }
   }
 
-  /** A snapshot was given that had to be asked for. */
+  /** Records a snapshot request that went through the store loop. */
   public void confirmedRead(long nanos, @Nullable Throwable failure) {
     if (failure == null) {
       asyncSnapshot.observeNanos(nanos);
@@ -363,12 +361,12 @@ public final class StoreMetrics {
     asyncRequests.labels(type, "err_" + code.substring(code.lastIndexOf(':') + 1)).increment();
   }
 
-  /** A request was refused since too many wait. */
+  /** Counts a request that was rejected because a queue was full. */
   public void channelFull() {
     channelFull.increment();
   }
 
-  /** A change of a region was proposed. */
+  /** Counts a proposed admin command. */
   public void adminCommand(AdminCmdType type) {
     String name =
         switch (type) {
@@ -380,26 +378,26 @@ public final class StoreMetrics {
     adminCommands.labels(name, "all").increment();
   }
 
-  /** How much a region is read. */
+  /** Records a region's read load. */
   public void regionLoad(double readsPerSecond, double bytesPerSecond) {
     regionLoad.labels("qps").observe(readsPerSecond);
     regionLoad.labels("bytes_kib").observe(bytesPerSecond / BYTES_PER_KIB);
   }
 
-  /** How slow the disk is, as the placement driver is told. */
+  /** Sets the slow score that is reported to PD. */
   public void slowScore(long score) {
     slowScore.set(score);
   }
 
-  /** Regions that know no leader. */
+  /** Sets the number of regions without a known leader. */
   public void leaderless(int count) {
     leaderless.set(count);
   }
 
   /**
-   * A proposal was committed so long after it was made.
+   * Records the time from proposal to commit.
    *
-   * @param durable whether this store's own log has it
+   * @param durable whether the entry was already durable in the local log
    */
   public void commitLog(long nanos, boolean durable) {
     commitLog.observeNanos(nanos);
@@ -415,7 +413,7 @@ public final class StoreMetrics {
     proposals.increment();
   }
 
-  /** A read under a lease got its snapshot, without a word to anybody. */
+  /** Records a lease read. */
   public void localRead(long beganNanos, long endedNanos) {
     reads.local();
     if ((beganNanos >>> 4 & TIMED_READS - 1) == 0) {
@@ -429,7 +427,7 @@ public final class StoreMetrics {
     hibernated.set(sleepingPeers);
   }
 
-  /** Of how many buckets the regions consist, and how many of them are being taken back. */
+  /** Sets the total number of buckets, and the number of regions in flashback. */
   public void details(int bucketCount, int flashbackCount) {
     buckets.set(bucketCount);
     flashbacks.set(flashbackCount);

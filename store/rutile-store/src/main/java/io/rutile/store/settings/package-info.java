@@ -1,4 +1,4 @@
-/** What a store is set to and what it measures. Settings are immutable; any thread counts. */
+/** A store's settings and metrics. Settings are immutable, and metrics are thread-safe. */
 @NullMarked
 package io.rutile.store.settings;
 

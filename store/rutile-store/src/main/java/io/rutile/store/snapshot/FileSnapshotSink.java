@@ -12,8 +12,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Writes the files of an incoming snapshot as its description divides the stream, checks them, and
- * only then hands the snapshot on. Used by one thread at a time.
+ * Splits an incoming snapshot stream into the files that its metadata lists, verifies them, and
+ * only then delivers the snapshot. Used by one thread at a time.
  */
 public final class FileSnapshotSink implements SnapshotSink {
   private final DataFiles storage;

@@ -14,8 +14,8 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads an outgoing snapshot's files in the order in which it names them, and removes them at the
- * end. Used by one thread.
+ * Streams an outgoing snapshot's files in the order of its metadata, and deletes them on close.
+ * Used by one thread.
  */
 public final class FileSnapshotSource implements SnapshotSource {
   private final KvEngine engine;
@@ -28,7 +28,7 @@ public final class FileSnapshotSource implements SnapshotSource {
 
   /**
    * @param engine of the kind that wrote the files
-   * @param onRead is told the size of each chunk
+   * @param onRead receives the size of each chunk
    */
   public FileSnapshotSource(
       KvEngine engine, Path directory, String key, RaftSnapshotData data, LongConsumer onRead) {
@@ -52,7 +52,7 @@ public final class FileSnapshotSource implements SnapshotSource {
     return data.getFileSize();
   }
 
-  /** That release names only families with keys, and takes SST files for all of them. */
+  /** That release lists only non-empty CFs, and expects an SST for each. */
   @Override
   public RaftSnapshotData toFirstForm() {
     SnapshotMeta.Builder meta = data.getMeta().toBuilder().clearCfFiles();

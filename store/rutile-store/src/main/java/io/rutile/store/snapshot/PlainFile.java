@@ -16,8 +16,8 @@ import java.nio.file.StandardOpenOption;
 import java.util.function.BiConsumer;
 
 /**
- * The form in which a region's locks travel, which are few: each key and its value one after
- * another, every one behind its length as a signed varint, and an empty key at the end.
+ * The snapshot file format for the lock CF, which is small: alternating keys and values, each
+ * prefixed by its length as a signed varint, and an empty key at the end.
  */
 final class PlainFile {
   private static final int END = 0;
@@ -25,7 +25,9 @@ final class PlainFile {
 
   private PlainFile() {}
 
-  /** Writes what the cursor has from here on; without any key no file is left. */
+  /**
+   * Writes the iterator's remaining entries. Creates no file, and returns false, if there are none.
+   */
   static boolean write(DataFiles files, Path file, EngineIterator it) {
     if (!it.valid()) {
       return false;
@@ -50,7 +52,9 @@ final class PlainFile {
     }
   }
 
-  /** Whether a file is of this form; else it is an SST file, which ends and begins otherwise. */
+  /**
+   * Whether a file has this format rather than being an SST, judging by its first and last bytes.
+   */
   static boolean is(DataFiles files, Path file) {
     try (InputStream end = files.read(file);
         InputStream in = files.read(file)) {
@@ -69,7 +73,7 @@ final class PlainFile {
   }
 
   /**
-   * @throws SnapshotFiles.SnapshotException when the file is not whole
+   * @throws SnapshotFiles.SnapshotException if the file is truncated or malformed
    */
   static void read(DataFiles files, Path file, BiConsumer<byte[], byte[]> each) {
     try (InputStream in = new BufferedInputStream(files.read(file))) {

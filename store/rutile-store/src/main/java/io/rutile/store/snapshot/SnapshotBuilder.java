@@ -29,9 +29,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Writes the files of a snapshot from an engine snapshot. Data, range and applied index are all
- * read from the same engine snapshot, in which they agree, so nothing has to stand still meanwhile.
- * Runs on a background worker.
+ * Generates the files of a region snapshot. The data, range and applied index all come from one
+ * engine snapshot, so apply need not pause. Runs on a background worker.
  */
 public final class SnapshotBuilder {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotBuilder.class);
@@ -45,11 +44,11 @@ public final class SnapshotBuilder {
   private SnapshotBuilder() {}
 
   /**
-   * The snapshot of the region as it is applied now.
+   * Builds a snapshot of the region's current applied state.
    *
-   * @param throttle is told the bytes that were read, and may block
-   * @param confState the configuration that a region's peers make
-   * @return null when the region is not in a state to be copied, or there is no room for the files
+   * @param throttle receives the number of bytes read, and may block
+   * @param confState converts a region's peers into a Raft configuration
+   * @return null unless the region is in the Normal state, or if the disk is full
    */
   public static @Nullable Snapshot build(
       KvEngine engine,
@@ -116,7 +115,7 @@ public final class SnapshotBuilder {
     }
   }
 
-  /** A family without keys is named as well, with no file: TiKV wants to hear of all three. */
+  /** An empty CF is listed without a file, since TiKV expects all three. */
   private static SnapshotCFFile write(
       KvEngine engine, Source source, Path directory, String key, Cf cf, Region region) {
     Path file = SnapshotFiles.file(directory, SnapshotFiles.Kind.OUTGOING, key, cf);

@@ -28,11 +28,12 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Names and contents of the files of one snapshot: SST files for each column family that has keys,
- * but for locks a {@link PlainFile}. Their names carry region, term and index, so that the files of
- * a snapshot can be found again after a restart from the apply state alone. Of a received snapshot
- * there is a file for every family, an empty one for a family without keys: one that is missing was
- * lost. Where a family comes in several files, each name says how many there are.
+ * Names, verifies and deletes the files of a snapshot: SSTs for each non-empty CF, except that the
+ * lock CF uses a {@link PlainFile}.
+ *
+ * <p>File names include the region, term and index, so after a restart the files can be found from
+ * the apply state alone. A received snapshot has a file for every CF, even an empty one, so a
+ * missing file means data loss. If a CF has several files, each name includes their count.
  */
 public final class SnapshotFiles {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotFiles.class);
@@ -53,7 +54,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** A snapshot could not be written, read or checked. */
+  /** A snapshot could not be written, read or verified. */
   public static final class SnapshotException extends RutileException {
     SnapshotException(String message) {
       super("KV:Raftstore:Snapshot", ErrorCategory.RETRY_LATER, message);
@@ -64,12 +65,12 @@ public final class SnapshotFiles {
     }
   }
 
-  /** One file of a snapshot as its description announces it. */
+  /** One file of a snapshot, with its metadata. */
   record Part(Path path, SnapshotCFFile described) {}
 
   private SnapshotFiles() {}
 
-  /** The file of a family that has only one. */
+  /** The path of a CF's only file. */
   public static Path file(Path directory, Kind kind, String key, Cf cf) {
     return file(directory, kind, key, cf, "");
   }
@@ -78,7 +79,7 @@ public final class SnapshotFiles {
     return directory.resolve(kind.prefix + "_" + key + "_" + cf.wireName() + part + ".sst");
   }
 
-  /** The files that a description announces, without those of families that have no keys. */
+  /** The non-empty files that the metadata lists. */
   static List<Part> parts(Path directory, Kind kind, String key, List<SnapshotCFFile> described) {
     Map<Cf, Integer> total = new EnumMap<>(Cf.class);
     List<SnapshotCFFile> filled = described.stream().filter(file -> file.getSize() > 0).toList();
@@ -99,7 +100,7 @@ public final class SnapshotFiles {
     return "_" + number + "of" + of;
   }
 
-  /** What the files of one snapshot have in common in their names. */
+  /** The common part of the file names of one snapshot. */
   public static String key(long regionId, long term, long index) {
     return regionId + "_" + term + "_" + index;
   }
@@ -132,7 +133,7 @@ public final class SnapshotFiles {
         .build();
   }
 
-  /** Checks that a file is what its sender described. */
+  /** Checks a file's size and checksum against the sender's metadata. */
   static void verify(DataFiles files, Path file, SnapshotCFFile wanted) {
     SnapshotCFFile found = describe(files, file, familyOf(wanted));
     if (found.getSize() != wanted.getSize() || found.getChecksum() != wanted.getChecksum()) {
@@ -178,10 +179,10 @@ public final class SnapshotFiles {
   }
 
   /**
-   * What makes up a snapshot, in the order of its stream. A large family may come in several files.
+   * The files of a snapshot, in stream order. A large CF may have several.
    *
-   * @throws SnapshotException when it cannot be: a family that holds no data or comes in two
-   *     places, or a size that no file has
+   * @throws SnapshotException if the metadata lists a non-data CF, a CF in two separate places, or
+   *     a negative size
    */
   static List<SnapshotCFFile> filesOf(RaftSnapshotData data) {
     Set<Cf> families = EnumSet.noneOf(Cf.class);
@@ -204,7 +205,7 @@ public final class SnapshotFiles {
     return data.getMeta().getCfFilesList();
   }
 
-  /** Marks the families that a received snapshot has no keys of, and makes the names durable. */
+  /** Creates empty files for a received snapshot's empty CFs, and syncs the directory. */
   static void seal(Path directory, String key, List<Part> parts) throws IOException {
     Set<Cf> empty = EnumSet.copyOf(List.of(Cf.data()));
     parts.forEach(part -> empty.remove(familyOf(part.described())));
@@ -215,9 +216,9 @@ public final class SnapshotFiles {
   }
 
   /**
-   * The files of a received snapshot that hold keys, by family.
+   * The non-empty files of a received snapshot, by CF.
    *
-   * @throws CorruptionException when one of its files is not there any more
+   * @throws CorruptionException if a file is missing
    */
   static Map<Cf, List<Path>> received(Path directory, String key) {
     Map<Cf, List<Path>> found = new EnumMap<>(Cf.class);
@@ -274,7 +275,7 @@ public final class SnapshotFiles {
     }
   }
 
-  /** In how many files a family came; 0 when its file has the plain name. */
+  /** The number of numbered files that a CF has; 0 if it has a single file. */
   private static int partsOf(Path directory, String key, Cf cf) {
     String start = Kind.INCOMING.prefix + "_" + key + "_" + cf.wireName() + "_";
     for (Path file : list(directory, start)) {
@@ -295,7 +296,9 @@ public final class SnapshotFiles {
     return found;
   }
 
-  /** Removes all files of a snapshot. What cannot be removed now is at the next start. */
+  /**
+   * Deletes all files of a snapshot. Any that cannot be deleted now are deleted at the next start.
+   */
   public static void delete(Path directory, Kind kind, String key) {
     for (Path file : list(directory, kind.prefix + "_" + key + "_")) {
       try {

@@ -24,12 +24,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Replaces a region's data by a received snapshot.
+ * Replaces a region's data with a received snapshot.
  *
- * <p>First the state "applying" with the snapshot's index is made durable; from then on the region
- * can only go forward: after a crash at any later point the same steps are done again from the
- * files, which are removed last. Rows that the snapshot leaves without an owner become {@link
- * Remnants}. Stateless.
+ * <p>First the Applying state is made durable, with the snapshot's index. After a crash at any
+ * later point, the remaining steps are redone from the files, which are deleted last. Rows that the
+ * snapshot leaves without an owner become {@link Remnants}.
  */
 public final class SnapshotInstaller {
   private static final int COPIED_KEYS = 1024;
@@ -48,10 +47,10 @@ public final class SnapshotInstaller {
   }
 
   /**
-   * Does all of it; blocks on the disk. A snapshot that is not whole changes nothing.
+   * Installs a snapshot; blocks on the disk. An incomplete or corrupt snapshot changes nothing.
    *
-   * @param gone regions with keys of this one that were merged, which their peers here missed; the
-   *     write that marks the region makes tombstones of them
+   * @param gone overlapping regions whose local peers missed their merge; the write that sets the
+   *     Applying state also tombstones them
    */
   public static void install(
       KvEngine engine, Path directory, Snapshot snapshot, List<RegionLocalState> gone) {
@@ -81,7 +80,7 @@ public final class SnapshotInstaller {
     resume(engine, directory, region, index, term);
   }
 
-  /** The steps after the region is marked, which may have been done before in part. */
+  /** Runs the steps that follow the Applying state. Safe to repeat. */
   public static void resume(KvEngine engine, Path directory, Region region, long index, long term) {
     FlightEvents.Snapshot event = new FlightEvents.Snapshot();
     event.begin();
@@ -112,7 +111,7 @@ public final class SnapshotInstaller {
     event.commit();
   }
 
-  /** Durable with the write that marks the region as whole. */
+  /** Not synced; the write that sets the Normal state makes it durable. */
   private static void copy(KvEngine engine, Cf cf, Path file) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       PlainFile.read(
@@ -130,8 +129,8 @@ public final class SnapshotInstaller {
   }
 
   /**
-   * Only where there is anything: a deletion of the range would have the engine flush what all
-   * regions wrote before it takes the files in.
+   * Deletes the range only in CFs that have data there, since a range deletion would make the
+   * engine flush all regions' writes before the ingestion.
    */
   private static void clear(KvEngine engine, byte[] start, byte[] end) {
     try (WriteBatch batch = engine.newWriteBatch()) {

@@ -7,8 +7,8 @@ import java.util.Map;
 import java.util.concurrent.TimeUnit;
 
 /**
- * Throttles the building of snapshots, which is most of a move's CPU time: always to the configured
- * limit, and to a lower budget while foreground requests need that.
+ * Throttles snapshot generation, which is most of the CPU cost of moving a peer: always to the
+ * configured limit, and to a lower budget while foreground requests need the CPU.
  *
  * <p>All snapshots share the builders' queues, so an urgent one lifts the budget for all. Under a
  * budget, only a few regions may queue. PD starts moves at the configured rate, and a long queue
@@ -20,7 +20,7 @@ import java.util.concurrent.TimeUnit;
 public final class SnapshotPace {
   private static final int SLOTS = 4;
 
-  /** While all builds may still turn out quick. */
+  /** The number of slots while no build has proved slow. */
   private static final int BURST_SLOTS = 16;
 
   private static final long SLOT_NANOS = TimeUnit.SECONDS.toNanos(10);
@@ -34,7 +34,7 @@ public final class SnapshotPace {
   /** Spans a few store heartbeats, with which PD renews it. */
   private static final long URGENT_NANOS = TimeUnit.SECONDS.toNanos(30);
 
-  /** Without a budget, a builder saves up shorter waits than this. */
+  /** Without a budget, shorter waits than this are skipped and accumulate. */
   private static final long MIN_WAIT_NANOS = TimeUnit.MILLISECONDS.toNanos(10);
 
   private record Slot(long takenNanos, long renewedNanos) {}

@@ -16,8 +16,8 @@ import java.util.concurrent.atomic.AtomicInteger;
 import java.util.function.Consumer;
 
 /**
- * Which snapshots are coming in, so that the files of one are never written by two streams or
- * removed while they are being installed; and how many go out. Safe for use by any thread.
+ * Tracks incoming snapshots, so that their files are never written by two streams or deleted during
+ * installation, and limits the number of outgoing ones. Thread-safe.
  */
 public final class SnapshotRegistry {
   private static final long RESERVED_NANOS = TimeUnit.SECONDS.toNanos(60);
@@ -43,7 +43,7 @@ public final class SnapshotRegistry {
     this.maxSend = maxSend;
   }
 
-  /** Changes how many snapshots come in and go out at a time; those under way go on. */
+  /** Changes the concurrency limits. Transfers in progress continue. */
   public void setLimits(int receive, int send) {
     maxReceive = receive;
     maxSend = send;
@@ -63,8 +63,8 @@ public final class SnapshotRegistry {
   }
 
   /**
-   * Keeps a place for a snapshot of the region for a while; false when all places are taken. One
-   * that has a place gets it prolonged.
+   * Reserves or renews a temporary slot for receiving a snapshot of the region. Returns false if
+   * all slots are taken.
    */
   public synchronized boolean reserve(long regionId) {
     long now = clock.monotonicNanos();
@@ -78,10 +78,10 @@ public final class SnapshotRegistry {
   }
 
   /**
-   * Begins to receive. A snapshot that nobody asked a place for may take one that is kept for
-   * another: that is only a promise not to make snapshots in vain.
+   * Starts receiving. A snapshot without a reservation may take a reserved slot, since reservations
+   * only serve to avoid generating snapshots in vain.
    *
-   * @param deliver takes the message once the files are complete
+   * @param deliver receives the message once the files are complete
    */
   public SnapshotSink receive(RaftMessage head, Consumer<RaftMessage> deliver) {
     Snapshot snapshot = head.getMessage().getSnapshot();
@@ -128,7 +128,7 @@ public final class SnapshotRegistry {
     };
   }
 
-  /** The snapshot is installed, or nobody wants it: its files are of no use any more. */
+  /** Deletes the files of a snapshot that was installed or rejected. */
   public void discard(String key) {
     SnapshotFiles.delete(directory, SnapshotFiles.Kind.INCOMING, key);
     forget(key);
@@ -143,12 +143,12 @@ public final class SnapshotRegistry {
     complete.remove(key);
   }
 
-  /** Snapshots whose files are still coming. */
+  /** The number of snapshots still being received. */
   public synchronized int receivingCount() {
     return incoming.size() - complete.size();
   }
 
-  /** Snapshots that are here and not yet in the engine. */
+  /** The number of snapshots received but not yet installed. */
   public synchronized int installingCount() {
     return complete.size();
   }
@@ -157,7 +157,7 @@ public final class SnapshotRegistry {
     return sending.get();
   }
 
-  /** Takes one of the places for outgoing snapshots; false when there is none. */
+  /** Acquires a slot for sending a snapshot; false if none is free. */
   public boolean beginSend() {
     if (sending.incrementAndGet() > maxSend) {
       sending.decrementAndGet();

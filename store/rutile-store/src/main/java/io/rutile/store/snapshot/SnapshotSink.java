@@ -1,21 +1,22 @@
 package io.rutile.store.snapshot;
 
-/** Where the chunks of one incoming snapshot go. Used by one thread at a time. */
+/** Receives the chunks of one incoming snapshot. Used by one thread at a time. */
 public interface SnapshotSink {
   /**
    * Appends the next bytes of the snapshot's files.
    *
-   * @throws io.rutile.base.error.RutileException when they cannot belong to it
+   * @throws io.rutile.base.error.RutileException if they exceed its declared size or cannot be
+   *     written
    */
   void write(byte[] chunk);
 
   /**
-   * Ends the stream: checks sizes and checksums and hands the snapshot to its peer.
+   * Ends the stream, verifies sizes and checksums, and delivers the snapshot to its peer.
    *
-   * @throws io.rutile.base.error.RutileException when the snapshot is incomplete or damaged
+   * @throws io.rutile.base.error.RutileException if the snapshot is incomplete or corrupt
    */
   void complete();
 
-  /** Gives up and removes what was written. */
+  /** Aborts the transfer and deletes its files. */
   void abort();
 }

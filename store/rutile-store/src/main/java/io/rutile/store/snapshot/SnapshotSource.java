@@ -5,10 +5,9 @@ import io.rutile.proto.raftserverpb.RaftSnapshotData;
 /** The bytes of an outgoing snapshot: its files one after another. Used by one thread. */
 public interface SnapshotSource extends AutoCloseable {
   /**
-   * Changes the snapshot, before any of it is read, into what stores of Rutile's first release
-   * take.
+   * Converts the snapshot to the format of Rutile's first release. Call before the first read.
    *
-   * @return the description that belongs to it
+   * @return the new metadata
    */
   RaftSnapshotData toFirstForm();
 

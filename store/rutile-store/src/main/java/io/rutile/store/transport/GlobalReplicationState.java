@@ -9,13 +9,13 @@ import java.util.function.UnaryOperator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What this store knows of the replication mode. Safe for use by any thread: it publishes one
- * immutable value at a time.
+ * The store's view of the replication mode. Thread-safe: it publishes one immutable value at a
+ * time.
  *
- * <p>The placement driver says the mode when the store starts and with each answer to a heartbeat.
- * In the mode dr-auto-sync the labels of all stores are asked for each time, so that new stores and
- * changed labels are known one heartbeat later at most. Until a store's label is known, commits of
- * its regions wait for all members where they may not do without it.
+ * <p>PD sends the mode at store startup and in each store heartbeat response. In dr-auto-sync mode,
+ * the labels of all stores are fetched each time, so new stores and changed labels are at most one
+ * heartbeat stale. While a store's label is unknown, commits that depend on it wait for all of the
+ * region's peers.
  */
 public final class GlobalReplicationState {
   private final PdGateway pd;
@@ -31,7 +31,7 @@ public final class GlobalReplicationState {
   }
 
   /**
-   * The placement driver says so.
+   * Applies a status from PD.
    *
    * @param changed runs after each change of the view, on any thread
    */
@@ -53,12 +53,12 @@ public final class GlobalReplicationState {
     changed.run();
   }
 
-  /** All peers of the store go by this view, or by a newer one. */
+  /** Records that all peers of the store have adopted this view or a newer one. */
   public void onTaken(ReplicationView followed) {
     taken = followed;
   }
 
-  /** What the placement driver is told; null where a majority always does. */
+  /** The status to report to PD; null in majority mode. */
   public @Nullable StoreDRAutoSyncStatus taken() {
     ReplicationView followed = taken;
     return followed.stateId() == 0

@@ -18,17 +18,18 @@ import java.util.function.Consumer;
 import java.util.stream.IntStream;
 
 /**
- * Raft over gRPC: a few {@code BatchRaft} streams to each store, which the store loops share, one
- * for liveness heartbeats, and one for each snapshot. What a loop's turn has for a store goes out
- * in one frame; a link that is down or whose queue is full drops messages, since Raft sends again.
+ * The Raft transport over gRPC. For each store, it has a few {@code BatchRaft} streams that the
+ * store loops share, one stream for liveness heartbeats, and one for each snapshot. A loop
+ * iteration's messages for a store go out in one frame. A link that is down or whose queue is full
+ * drops messages, since Raft retransmits.
  *
- * <p>Called by store loops; nothing here blocks. Snapshots are read and sent by virtual threads;
- * how many at a time is the limit of whoever asks for them.
+ * <p>Called by store loops; never blocks. Snapshots are read and sent by virtual threads, and the
+ * caller limits their concurrency.
  */
 public final class GrpcRaftTransport implements RaftTransport {
-  /** Hears of failed links, on any thread. */
+  /** Notified of link failures, on any thread. */
   public interface Listener {
-    /** The link for Raft messages broke; told once per outage. */
+    /** The link for Raft messages broke. Called once per outage. */
     void onUnreachable(long storeId);
 
     /** The store does not serve liveness heartbeats. */
@@ -51,9 +52,9 @@ public final class GrpcRaftTransport implements RaftTransport {
   private volatile int connections = 1;
 
   /**
-   * @param channels belongs to the caller
-   * @param timers belongs to the caller
-   * @param snapshotBytesPerSecond limit for all snapshots that are sent together, {@code
+   * @param channels owned by the caller
+   * @param timers owned by the caller
+   * @param snapshotBytesPerSecond the combined limit for outgoing snapshots, {@code
    *     server.snap-io-max-bytes-per-sec}; 0 for none
    */
   public GrpcRaftTransport(
@@ -69,12 +70,12 @@ public final class GrpcRaftTransport implements RaftTransport {
     this.listener = listener;
   }
 
-  /** Changes the limit for all snapshots that are sent together; 0 for none. */
+  /** Changes the combined limit for outgoing snapshots; 0 for none. */
   public void setSnapshotBytesPerSecond(long changed) {
     snapshotBytesPerSecond = changed;
   }
 
-  /** Holds snapshots to a lower rate than their limit for the time being; 0 for none. */
+  /** Temporarily throttles snapshots below their limit; 0 for no extra throttling. */
   public void paceSnapshots(long bytesPerSecond) {
     snapshotPace = bytesPerSecond;
   }
@@ -88,7 +89,7 @@ public final class GrpcRaftTransport implements RaftTransport {
     connections = count;
   }
 
-  /** Changes how many messages are sent to a store together. */
+  /** Changes the maximum number of messages per frame. */
   public void setFrameMessagesMax(int changed) {
     frameMessagesMax = changed;
   }

@@ -16,7 +16,7 @@ final class HeartbeatLink extends StoreStream<Heartbeat, Closed> {
   private @Nullable Heartbeat unsent;
 
   /**
-   * @param unsupported told the store's id whenever it refuses the stream as unimplemented
+   * @param unsupported receives the store's ID whenever it rejects the stream as unimplemented
    */
   HeartbeatLink(long storeId, Dialer dialer, LongConsumer unsupported) {
     super(storeId, 0, dialer, LivenessGrpc.getHeartbeatsMethod());

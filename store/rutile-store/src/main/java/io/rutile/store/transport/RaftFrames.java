@@ -20,9 +20,9 @@ import java.io.InputStream;
 import java.util.Arrays;
 
 /**
- * How gRPC reads the frames in which stores send each other Raft messages. The generated parser
- * makes a dozen builders for each message, with many regions an eighth of all that a store
- * allocates. This one makes them once a thread. Stateless; safe for use by any thread.
+ * A gRPC marshaller for batches of Raft messages. The generated parser creates a dozen builders per
+ * message, which with many regions is an eighth of a store's allocations. This one reuses a set of
+ * builders per thread. Thread-safe.
  */
 public final class RaftFrames implements Marshaller<BatchRaftMessage> {
   public static final RaftFrames MARSHALLER = new RaftFrames();
@@ -31,7 +31,7 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
       ProtoUtils.marshaller(BatchRaftMessage.getDefaultInstance());
   private static final ThreadLocal<Reader> READERS = ThreadLocal.withInitial(Reader::new);
 
-  /** BatchRaft for servers that read by this parser. */
+  /** The BatchRaft method, with this marshaller. */
   public static final MethodDescriptor<BatchRaftMessage, Done> METHOD =
       TikvGrpc.getBatchRaftMethod().toBuilder(
               MARSHALLER, ProtoUtils.marshaller(Done.getDefaultInstance()))
@@ -56,18 +56,18 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
     }
   }
 
-  /** Parses a frame that came past gRPC. */
+  /** Parses a frame that was received without going through gRPC. */
   public static BatchRaftMessage parse(byte[] frame) throws IOException {
     return READERS.get().read(frame, frame.length);
   }
 
-  /** Owned by one thread. Fields that this version does not know are dropped. */
+  /** Owned by one thread. Unknown fields are dropped. */
   private static final class Reader {
     private static final ExtensionRegistryLite NO_EXTENSIONS =
         ExtensionRegistryLite.getEmptyRegistry();
     private static final int RETAINED_BYTES = 1 << 20;
 
-    // How a field is written, in the lowest bits of its tag.
+    // Wire types, the lowest bits of a tag.
     private static final int VARINT = WireFormat.WIRETYPE_VARINT;
     private static final int FIXED64 = WireFormat.WIRETYPE_FIXED64;
     private static final int BYTES = WireFormat.WIRETYPE_LENGTH_DELIMITED;
@@ -103,7 +103,7 @@ public final class RaftFrames implements Marshaller<BatchRaftMessage> {
       return frame.build();
     }
 
-    /** Reads all there is into the buffer; returns how much it was. */
+    /** Reads the whole stream into the buffer, and returns its length. */
     private int fill(InputStream stream) throws IOException {
       int length = stream.readNBytes(buffer, 0, buffer.length);
       while (length == buffer.length) {

@@ -9,26 +9,26 @@ import java.util.function.Consumer;
 /** Sends Raft messages to other stores. Called by store loops; must not block. */
 public interface RaftTransport extends AutoCloseable {
   /**
-   * Sends what a loop's turn has for one store, in this order. Any of the messages may get lost;
-   * all do when the link is down or what waits for it takes too much memory.
+   * Sends one loop iteration's messages for a store, in order. Any may be lost; all are if the link
+   * is down or its queue is out of memory.
    *
-   * @param loop the index of the store loop; only one loop's messages keep their order
-   * @param messages the caller's again afterwards
-   * @return how many of them, from the first on, are on their way; the others are lost already
+   * @param loop the index of the store loop; order is kept only within a loop
+   * @param messages not retained, so the caller may reuse the list
+   * @return how many messages were accepted, counted from the first; the rest were dropped
    */
   int send(int loop, long storeId, List<RaftMessage> messages);
 
   /**
    * Streams a snapshot: {@code head} first, then the files of {@code source}.
    *
-   * @param done called once, on any thread, with whether the receiver has all of it
+   * @param done called once, on any thread, with whether the receiver got all of it
    */
   void sendSnapshot(RaftMessage head, SnapshotSource source, Consumer<Boolean> done);
 
   /** Sends a liveness heartbeat ahead of any Raft traffic. It may get lost. */
   void sendHeartbeat(Heartbeat heartbeat);
 
-  /** A message has arrived from that store, so a broken link to it is worth another try. */
+  /** A message has arrived from the store, so a broken link to it should be retried. */
   default void onHeardFrom(long storeId) {}
 
   @Override

@@ -27,22 +27,22 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What travels with a read index question and comes back with its answer: a name of 16 bytes, and
- * for each read that the leader's transactions have to know of its timestamp and ranges; on the way
- * back, when locks in the leader's memory block some of them, which.
+ * The context of a ReadIndex request and its response: a 16-byte ID, and the start_ts and ranges of
+ * each read that the leader must check for memory locks. A response carries the locks that block
+ * any of them.
  *
- * <p>Among stores of Rutile: one byte that tells question (0) from judgement (1), then a {@code
- * RaftCmdRequest} or a {@code RaftCmdResponse} with one part for each such read.
+ * <p>Between Rutile stores, the ID is followed by a type byte (0 for a request, 1 for a response)
+ * and a {@code RaftCmdRequest} or {@code RaftCmdResponse} with one item per read.
  *
- * <p>With TiKV: parts of a letter, a length and a message, {@code r} for the only read that a
- * question may have and {@code l} for the lock that blocks it. A question of several reads goes to
- * TiKV as one {@link #forTikv question for each}, whose number is in its name. TiKV takes a form
- * that it does not know for one without reads: its transactions would not hear of them.
+ * <p>TiKV's format is a sequence of fields, each a letter, a length and a message: {@code r} for
+ * the request's single read, and {@code l} for the lock that blocks it. A request with several
+ * reads is sent to TiKV as {@link #forTikv one request per read}, numbered in the ID. TiKV treats
+ * an unknown format as a request without reads, and would skip the lock check.
  *
- * @param name of the question: in those of Rutile's stores peer id and number, 8 bytes each
- * @param isTikvs whether it is in TiKV's form
- * @param reads the reads of a question
- * @param locks the lock that blocks each read, null where none does; empty in a question
+ * @param name the ID; from Rutile stores, the peer ID and a sequence number, 8 bytes each
+ * @param isTikvs whether it is in TiKV's format
+ * @param reads the reads of a request
+ * @param locks the lock that blocks each read, or null; empty in a request
  */
 public record ReadIndexContext(
     ByteString name,
@@ -55,10 +55,10 @@ public record ReadIndexContext(
   private static final byte TIKVS_READ = 'r';
   private static final byte TIKVS_LOCK = 'l';
 
-  /** In a name, the number of the read is above the peer's id. */
+  /** In an ID, the read's number is stored in the bits above the peer ID. */
   private static final int PART_SHIFT = 48;
 
-  /** Null for what no store sends. */
+  /** Returns null if the context is malformed. */
   public static @Nullable ReadIndexContext parse(ByteString bytes) {
     if (bytes.size() < NAME) {
       return null;
@@ -110,25 +110,25 @@ public record ReadIndexContext(
     return locks;
   }
 
-  /** Who asked, if that was a store of Rutile. */
+  /** The requesting peer, if it is on a Rutile store. */
   public long peerId() {
     return name.asReadOnlyByteBuffer().getLong() & ((1L << PART_SHIFT) - 1);
   }
 
-  /** The number of the question. */
+  /** The request's sequence number. */
   public long id() {
     return name.asReadOnlyByteBuffer().getLong(Long.BYTES);
   }
 
-  /** Which of the question's reads was asked for alone, from 1; 0 when all were asked at once. */
+  /** The 1-based number of the read if it was sent alone; 0 if all were sent together. */
   public int part() {
     return (int) (name.asReadOnlyByteBuffer().getLong() >>> PART_SHIFT);
   }
 
   /**
-   * Asks for reads.
+   * Encodes a request.
    *
-   * @param judged those that the leader's transactions have to know of
+   * @param judged the reads that the leader must check for memory locks
    */
   public static ByteString question(long peerId, long id, List<ReadGuard.Replica> judged) {
     RaftCmdRequest.Builder body = RaftCmdRequest.newBuilder();
@@ -145,7 +145,7 @@ public record ReadIndexContext(
     return encode(name(peerId, id), QUESTION, body.build());
   }
 
-  /** What a store of TiKV is sent in place of a message: itself, or a question for each read. */
+  /** Converts a message for a TiKV store. A ReadIndex request becomes one request per read. */
   public static List<RaftMessage> forTikv(RaftMessage message) {
     Message inner = message.getMessage();
     if (inner.getMsgType() != MessageType.MsgReadIndex || inner.getEntriesCount() != 1) {
@@ -166,8 +166,8 @@ public record ReadIndexContext(
   }
 
   /**
-   * The same question with what blocks its reads; null when nothing does, and it can go on as it
-   * is.
+   * Encodes a response with the locks that block the reads. Null if there are none, in which case
+   * the request's context can be reused.
    *
    * @param judge finds the lock that blocks a read
    */
@@ -216,7 +216,7 @@ public record ReadIndexContext(
       bytes.write(letter);
       part.writeDelimitedTo(bytes);
     } catch (IOException e) {
-      throw new UncheckedIOException(e); // nothing is written but memory
+      throw new UncheckedIOException(e); // impossible for an in-memory stream
     }
     return bytes.toByteString();
   }

@@ -15,10 +15,10 @@ import java.util.Map;
 import java.util.TreeSet;
 
 /**
- * The replication mode and which store is in which data centre. Immutable.
+ * The replication mode and the data center of each store. Immutable.
  *
- * @param status what the placement driver said last
- * @param groupOfStore positive numbers, by store id; stores without the label are not in it
+ * @param status the latest status from PD
+ * @param groupOfStore a positive group number for each store ID; omits stores without the label
  */
 public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfStore) {
   static final ReplicationView MAJORITY =
@@ -30,20 +30,20 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
     return status.getMode() == ReplicationMode.DR_AUTO_SYNC;
   }
 
-  /** Another one with each change of the state, 0 where a majority always does. */
+  /** Changes with each state transition; 0 in majority mode. */
   public long stateId() {
     return isDrAutoSync() ? status.getDrAutoSync().getStateId() : 0;
   }
 
-  /** Where a majority always does, it is as if the other data centre was gone. */
+  /** The DR state. Majority mode behaves like ASYNC. */
   public DRAutoSyncState state() {
     return isDrAutoSync() ? status.getDrAutoSync().getState() : DRAutoSyncState.ASYNC;
   }
 
   /**
-   * Whether the store may be told anything. While one data centre goes on alone the other one hears
-   * nothing from it: so it stays as it was when both had everything, and never has newer data in
-   * some regions than in others.
+   * Whether messages may be sent to the store. While one data center continues alone, the other
+   * receives nothing from it. So it stays as it was when both were in sync, and never has newer
+   * data in some regions than in others.
    */
   public boolean reaches(long storeId) {
     return !isDrAutoSync()
@@ -64,7 +64,7 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
     return CommitGroups.of(groups);
   }
 
-  /** The placement driver says so. An answer that was overtaken by a newer one changes nothing. */
+  /** Applies a status from PD, unless it is older than the current one. */
   ReplicationView with(ReplicationStatus said) {
     ReplicationView next = new ReplicationView(said, groupOfStore);
     if (isDrAutoSync() && next.isDrAutoSync() && next.stateId() < stateId()) {
@@ -75,7 +75,7 @@ public record ReplicationView(ReplicationStatus status, Map<Long, Long> groupOfS
     return sameKey ? next : new ReplicationView(said, Map.of());
   }
 
-  /** Stores with the same value of the label are one group. */
+  /** Groups the stores by the value of their label. */
   ReplicationView with(List<Store> stores) {
     Map<Long, String> values = new HashMap<>();
     for (Store store : stores) {

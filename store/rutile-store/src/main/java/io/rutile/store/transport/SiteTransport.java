@@ -7,8 +7,8 @@ import java.util.List;
 import java.util.function.Consumer;
 
 /**
- * Sends nothing to stores that are to hear nothing, as if the link to them was down. See {@link
- * ReplicationView#reaches}.
+ * A transport that drops messages to stores that the replication mode excludes, as if the link were
+ * down. See {@link ReplicationView#reaches}.
  */
 public record SiteTransport(RaftTransport all, GlobalReplicationState replication)
     implements RaftTransport {

@@ -21,8 +21,8 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Streams one snapshot: the message first, then its files in chunks, no faster than the receiver
- * takes them and than the rate limit allows. Used once, by one virtual thread, which it blocks.
+ * Streams one snapshot: the Raft message first, then its files in chunks, subject to flow control
+ * and the rate limit. Used once, by one virtual thread, which it blocks.
  */
 final class SnapshotSend {
   private static final Logger LOG = LoggerFactory.getLogger(SnapshotSend.class);
@@ -89,7 +89,7 @@ final class SnapshotSend {
     return changed.build();
   }
 
-  /** Spends the time that the chunk may take; the next one is read only then. */
+  /** Waits as long as the rate limit requires for a chunk of this size. */
   private void pace(int bytes) throws InterruptedException, ExecutionException {
     long nanos = rate.reserve(bytes);
     if (nanos > 0) {

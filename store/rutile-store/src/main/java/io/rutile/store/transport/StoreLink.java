@@ -20,10 +20,10 @@ import org.slf4j.LoggerFactory;
 final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private static final Logger LOG = LoggerFactory.getLogger(StoreLink.class);
 
-  /** Messages that wait for a link; about as many as a loop turn makes for thousands of regions. */
+  /** The queue limit: about what one loop iteration produces for thousands of regions. */
   private static final int QUEUE_MAX = 16_384;
 
-  /** What a link may always queue, so that stalled links do not hold up the others. */
+  /** The bytes that a link may always queue, so that stalled links do not hold up the others. */
   private static final long RESERVED_BYTES = 256 << 10;
 
   private static final int FRAME_BYTES_MAX = 8 << 20;
@@ -34,13 +34,13 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
   private final ArrayDeque<RaftMessage> queue = new ArrayDeque<>();
   private long queuedBytes;
 
-  /** Whether the other store runs TiKV, as PD knew when the link was opened. */
+  /** Whether the other store runs TiKV, according to PD when the link was opened. */
   private boolean toTikv;
 
   /**
-   * @param quota for the queues of all links; one may hold as much as is left of it
-   * @param frameMessagesMax how many messages are sent together
-   * @param unreachable told the store's id once per outage
+   * @param quota shared by the queues of all links; one may hold as much as is left of it
+   * @param frameMessagesMax the maximum number of messages per frame
+   * @param unreachable receives the store's ID once per outage
    */
   StoreLink(
       long storeId,
@@ -55,7 +55,7 @@ final class StoreLink extends StoreStream<BatchRaftMessage, Done> {
     this.unreachable = unreachable;
   }
 
-  /** Sends messages, or has them wait for the link; returns how many were not dropped. */
+  /** Sends or queues messages, and returns how many were accepted. */
   int send(List<RaftMessage> messages) {
     int taken = enqueue(messages);
     flush();

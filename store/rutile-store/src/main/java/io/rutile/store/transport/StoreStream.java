@@ -20,14 +20,14 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A long-lived stream of frames to one store. It is opened on demand, with the address from PD each
- * time, since a store may move. After a failure it backs off, exponentially while the outage lasts,
- * unless the store is heard from.
+ * A long-lived stream of frames to one store. It is opened on demand, resolving the address through
+ * PD each time, since a store may move. After a failure it backs off exponentially, unless a
+ * message arrives from the store.
  *
- * <p>It has a TCP connection of its own, so that it never waits behind snapshots or other streams,
- * and so that frames can take a {@link DirectSender}.
+ * <p>It has its own TCP connection, so that it never waits behind snapshots or other streams, and
+ * so that frames can use a {@link DirectSender}.
  *
- * <p>State, a subclass's too, is guarded by {@code this}; nothing blocks under the lock.
+ * <p>All state, including a subclass's, is guarded by {@code this}; nothing blocks under the lock.
  *
  * @param <F> the frames
  * @param <R> the response that ends the stream
@@ -39,7 +39,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   /** Short, because finding a store at a new IP address takes two attempts. */
   private static final int BACKOFF_STEPS_MAX = 5;
 
-  /** What streams need to connect; all of it belongs to the caller. */
+  /** The dependencies for opening streams, all owned by the caller. */
   record Dialer(ChannelPool channels, PdGateway pd, Timers timers) {}
 
   private enum State {
@@ -63,7 +63,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   private volatile int stepsLeft;
 
   /**
-   * @param number tells the streams of one method to one store apart
+   * @param number distinguishes streams of the same method to the same store
    */
   StoreStream(long storeId, int number, Dialer dialer, MethodDescriptor<F, R> method) {
     this.connection = method.getFullMethodName() + "#" + number;
@@ -97,7 +97,7 @@ abstract class StoreStream<F extends MessageLite, R> {
   }
 
   /**
-   * Sends frames as far as the stream takes them; the rest goes when it is ready again. Best called
+   * Sends frames while the stream is ready; the rest follow when it is ready again. Best called
    * without the lock, which the event loop needs as soon as it wakes.
    */
   final void flush() {
@@ -136,7 +136,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     }
   }
 
-  /** Sends frames through gRPC up to the first that takes the shortcut, and returns that one. */
+  /** Sends frames through gRPC until one can be sent directly, and returns that one. */
   private synchronized @Nullable F nextDirect(Call open, DirectSender direct) {
     F frame = next(open);
     for (; frame != null && !direct.reserve(frame.getSerializedSize()); frame = next(open)) {
@@ -156,7 +156,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     }
   }
 
-  /** The store as PD knows it now. */
+  /** Fetches the store's current metadata from PD. */
   final CompletableFuture<Store> store() {
     return dialer.pd().store(storeId).toCompletableFuture();
   }
@@ -170,7 +170,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     return new ServerTarget(dialer.pd().clusterId(), storeId, address);
   }
 
-  /** Where a store listens to others. */
+  /** The address at which a store accepts connections from other stores. */
   static String addressOf(Store store) {
     return store.getPeerAddress().isEmpty() ? store.getAddress() : store.getPeerAddress();
   }
@@ -224,7 +224,10 @@ abstract class StoreStream<F extends MessageLite, R> {
     flush();
   }
 
-  /** A store that is starting accepts a stream and refuses it at once, so it has to last. */
+  /**
+   * A store that is starting accepts a stream and then fails it, so an outage ends only once a
+   * stream has lasted.
+   */
   private synchronized void endOutage(Call lasting) {
     if (backoffSteps > 0 && call == lasting) {
       backoffSteps = 0;
@@ -270,7 +273,7 @@ abstract class StoreStream<F extends MessageLite, R> {
     private final ClientCall<F, R> grpc;
     private @Nullable DirectSender direct;
 
-    /** Whether the event loop is going to look for further frames. */
+    /** Whether a drain is scheduled or running on the event loop. */
     private boolean draining;
 
     Call(String address, ClientCall<F, R> grpc) {

@@ -29,7 +29,7 @@ class CrewTest {
   private final Crew crew = new Crew(agents, clock, failures::add);
   private final Semaphore disk = new Semaphore(0);
 
-  /** Runs its mail, and notices when two threads take its turn at once. */
+  /** An agent that runs its queued tasks, and detects two threads running it at once. */
   private final class Runner implements Agent {
     private final Worker worker;
     private final AtomicBoolean inTurn = new AtomicBoolean();
@@ -90,7 +90,7 @@ class CrewTest {
     assertThat(failures).isEmpty();
   }
 
-  /** Nobody looks for mail by the clock, so mail that a thread sleeps through stays for ever. */
+  /** No timer is set, so a missed wakeup would leave a command queued forever. */
   @Test
   void noMailIsSleptThroughAndNoTurnIsTakenTwice() throws InterruptedException {
     Semaphore arrived = new Semaphore(0);

@@ -1,6 +1,9 @@
 package io.rutile.store.agent;
 
-/** Tells a simulator when a store's agents need no turn: until mail arrives or a timer is due. */
+/**
+ * Tells a simulator how long a store's agents can be skipped: until a command arrives or a timer is
+ * due.
+ */
 public final class IdleAgents {
   private long untilNanos = Long.MIN_VALUE;
 
@@ -8,7 +11,7 @@ public final class IdleAgents {
     agent.mailbox().onMail(() -> untilNanos = Long.MIN_VALUE);
   }
 
-  /** Call it before the turns, so that mail which they send cancels it. */
+  /** Call before running the agents, so that any command they send cancels it. */
   public void expectIdle() {
     untilNanos = Long.MAX_VALUE;
   }

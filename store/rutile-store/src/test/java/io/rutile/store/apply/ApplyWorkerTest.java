@@ -173,7 +173,7 @@ class ApplyWorkerTest {
         .containsExactly("region 2 applied 6", "installed", "region 1 applied 21", "buried");
   }
 
-  /** For what no test here looks at. */
+  /** A listener that ignores all events. */
   private static final class Unheard implements ApplyListener {
     @Override
     public void hashComputed(long regionId, long peerId, long index, RegionHash hash) {}

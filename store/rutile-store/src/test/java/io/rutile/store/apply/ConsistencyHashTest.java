@@ -24,7 +24,9 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.MethodSource;
 
-/** Replicas that collected different parts of their garbage hash alike, others do not. */
+/**
+ * Replicas that differ only in GC progress have equal hashes; other differences change the hash.
+ */
 class ConsistencyHashTest {
   private static final Region REGION = Region.newBuilder().setId(1).build();
   private static final int ROWS = 12;
@@ -38,7 +40,7 @@ class ConsistencyHashTest {
     return KeyCodec.dataKey(KeyCodec.encode(("row" + number).getBytes(StandardCharsets.UTF_8)));
   }
 
-  /** The same records for the same seed. */
+  /** Builds a replica with random records, determined by the seed. */
   private static MemoryKvEngine replica(long seed) {
     Random random = new Random(seed);
     MemoryKvEngine engine = new MemoryKvEngine();
@@ -67,7 +69,7 @@ class ConsistencyHashTest {
     }
   }
 
-  /** Collects in some rows, at a safe point of its own for each. */
+  /** Runs GC on some rows, each at its own safe point. */
   private static void collectSome(MemoryKvEngine engine, Random random, long most) {
     for (int i = 0; i < ROWS; i++) {
       if (random.nextBoolean()) {

@@ -37,7 +37,7 @@ class LogTailTest {
   @Test
   void appliesTheWritesThatTheRegionWouldHaveAccepted() {
     put("a", 3);
-    admin(AdminCmdType.BatchSplit, 3, 1); // refused for its conf_ver
+    admin(AdminCmdType.BatchSplit, 3, 1); // rejected for its conf_ver
     put("b", 3);
     admin(AdminCmdType.CommitMerge, 3, 2);
     put("c", 3);

@@ -43,7 +43,7 @@ class MvccHashTest {
     }
   }
 
-  /** Stores a record, and hashes it when TiKV would at this place. */
+  /** Stores a record, and adds it to the expected hash if {@code hashed}. */
   private void put(boolean hashed, Cf cf, byte[] key, byte[] value) {
     put(cf, key, value);
     if (hashed) {
@@ -95,7 +95,7 @@ class MvccHashTest {
     assertThat(RawHash.isAskedBy(ByteString.EMPTY)).isFalse();
   }
 
-  /** TiKV takes the mark of the other method for a fault of its own, and ends. */
+  /** TiKV exits if it is asked for a method other than the configured one. */
   @Test
   void tikvIsAskedInTheWayItIsSetTo() {
     assertThat(HashMethod.context(SAFE, true, "mvcc").byteAt(0)).isEqualTo((byte) 1);
@@ -136,7 +136,7 @@ class MvccHashTest {
     assertThat(MvccHash.of(engine, REGION, SAFE, new StoredRecords()).hash()).isEqualTo(expected);
   }
 
-  /** Only the first row's transactions are in order, so that the search may miss some later on. */
+  /** Only the first row's start_ts list is sorted, so the search may miss in later rows. */
   @Test
   void tikvsReleasesMayDisagreeAboutManyVersions() {
     write(true, "a", 3, 2);

@@ -12,7 +12,7 @@ import io.rutile.proto.raftcmdpb.ChangePeerRequest;
 import io.rutile.region.RegionErrorException;
 import org.junit.jupiter.api.Test;
 
-/** What TiKV makes of a change of members that it cannot follow: nothing, and so must others. */
+/** Conf changes that TiKV ignores must be ignored here too, or replicas would diverge. */
 class PeerChangesTest {
   private static final Region REGION =
       Region.newBuilder()

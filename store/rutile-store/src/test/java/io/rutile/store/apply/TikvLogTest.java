@@ -51,7 +51,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entries that TiKV wrote have the effect that they have there, or none and a peer that waits. */
+/**
+ * Entries written by TiKV have the same effect as in TiKV, or else pause apply without any effect.
+ */
 class TikvLogTest {
   private static final long TABLE = 4;
 
@@ -94,7 +96,7 @@ class TikvLogTest {
     engine.close();
   }
 
-  /** Installs the snapshot of a region as it came; returns the index after which its log begins. */
+  /** Installs a region's recorded snapshot, and returns its index. */
   private long restore(long regionId) throws Exception {
     Recording.SentSnapshot sent = recording.snapshot(regionId);
     Path snapshots = Files.createDirectories(directory.resolve("snap"));
@@ -145,7 +147,7 @@ class TikvLogTest {
     return contents;
   }
 
-  /** What a request does to the rows, read from its message. */
+  /** Applies a request to the model. */
   private static void perform(Request request, Map<Cf, TreeMap<String, String>> rows) {
     switch (request.getCmdType()) {
       case Put ->
@@ -205,7 +207,9 @@ class TikvLogTest {
     return Bytes.hex(hash.hash());
   }
 
-  /** TiKV's own code (master of May 2026) was given the same rows, and made these numbers. */
+  /**
+   * The expected hashes were computed from the same rows by TiKV's own code (master of May 2026).
+   */
   @Test
   void aReplicaHashesToWhatTikvMakesOfIt() throws Exception {
     apply(TABLE, recording.entriesAfter(TABLE, restore(TABLE)));
@@ -230,7 +234,7 @@ class TikvLogTest {
     return Entry.newBuilder().setIndex(index).setTerm(6).setData(command.toByteString()).build();
   }
 
-  /** A write of one key that is valid for the table as its snapshot says. */
+  /** A write of one key, valid for the epoch in the table's snapshot. */
   private static RaftCmdRequest.Builder write() {
     RaftCmdRequest.Builder command = RaftCmdRequest.newBuilder();
     command.getHeaderBuilder().getRegionEpochBuilder().setConfVer(2).setVersion(3);
@@ -289,7 +293,7 @@ class TikvLogTest {
     assertThat(engine.get(Cf.DEFAULT, new byte[] {'z', 'w'})).containsExactly('v');
   }
 
-  /** The mark of a flashback is TiKV's; that of Rutile's first release is known as well. */
+  /** Both TiKV's flashback flag and that of Rutile's first release are recognized. */
   @Test
   void aRegionInFlashbackTakesTheWritesOfTheFlashback() throws Exception {
     for (long flags : new long[] {0, 1, 4, 8, 12}) {

@@ -17,7 +17,7 @@ import java.nio.file.Path;
 import java.util.SplittableRandom;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Entries of a region are shown without the data prefix and counted, however they are read. */
+/** A region cursor strips the data prefix and counts entries, however they are read. */
 class RegionCursorTest {
   private static final int ENTRIES = 5000;
   private static final int KEY_BYTES = 3;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.stream.Stream;
 import org.junit.jupiter.api.Test;
 
-/** Where reads and writes count. */
+/** How reads and writes are attributed to buckets. */
 class RegionBucketsTest {
   private static byte[] key(String text) {
     return text.getBytes(StandardCharsets.UTF_8);

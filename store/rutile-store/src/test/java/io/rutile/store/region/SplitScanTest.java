@@ -36,7 +36,7 @@ class SplitScanTest {
     }
   }
 
-  /** Regions split above 10 keys into parts of 7. */
+  /** Regions with more than 10 keys split into regions of 7. */
   private static RaftstoreConfig.Split config() {
     return RaftstoreConfig.defaults()
         .with("coprocessor.region-split-keys", 7)

@@ -30,7 +30,7 @@ import java.util.List;
 import java.util.Set;
 import org.junit.jupiter.api.Test;
 
-/** Surgery on records made by hand: store 1 of a cluster, regions of two letters. */
+/** Offline repairs of store 1, on hand-written records. */
 class StoreSurgeryTest {
   private static final long HERE = 1;
   private static final long LOST = 2;

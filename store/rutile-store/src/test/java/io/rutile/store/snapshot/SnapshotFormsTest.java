@@ -34,7 +34,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** The forms in which TiKV, Rutile and Rutile's first release send the data of a region. */
+/** The snapshot formats of TiKV, Rutile and Rutile's first release. */
 class SnapshotFormsTest {
   private static final Region REGION = InitialStates.firstRegion(5, 6, 1);
 
@@ -51,7 +51,7 @@ class SnapshotFormsTest {
     received = Files.createDirectory(directory.resolve("received"));
   }
 
-  /** A region with keys in two families, and none in {@code write}. */
+  /** Builds a snapshot with keys in the default and lock CFs, and none in the write CF. */
   private Snapshot build() {
     try (WriteBatch batch = sender.newWriteBatch()) {
       for (int i = 0; i < 300; i++) {
@@ -130,7 +130,7 @@ class SnapshotFormsTest {
     assertThat(files(received)).isEmpty();
   }
 
-  /** It takes SST files of families with keys, and fails at one that is announced without any. */
+  /** That release expects an SST for each listed CF, and fails on an empty one. */
   @Test
   void theFirstReleaseGetsWhatItCanRead() throws Exception {
     Snapshot snapshot = build();

@@ -31,7 +31,7 @@ import java.util.List;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** What becomes of a received snapshot whose files are all there, or are not. */
+/** Installing a received snapshot whose files are intact, corrupt or missing. */
 class SnapshotInstallerTest {
   private static final Region REGION = InitialStates.firstRegion(5, 6, 1);
   private static final String KEY = SnapshotFiles.key(5, 7, 20);
@@ -40,7 +40,7 @@ class SnapshotInstallerTest {
 
   private final MemoryKvEngine engine = new MemoryKvEngine();
 
-  /** Receives a snapshot with one key in the write family and none in the others. */
+  /** Receives a snapshot with one key in the write CF and none in the others. */
   private Snapshot receive() throws IOException {
     Path built = directory.resolve("built");
     try (SstWriter writer = engine.newSstWriter(Cf.WRITE, built)) {

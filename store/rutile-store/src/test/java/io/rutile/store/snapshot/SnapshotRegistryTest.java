@@ -14,7 +14,7 @@ import java.nio.file.Path;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Who may send a snapshot here, and how many at a time. */
+/** Reservations and concurrency limits for incoming snapshots. */
 class SnapshotRegistryTest {
   @TempDir Path directory;
   private final ManualClock clock = new ManualClock(1);

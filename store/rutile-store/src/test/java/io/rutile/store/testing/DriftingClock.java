@@ -2,7 +2,7 @@ package io.rutile.store.testing;
 
 import io.rutile.base.clock.Clock;
 
-/** A store's own monotonic clock, which goes a little faster or slower than true time. */
+/** A store's clock, which runs slightly faster or slower than true time. */
 final class DriftingClock implements Clock {
   private final SimClock truth;
   private final double pace;
@@ -30,7 +30,7 @@ final class DriftingClock implements Clock {
     return (long) (truth.monotonicNanos() * pace);
   }
 
-  /** The first true moment at which this clock shows at least {@code nanos}. */
+  /** The earliest true time at which this clock shows at least {@code nanos}. */
   long toTrueNanos(long nanos) {
     if (nanos == Long.MAX_VALUE || pace == 1) {
       return nanos;

@@ -7,7 +7,7 @@ import io.rutile.store.transport.RaftTransport;
 import java.util.List;
 import java.util.function.Consumer;
 
-/** The transport of a store that is alone: everything gets lost. */
+/** A transport that drops everything, for single-store tests. */
 public final class NoTransport implements RaftTransport {
   @Override
   public int send(int loop, long storeId, List<RaftMessage> messages) {

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The newest report of each region's leader. No two of the regions overlap: of those that would,
- * the older one was split or merged and is forgotten, by PD's own rule. For any thread.
+ * The latest heartbeat of each region. As in PD, regions never overlap: the older of two was split
+ * or merged, and is dropped. Thread-safe.
  */
 final class ReportedRegions {
   private final Map<Long, RegionHeartbeatRequest> byId = new TreeMap<>();
@@ -24,7 +24,7 @@ final class ReportedRegions {
     return byId.get(regionId);
   }
 
-  /** All of them, by id. */
+  /** All heartbeats, ordered by region ID. */
   synchronized List<RegionHeartbeatRequest> all() {
     return new ArrayList<>(byId.values());
   }
@@ -40,8 +40,8 @@ final class ReportedRegions {
   }
 
   /**
-   * Takes in a report unless a newer one is known, of this region or of one in its range: a leader
-   * that has just begun may not have applied yet what changed the region last.
+   * Records a heartbeat unless a newer one is known for this region or an overlapping one. A new
+   * leader may not have applied the region's latest change yet.
    */
   synchronized void take(RegionHeartbeatRequest report) {
     Region region = report.getRegion();

@@ -2,7 +2,7 @@ package io.rutile.store.testing;
 
 import io.rutile.base.clock.Clock;
 
-/** Time that passes only when the simulator says so. Used by one thread. */
+/** A virtual clock that only the simulator advances. Used by one thread. */
 public final class SimClock implements Clock {
   private static final long NANOS_PER_MILLI = 1_000_000L;
   private static final long START_MILLIS = 1_700_000_000_000L;

@@ -37,18 +37,18 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Several stores, a network and a placement driver in one thread on virtual time. The stores are
- * the production classes on crashable engines; with one seed everything happens again the same way.
+ * A deterministic cluster of stores, a network and PD, run by one thread on virtual time. The
+ * stores are the production classes on crashable engines, and a seed determines the whole run.
  */
 public final class SimCluster implements AutoCloseable {
   private static final int SNAPSHOT_CHUNK = 64 * 1024;
 
-  /** What the stores say of themselves. */
+  /** The version that the stores report. */
   private static final String VERSION = "8.5.0";
 
-  /** What stands on one store, for as long as the store runs. */
+  /** The layer above one store, for one run of that store. */
   public interface Upper {
-    /** A store with nothing on it. */
+    /** No upper layer. */
     Upper NONE = new Upper() {};
 
     default APIVersion api() {
@@ -67,12 +67,12 @@ public final class SimCluster implements AutoCloseable {
       return ImportedFiles.NONE;
     }
 
-    /** What the store uses in place of its simulated engine. */
+    /** Wraps the store's simulated engine. */
     default KvEngine around(KvEngine engine) {
       return engine;
     }
 
-    /** What the store uses in place of its simulated Raft log. */
+    /** Wraps the store's simulated Raft log. */
     default RaftLog around(RaftLog log) {
       return log;
     }
@@ -80,18 +80,18 @@ public final class SimCluster implements AutoCloseable {
     /** The store has opened. */
     default void onOpened(Store store, KvEngine engine) {}
 
-    /** Does what is due; returns whether anything was. */
+    /** Runs due work, and returns whether there was any. */
     default boolean turn() {
       return false;
     }
 
-    /** When something is due next, by the store's clock. */
+    /** When work is next due, by the store's clock. */
     default long nextTurnNanos() {
       return Long.MAX_VALUE;
     }
   }
 
-  /** Makes what stands on a store, at each of its starts. */
+  /** Creates a store's upper layer each time it starts. */
   public interface Uppers {
     Upper create(int index, Clock clock);
   }
@@ -185,8 +185,8 @@ public final class SimCluster implements AutoCloseable {
   }
 
   /**
-   * @param driftMax how far, as a share, the pace of a store's clock may be from true time
-   * @param driver makes the placement driver, on true time
+   * @param driftMax the maximum relative drift of a store's clock from true time
+   * @param driver creates PD, given the true clock
    */
   public SimCluster(
       long seed,
@@ -208,7 +208,7 @@ public final class SimCluster implements AutoCloseable {
     }
   }
 
-  /** The placement driver that does what the test says, where it is such a one. */
+  /** The scripted PD. Throws if the cluster runs another implementation. */
   public SimPd pd() {
     if (driver instanceof SimPd scripted) {
       return scripted;
@@ -240,18 +240,18 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).running != null;
   }
 
-  /** How often the store was started: another number means that its memory is gone. */
+  /** How often the store has been started. A change means that it has lost its in-memory state. */
   public int starts(int index) {
     return nodes.get(index).starts;
   }
 
-  /** Whether the store has a peer of the region, be it one without data. */
+  /** Whether the store has a peer of the region, even an uninitialized one. */
   public boolean hasPeer(int index, long regionId) {
     StoreAssembly running = nodes.get(index).running;
     return running != null && running.directory().handle(regionId) != null;
   }
 
-  /** Whether the store's peer of the region may read without asking anybody, now. */
+  /** Whether the store's peer of the region holds a valid lease. */
   public boolean leased(int index, long regionId) {
     Node node = nodes.get(index);
     StoreAssembly running = node.running;
@@ -267,12 +267,12 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).disk;
   }
 
-  /** How long the store's disks take, until its next start. */
+  /** The store's disk latencies, which last until its next start. */
   public SimLatency latency(int index) {
     return nodes.get(index).latency;
   }
 
-  /** The store reaches no member of PD, until its next start or {@link #reconnectToPd}. */
+  /** Cuts the store off from PD, until its next start or {@link #reconnectToPd}. */
   public void cutFromPd(int index) {
     nodes.get(index).cutFromPd = true;
   }
@@ -285,7 +285,7 @@ public final class SimCluster implements AutoCloseable {
     node.cutFromPd = false;
   }
 
-  /** The store stands still, as a stopped process does: time passes, messages gather. */
+  /** Pauses the store like a stopped process: time passes and messages queue up. */
   public void pause(int index) {
     nodes.get(index).paused = true;
   }
@@ -307,7 +307,7 @@ public final class SimCluster implements AutoCloseable {
     return nodes.get(index).data;
   }
 
-  /** The Raft log of a store, to be damaged while it is down. */
+  /** A store's Raft log, which a test may corrupt while the store is down. */
   public RaftLog log(int index) {
     return nodes.get(index).log;
   }
@@ -332,12 +332,12 @@ public final class SimCluster implements AutoCloseable {
     return nodes.size() - 1;
   }
 
-  /** Sets a store up in another way, from its next start. */
+  /** Changes a store's configuration from its next start. */
   public void configure(int index, RaftstoreConfig config) {
     nodes.get(index).config = config;
   }
 
-  /** From now on the store deals with others, and is known to PD, as one of TiKV. */
+  /** Makes the store behave like TiKV toward other stores, and appear as TiKV in PD. */
   public void behaveAsTikv(int index) {
     network.behaveAsTikv(storeId(index));
     for (Node other : nodes) {
@@ -394,7 +394,9 @@ public final class SimCluster implements AutoCloseable {
     crash(index, random, random);
   }
 
-  /** As above; the generators choose how many unsynced writes of each disk survive. */
+  /**
+   * Like {@link #crash(int)}; the generators choose how many unsynced writes of each disk survive.
+   */
   public void crash(int index, RandomGenerator engineWrites, RandomGenerator logWrites) {
     Node node = nodes.get(index);
     node.running = null;
@@ -405,14 +407,14 @@ public final class SimCluster implements AutoCloseable {
     LoggedConfChanges.requireAtMostOneUncommitted(node.log);
   }
 
-  /** A snapshot of a store's disks, which can be put back once. */
+  /** A copy of a store's disks, which can be restored once. */
   public record Image(MemoryKvEngine data, MemoryRaftLog log) {}
 
   public Image image(int index) {
     return new Image(nodes.get(index).data.image(), nodes.get(index).log.image());
   }
 
-  /** For a store that is down. */
+  /** Restores the disks of a store that is down. */
   public void replaceDisks(int index, Image image) {
     nodes.get(index).reopen(image.data);
     nodes.get(index).log = image.log;
@@ -424,12 +426,12 @@ public final class SimCluster implements AutoCloseable {
     replaceDisks(index, new Image(new MemoryKvEngine(), new MemoryRaftLog()));
   }
 
-  /** From now on the store's wall clock is wrong by so much. */
+  /** Offsets the store's wall clock. */
   public void setClockOffset(int index, long millis) {
     nodes.get(index).clock.setOffset(millis);
   }
 
-  /** Ends a store in good order. */
+  /** Stops a store cleanly. */
   public void stop(int index) {
     Node node = nodes.get(index);
     if (node.running != null) {
@@ -443,12 +445,12 @@ public final class SimCluster implements AutoCloseable {
     }
   }
 
-  /** Lets everything that is due happen, then moves time to the next event. */
+  /** Runs everything that is due. If nothing is, advances time to the next event. */
   public void step() {
     step(Long.MAX_VALUE);
   }
 
-  /** As above, but moves time to {@code latestNanos} at most, since the caller has plans then. */
+  /** Like {@link #step()}, but advances time no further than {@code latestNanos}. */
   public void step(long latestNanos) {
     boolean worked = network.deliver() | driver.turn();
     for (Node node : nodes) {
@@ -465,12 +467,15 @@ public final class SimCluster implements AutoCloseable {
     clock.advanceTo(Math.min(next, latestNanos));
   }
 
-  /** From now on a store runs only for mail or a timer, as its threads would. All must be up. */
+  /**
+   * From now on, runs a store only for a command or a timer, as its threads would. All stores must
+   * be up.
+   */
   public void skipIdleStores() {
     nodes.forEach(node -> node.watchMail(node.running.agents()));
   }
 
-  /** The test makes replicas differ on purpose. */
+  /** For tests that make replicas differ on purpose. */
   public void allowDifferentReplicas() {
     replicasMayDiffer = true;
   }

@@ -2,17 +2,17 @@ package io.rutile.store.testing;
 
 import io.rutile.store.pd.PdGateway;
 
-/** The placement driver of a simulated cluster, which {@link SimCluster} gives its turns. */
+/** The PD of a simulated cluster, driven by {@link SimCluster}. */
 public interface SimDriver {
-  /** The way of one store to it, for one life of that store. */
+  /** A new gateway, for one run of one store. */
   PdGateway gateway();
 
-  /** Does what is due; returns whether anything was. */
+  /** Runs due work, and returns whether there was any. */
   default boolean turn() {
     return false;
   }
 
-  /** When something is due next, in true time. */
+  /** When work is next due, in true time. */
   default long nextTurnNanos() {
     return Long.MAX_VALUE;
   }

@@ -16,8 +16,8 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Slow and hung disks for one life of a simulated store. Nothing may block the simulation's thread,
- * so an agent that would wait for its disk misses its turns instead, with an operation in flight.
+ * Slow and hung disks for one run of a simulated store. Nothing may block the simulation's thread,
+ * so an agent that would wait for its disk is skipped instead, with an operation in flight.
  */
 public final class SimLatency {
   /** The latency of a disk that hangs. */
@@ -87,7 +87,9 @@ public final class SimLatency {
     latencies.clear();
   }
 
-  /** Begins or ends the operation of an agent that has work, and says whether it may run. */
+  /**
+   * Starts or ends the disk operation of an agent that has work, and returns whether it may run.
+   */
   boolean admit(Agent agent) {
     if (isStalled(agent)) {
       return false;

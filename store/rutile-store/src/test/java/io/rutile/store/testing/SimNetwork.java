@@ -14,17 +14,17 @@ import java.util.random.RandomGenerator;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The network between simulated stores: every message takes a random time, may be lost or doubled,
- * and does not pass a cut link. Used by one thread.
+ * The network between simulated stores. Each message has a random delay, may be lost or duplicated,
+ * and does not cross a cut link. Used by one thread.
  */
 public final class SimNetwork {
   private static final long MIN_DELAY_NANOS = 100_000L;
   private static final long MAX_DELAY_NANOS = 5_000_000L;
 
   /**
-   * A message on its way.
+   * A message in flight.
    *
-   * @param loss happens in place of the delivery when the link is cut then
+   * @param loss runs instead of the delivery if the link is cut on arrival
    */
   record Flight(
       long arrivesNanos, long number, long from, long to, Runnable delivery, Runnable loss) {}
@@ -60,19 +60,19 @@ public final class SimNetwork {
     return sent - heartbeats;
   }
 
-  /** From now on this share of the messages is lost, and this share arrives twice. */
+  /** Sets the fractions of messages that are dropped and duplicated. */
   public void disturb(double drops, double duplicates) {
     dropRate = drops;
     duplicateRate = duplicates;
   }
 
-  /** From now on this share of the messages is late, by up to that much. */
+  /** Delays a fraction of the messages by up to {@code nanosMax}. */
   public void delay(double share, long nanosMax) {
     lateRate = share;
     lateNanosMax = nanosMax;
   }
 
-  /** From now on each snapshot is late, by up to that much. */
+  /** Delays each snapshot by up to {@code nanosMax}. */
   public void delaySnapshots(long nanosMax) {
     snapshotNanosMax = nanosMax;
   }
@@ -96,7 +96,7 @@ public final class SimNetwork {
     cut(b, a);
   }
 
-  /** From now on a bit of each chunk of a snapshot is wrong when it arrives, or is not. */
+  /** Sets whether a bit of each snapshot chunk is flipped in transit. */
   public void damageSnapshots(boolean damage) {
     damaging = damage;
   }
@@ -108,12 +108,12 @@ public final class SimNetwork {
     return chunk;
   }
 
-  /** From now on the store deals with others as one of TiKV does. */
+  /** Makes the store behave like TiKV toward other stores. */
   void behaveAsTikv(long storeId) {
     manners.adopt(storeId);
   }
 
-  /** Mends every link and loses nothing any more. */
+  /** Restores every link, and stops dropping, duplicating and delaying messages. */
   public void heal() {
     cut.clear();
     heartbeatsCut.clear();
@@ -124,7 +124,7 @@ public final class SimNetwork {
     snapshotNanosMax = 0;
   }
 
-  /** Of everything that was delivered so far, and when: equal for equal runs. */
+  /** A hash of all deliveries so far and their times; equal for identical runs. */
   public long traceHash() {
     return traceHash;
   }
@@ -152,7 +152,9 @@ public final class SimNetwork {
     return delivered;
   }
 
-  /** Sends anything over a link: it is delivered after a delay, or lost if the link is cut then. */
+  /**
+   * Sends anything over a link. It is delivered after a delay, or lost if the link is cut by then.
+   */
   public void fly(long from, long to, Runnable delivery, Runnable loss) {
     fly(from, to, 0, delivery, loss);
   }
@@ -197,7 +199,7 @@ public final class SimNetwork {
       }
     }
 
-    /** Returns the number of copies that are on their way. */
+    /** Returns the number of copies sent. */
     private int flyUnreliably(long from, long to, Runnable delivery) {
       if (cut.contains(new Link(from, to)) || random.nextDouble() < dropRate) {
         return 0;

@@ -33,9 +33,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A placement driver that answers at once and gives the orders that a test asks for. One for a
- * cluster; each store has a {@link #gateway} of its own, to be used after the store before has
- * opened. Questions and reports may come from any thread.
+ * A scripted PD that answers immediately and sends the operators that a test asks for. There is one
+ * per cluster, and each store has its own {@link #gateway}; stores must open one at a time.
+ * Requests and heartbeats may come from any thread.
  */
 public final class SimPd implements SimDriver {
   private static final long CLUSTER_ID = 7;
@@ -76,33 +76,33 @@ public final class SimPd implements SimDriver {
     nextId = next;
   }
 
-  /** A timestamp above all before. */
+  /** A timestamp above all earlier ones. */
   public synchronized long timestamp() {
     lastTs = Math.max(lastTs + 1, TimeStamp.compose(clock.wallMillis(), 0));
     return lastTs;
   }
 
-  /** Says from now on that the store is in this state. */
+  /** Sets a store's state. */
   public synchronized void setState(long storeId, StoreState state) {
     stores.computeIfPresent(storeId, (id, store) -> store.toBuilder().setState(state).build());
   }
 
-  /** Says until the store starts anew that it was built from that commit. */
+  /** Overrides a store's git hash until it restarts. */
   public synchronized void setGitHash(long storeId, String hash) {
     stores.computeIfPresent(storeId, (id, store) -> store.toBuilder().setGitHash(hash).build());
   }
 
-  /** Says from now on that the store has this label, whatever it says itself. */
+  /** Adds a label to a store, regardless of what it registers. */
   public void setLabel(long storeId, String key, String value) {
     labels.put(storeId, StoreLabel.newBuilder().setKey(key).setValue(value).build());
   }
 
-  /** From now on stores are told so. */
+  /** Sets the replication status that stores receive. */
   public void setReplication(ReplicationStatus status) {
     replication = status;
   }
 
-  /** Which replication state the store said last that it follows. */
+  /** The DR state that the store last reported. */
   public @Nullable StoreDRAutoSyncStatus replicationState(long storeId) {
     return replicationStates.get(storeId);
   }
@@ -127,34 +127,35 @@ public final class SimPd implements SimDriver {
     return reports.locate(key);
   }
 
-  /** What the store reported of itself last. */
+  /** The statistics in the store's last heartbeat. */
   public @Nullable StoreStats storeStats(long storeId) {
     return storeStats.get(storeId);
   }
 
-  /** The newest buckets of a region that were reported. */
+  /** The latest reported buckets of a region. */
   public @Nullable Buckets buckets(long regionId) {
     return buckets.get(regionId);
   }
 
-  /** From now on the store is told this step of a recovery until it has reported it. */
+  /** Sends the store this recovery plan until it has reported the step. */
   public void plan(long storeId, RecoveryPlan plan) {
     plans.put(storeId, plan);
   }
 
   /**
-   * Whether it answers like a PD that knows of remnants and releases none, or like an older one.
+   * Sets whether to answer like a PD that supports remnants and releases none, or like an older
+   * one.
    */
   public void keepRemnants(boolean keep) {
     keepsRemnants = keep;
   }
 
-  /** What the store reported of its peers after the newest step of a recovery. */
+  /** The store's report after the latest recovery step. */
   public @Nullable StoreReport storeReport(long storeId) {
     return storeReports.get(storeId);
   }
 
-  /** Sends an order to the region's leader, with the epoch that it reported last. */
+  /** Sends an operator to the region's leader, with the epoch that it last reported. */
   public void order(long regionId, RegionHeartbeatResponse.Builder order) {
     RegionHeartbeatRequest report = reports.get(regionId);
     if (report == null) {

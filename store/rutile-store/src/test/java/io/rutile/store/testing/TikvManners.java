@@ -16,16 +16,15 @@ import java.util.Set;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Has some of the simulated stores deal with others as TiKV does, where that differs from Rutile: a
- * leader hands over only to a peer that has said that it is ready, a snapshot goes only to a store
- * that has a place for it, one is taken only when it names all families in TiKV's order, and
- * replicas ask for reads in TiKV's form, and there is no store liveness. Used by the thread of the
- * simulation.
+ * Makes some simulated stores behave like TiKV where it differs from Rutile. A leader transfers
+ * only to a peer that has acknowledged the transfer. A snapshot is sent only after a precheck, and
+ * accepted only if it lists all CFs in TiKV's order. ReadIndex requests use TiKV's format, and
+ * there is no store liveness. Used by the simulation's thread.
  */
 final class TikvManners {
   private static final List<String> FAMILIES = List.of("default", "lock", "write");
 
-  /** A peer of a region, on a store of TiKV or as it is asked by one. */
+  /** Identifies a peer of a region. */
   private record Pair(long regionId, long peerId) {}
 
   private final Set<Long> stores = new HashSet<>();
@@ -40,7 +39,7 @@ final class TikvManners {
     return stores.contains(storeId);
   }
 
-  /** What goes out when a store means to send messages to another. */
+  /** Rewrites outgoing messages that involve a TiKV store. */
   List<RaftMessage> onSend(List<RaftMessage> messages) {
     List<RaftMessage> sent = new ArrayList<>(messages.size());
     for (RaftMessage message : messages) {
@@ -71,9 +70,7 @@ final class TikvManners {
         .build();
   }
 
-  /**
-   * What a store does about a message before Raft sees it: an answer, or null to let Raft see it.
-   */
+  /** Intercepts a message before Raft sees it. Returns a reply, or null to deliver it. */
   @Nullable RaftMessage onArrival(RaftMessage message) {
     if (!has(message.getToPeer().getStoreId())) {
       return null;
@@ -91,7 +88,7 @@ final class TikvManners {
     if (order == null || order.getMessage().getTerm() != inner.getLogTerm()) {
       return null;
     }
-    // TiKV's order does not say where the log ends.
+    // TiKV's MsgTimeoutNow has no log index.
     return order.toBuilder().setMessage(order.getMessage().toBuilder().clearIndex()).build();
   }
 

@@ -1,7 +1,6 @@
 /**
- * A cluster of stores in one thread on virtual time, for tests and simulations of the layers above:
- * the production classes with a simulated network, placement driver and disks. Everything follows
- * from the seed. Not used in production.
+ * A deterministic cluster of stores in one thread on virtual time, for tests and simulations: the
+ * production classes with a simulated network, PD and disks. Not used in production.
  */
 @NullMarked
 package io.rutile.store.testing;

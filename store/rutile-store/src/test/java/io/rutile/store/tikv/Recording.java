@@ -12,16 +12,16 @@ import java.util.List;
 import java.util.TreeMap;
 
 /**
- * All that a TiKV leader (8e964719, August 2026) sent to store 8 when that joined its cluster: it
- * became a voter of regions 2, 4 and 6. Region 4 had a table of 200 rows; then came a transaction
- * of 40 keys, one of 5 deletes, a one-phase and an asynchronous commit, pessimistic locks, a
- * rollback, a split at {@code w015}, a deleted range, and consistency checks.
+ * A recording of everything that a TiKV leader (8e964719, August 2026) sent to store 8, which
+ * joined its cluster and became a voter of regions 2, 4 and 6. Region 4 had a table of 200 rows.
+ * Then came a transaction of 40 keys, one of 5 deletes, a 1PC and an async commit, pessimistic
+ * locks, a rollback, a split at {@code w015}, a range deletion, and consistency checks.
  *
- * <p>Each record is a letter, its length in four bytes, and its bytes: {@code M} a message, {@code
- * S} the message that begins the stream of a snapshot, {@code C} a chunk of the files that follow.
+ * <p>Each record is a letter, a four-byte length and a payload: {@code M} for a message, {@code S}
+ * for the message that starts a snapshot stream, and {@code C} for a chunk of its files.
  */
 public final class Recording {
-  /** A snapshot as it came. */
+  /** A recorded snapshot. */
   public record SentSnapshot(RaftMessage head, List<byte[]> chunks) {}
 
   private final List<RaftMessage> messages = new ArrayList<>();

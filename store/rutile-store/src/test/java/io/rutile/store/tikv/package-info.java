@@ -1,3 +1,3 @@
-/** What was recorded of real TiKV stores, read by Rutile. */
+/** Traffic recorded from real TiKV stores. */
 @org.jspecify.annotations.NullMarked
 package io.rutile.store.tikv;

@@ -70,7 +70,7 @@ class RaftFramesTest {
     }
   }
 
-  /** The message with some of its fields set to something, whichever they are. */
+  /** Fills a random subset of a message's fields with random values. */
   private Message filled(Message.Builder builder, int depth) {
     for (FieldDescriptor field : builder.getDescriptorForType().getFields()) {
       boolean nested = field.getJavaType() == FieldDescriptor.JavaType.MESSAGE;

@@ -15,11 +15,11 @@ import java.util.List;
 import java.util.Optional;
 import org.junit.jupiter.api.Test;
 
-/** Reads of replicas that the leader's transactions must hear of, among all pairs of programs. */
+/** ReadIndex contexts, in the formats of Rutile and TiKV. */
 class ReadIndexContextTest {
   private static final String UUID = "f47ac10b58cc4372a5670e02b2c3d479";
 
-  /** A question of TiKV's: start_ts 300, the range from "a" to "b". */
+  /** A request from TiKV: start_ts 300, the range from "a" to "b". */
   private static final String TIKVS_READ = UUID + "72" + "0b" + "08ac02" + "1206" + "0a0161120162";
 
   private static ByteString hex(String text) {
@@ -75,7 +75,7 @@ class ReadIndexContextTest {
     assertThat(questions).extracting(ReadIndexContext::part).containsExactly(1, 2);
     assertThat(questions).allMatch(question -> question.peerId() == 5 && question.id() == 9);
 
-    // What follows a lock, here the timestamp up to which a region is free of them, is passed over.
+    // Fields after a lock are ignored, such as this timestamp up to which the region has no locks.
     String name = "00020000000000050000000000000009";
     ReadIndexContext answer = parse(hex(name + "6c" + "02" + "1007" + "6d" + "0000000000000008"));
     assertThat(answer.part()).isEqualTo(2);

@@ -159,11 +159,11 @@ class StoreLinkTest {
             (self, method, args) -> method.getName().equals("clusterId") ? (Object) 1L : answer);
   }
 
-  /** A store that takes a frame only when the test asks for it. */
+  /** A store that reads a frame only when the test requests one. */
   private static final class SlowReader extends TikvGrpc.TikvImplBase {
     final BlockingQueue<ServerCallStreamObserver<Done>> stream = new LinkedBlockingQueue<>();
 
-    /** The number of messages of each. */
+    /** The number of messages in each frame. */
     final BlockingQueue<Integer> frames = new LinkedBlockingQueue<>();
 
     @Override

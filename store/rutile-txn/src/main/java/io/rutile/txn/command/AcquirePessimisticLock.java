@@ -29,11 +29,11 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Locks keys before their values are known. All keys or none: where one is held by somebody else,
- * nothing is written and the request is to wait for that key, and then to be processed anew.
+ * Acquires pessimistic locks on all keys or none. If another transaction holds one, nothing is
+ * written, and the request waits for that key.
  *
- * <p>In the mode that clients call ForceLock the one key is locked even when it has a newer version
- * than the statement has read; the answer tells so and brings the value along.
+ * <p>In ForceLock mode, the single key is locked even if it has a version newer than for_update_ts.
+ * The response then reports the conflict and includes the value.
  */
 public final class AcquirePessimisticLock extends Command<PessimisticLockResponse> {
   private final PessimisticLockRequest request;
@@ -46,12 +46,12 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
     this.request = request;
   }
 
-  /** The request as it came, for whoever makes it wait. */
+  /** The original request, for the lock wait queue. */
   public PessimisticLockRequest request() {
     return request;
   }
 
-  /** Whether a waiter is to be processed anew when the lock is free, rather than refused. */
+  /** Whether a woken waiter is processed again, rather than failed with a write conflict. */
   public boolean isForceLock() {
     return request.getWakeUpMode() == PessimisticLockWakeUpMode.WakeUpModeForceLock;
   }
@@ -103,7 +103,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
         .build(response(acquired));
   }
 
-  /** Nobody may join the sharers any more; this request is refused now and waits the next time. */
+  /** Marks the shared lock shrink-only. This request fails now, and waits when it is retried. */
   private WriteResult<PessimisticLockResponse> closing(Key key, Closing closing) {
     TxnChanges changes = new TxnChanges();
     changes.putLock(key.encodedKey(), closing.closed());
@@ -194,7 +194,7 @@ public final class AcquirePessimisticLock extends Command<PessimisticLockRespons
     return withResult(failure(exception));
   }
 
-  /** In ForceLock mode the key's result says beside the error that it failed. */
+  /** In ForceLock mode, adds a failed result for the key alongside the error. */
   public PessimisticLockResponse withResult(PessimisticLockResponse failed) {
     if (!isForceLock() || failed.getResultsCount() > 0) {
       return failed;

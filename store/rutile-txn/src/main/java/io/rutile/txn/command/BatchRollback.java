@@ -11,7 +11,7 @@ import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
 
-/** Rolls a transaction back on the keys given, as its own client does. */
+/** Rolls back a transaction on the given keys, at its own client's request. */
 public final class BatchRollback extends Command<BatchRollbackResponse> {
   private final BatchRollbackRequest request;
 

@@ -21,8 +21,8 @@ import io.rutile.txn.request.RequestMemory;
 import java.util.List;
 
 /**
- * Reads what a pipelined transaction has flushed itself: the values in its own locks, an empty one
- * for a deletion, nothing where it has not written. Answers in key order, each key once.
+ * Reads a pipelined transaction's own flushed writes from its locks. A deletion returns an empty
+ * value, and an unwritten key is omitted. The response is in key order, without duplicates.
  */
 public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse> {
   private final BufferBatchGetRequest request;
@@ -52,8 +52,8 @@ public final class BufferBatchGet implements ReadCommand<BufferBatchGetResponse>
   }
 
   /**
-   * A transaction's own locks are not hidden from it by anything in memory. Like every read it
-   * keeps later commits above its timestamp.
+   * Memory locks cannot hide a transaction's own locks, so this only raises max_ts, like every
+   * read.
    */
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {

@@ -17,8 +17,9 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockRecord;
 
 /**
- * Finds out whether all secondaries of an async commit are locked, which makes it committed. Where
- * one is not, the transaction is kept from locking it later, and with that is rolled back.
+ * Checks whether the secondaries of an async commit are all locked, in which case it is committed.
+ * If one is neither locked nor committed, a rollback record keeps it from being locked later, which
+ * rolls the transaction back.
  */
 public final class CheckSecondaryLocks extends Command<CheckSecondaryLocksResponse> {
   private final CheckSecondaryLocksRequest request;

@@ -25,9 +25,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds out by its primary what became of a transaction, for somebody whose way its lock is in.
- * Rolls it back when its time is over; a living one is asked to commit above the caller, so that
- * the caller can read past its lock.
+ * Checks a transaction's status at its primary key, for a caller that one of its locks blocks.
+ * Rolls the transaction back if its TTL has expired. Otherwise pushes its min_commit_ts above the
+ * caller, which can then read past the lock.
  */
 public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
   private final CheckTxnStatusRequest request;
@@ -61,8 +61,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {
       LockRecord record = reader.loadLock(encodedKey);
-      // A sharer's primary is elsewhere. The lock of another transaction may have stood here
-      // before.
+      // A shared lock is never a primary. Shared locks of other transactions are simply a mismatch.
       if (record instanceof SharedLocks shared && shared.member(request.getLockTs()) != null) {
         throw new TxnError.PrimaryMismatch(LockInfos.of(rawKey, shared)).exception();
       }
@@ -86,7 +85,8 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       if (request.getResolvingPessimisticLock() || !lock.isPessimistic()) {
         throw new TxnError.PrimaryMismatch(LockInfos.of(rawKey, lock)).exception();
       }
-      // A pessimistic lock that names another primary is left over from a changed mind.
+      // A pessimistic lock that names another primary is stale: the transaction has changed its
+      // primary.
       WriteResult<CheckTxnStatusResponse> fate = fateWithoutLock(changes, reader, null);
       changes.unlock(encodedKey, lock, lock, 0);
       return fate;
@@ -95,7 +95,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
       return uncommitted(changes, lock, Action.NoAction);
     }
     if (lock.isPessimistic() && lock.lockedWithConflict()) {
-      // Such a lock can have been acquired after the end of its own transaction.
+      // Such a lock may have been acquired after its transaction ended.
       CommitRecord found = reader.commitRecord(encodedKey, lock.startTs());
       if (found.committedTs() != 0 || found.isRolledBack()) {
         changes.unlock(encodedKey, lock, lock, 0);
@@ -118,7 +118,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
     return result(changes, Action.TTLExpireRollback);
   }
 
-  /** Raises the lowest commit_ts above the caller, where the lock's client is ready for that. */
+  /** Pushes min_commit_ts above the caller, if the lock's client supports that. */
   private WriteResult<CheckTxnStatusResponse> push(TxnChanges changes, Lock lock) {
     long caller = request.getCallerStartTs();
     Lock pushed = lock;
@@ -172,7 +172,7 @@ public final class CheckTxnStatus extends Command<CheckTxnStatusResponse> {
         .build(
             CheckTxnStatusResponse.newBuilder()
                 .setLockTtl(lock.ttl())
-                .setLockInfo(LockInfos.of(lock.primary(), lock)) // as TiKV names it, the primary
+                .setLockInfo(LockInfos.of(lock.primary(), lock)) // keyed by the primary, as in TiKV
                 .setAction(action)
                 .build());
   }

@@ -14,8 +14,8 @@ import io.rutile.txn.mvcc.MvccReader;
 import java.util.List;
 
 /**
- * Rolls a transaction back on its primary once the lock has expired, as older clients do. A
- * transaction that was committed is reported with its commit_ts and without an error.
+ * Rolls back a transaction at its primary key once the lock has expired; used by older clients. A
+ * committed transaction is reported with its commit_ts, and without an error.
  */
 public final class Cleanup extends Command<CleanupResponse> {
   private final CleanupRequest request;
@@ -36,7 +36,7 @@ public final class Cleanup extends Command<CleanupResponse> {
   public WriteResult<CleanupResponse> process(CommandEnv env) {
     long startTs = request.getStartVersion();
     Requests.checkStartTs(startTs);
-    // Nobody who reads at or below start_ts may be overtaken by a commit there afterwards.
+    // Prevents a later commit at or below start_ts.
     env.concurrency().updateMaxTs(startTs, Requests.isExactOrigin(context()));
     TxnChanges changes = new TxnChanges();
     try (MvccReader reader = new MvccReader(env.snapshot(), env.statistics())) {

@@ -7,8 +7,8 @@ import io.rutile.txn.error.TxnException;
 import java.util.List;
 
 /**
- * A request that may change data, as the scheduler runs it: latches on {@link #latchKeys()}, a
- * snapshot, {@link #process}, the proposal of what came out, and then the response.
+ * A transactional write command. The scheduler acquires the latches of {@link #latchKeys()}, takes
+ * a snapshot, calls {@link #process}, proposes the resulting changes and responds.
  *
  * @param <R> the response message
  */
@@ -34,7 +34,7 @@ public abstract sealed class Command<R extends Message>
         ResolveLockScan,
         TxnHeartBeat {
 
-  /** Bytes of a lock or write record without a value, roughly. */
+  /** The approximate size of a lock or write record without a value. */
   private static final int RECORD_BYTES = 64;
 
   private final String tag;
@@ -42,7 +42,7 @@ public abstract sealed class Command<R extends Message>
   private final List<byte[]> latchKeys;
   private final long writeBytes;
 
-  /** A command that writes records without values, or none. */
+  /** For a command that writes no values. */
   Command(String tag, Context context, List<byte[]> latchKeys) {
     this(tag, context, latchKeys, 0);
   }
@@ -67,7 +67,7 @@ public abstract sealed class Command<R extends Message>
     return context;
   }
 
-  /** Encoded keys that nobody else may change meanwhile; empty for a scan that prepares another. */
+  /** The encoded keys to latch; empty for a scan that prepares another command. */
   public final List<byte[]> latchKeys() {
     return latchKeys;
   }
@@ -90,37 +90,42 @@ public abstract sealed class Command<R extends Message>
     return false;
   }
 
-  /** System commands finish other commands' work: they run with high priority whatever is asked. */
+  /**
+   * Whether this is a system command, which finishes other commands' work and always runs at high
+   * priority.
+   */
   public boolean isSystem() {
     return false;
   }
 
-  /** Whether the command frees space or finishes work, so that an almost full disk must take it. */
+  /** Whether the command frees space or finishes work, and so is allowed on an almost full disk. */
   public boolean allowedOnAlmostFullDisk() {
     return false;
   }
 
-  /** Whether this is a step of a flashback, the only command that its region takes meanwhile. */
+  /**
+   * Whether this is a flashback step, the only kind of command that a region in flashback accepts.
+   */
   public boolean isFlashback() {
     return false;
   }
 
   /**
-   * Computes the outcome.
+   * Computes the changes and the response.
    *
-   * @throws TxnException when the request is refused; nothing is to be written then
-   * @throws io.rutile.region.RegionErrorException when the region is not fit for it
+   * @throws TxnException if the request fails; nothing must be written then
+   * @throws io.rutile.region.RegionErrorException if the region cannot serve it
    */
   public abstract WriteResult<R> process(CommandEnv env);
 
-  /** The response to a request that was refused. */
+  /** The response for a key error. */
   public abstract R failure(TxnException exception);
 
-  /** The response to a request that found a key locked and did not get it in the end. */
+  /** The response to a request that found a key locked and failed to acquire it. */
   public R notGranted(TxnException exception) {
     return failure(exception);
   }
 
-  /** The response to a request that the region did not take. */
+  /** The response for a region error. */
   public abstract R regionError(Error error);
 }

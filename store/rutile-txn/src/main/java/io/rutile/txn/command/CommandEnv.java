@@ -6,14 +6,13 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.mvcc.ReadStatistics;
 
 /**
- * What a command sees of the world while it is processed. The snapshot is closed by whoever made
- * the environment.
+ * The environment in which a command is processed. Its creator closes the snapshot.
  *
- * @param snapshot the region, taken after the latches were
+ * @param snapshot the region snapshot, taken after the latches were acquired
  * @param concurrency max_ts and the memory lock table
  * @param txnStatus recently finished transactions
- * @param noteBefore whether somebody wants to know what keys had before the command changes them
- * @param statistics counts of what was read, added to by the command
+ * @param noteBefore whether to record the old values of changed keys
+ * @param statistics read statistics, which the command adds to
  * @param memory for changes that can be much larger than the request
  */
 public record CommandEnv(

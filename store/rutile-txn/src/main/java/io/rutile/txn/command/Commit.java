@@ -18,8 +18,8 @@ import io.rutile.txn.request.RequestMemory;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Second phase: turns the locks of a transaction into commit records. The first key that cannot be
- * committed refuses the whole request; keys that were committed before count as done.
+ * The second phase of 2PC: turns a transaction's locks into commit records. The first key that
+ * cannot be committed fails the whole request. Keys that are already committed succeed.
  */
 public final class Commit extends Command<CommitResponse> {
   private static final int DEBUG_INFO_BYTES = 1 << 20;
@@ -68,7 +68,7 @@ public final class Commit extends Command<CommitResponse> {
         .build(CommitResponse.newBuilder().setCommitVersion(commitTs).build());
   }
 
-  /** A secondary whose lock is gone is a mystery: show what is there instead. */
+  /** A secondary's lock should never be missing, so attach the key's MVCC records for debugging. */
   private TxnException explained(TxnException refused, CommandEnv env, byte[] key) {
     boolean secondary = request.getCommitRole() == CommitRole.Secondary;
     if (secondary && refused.error() instanceof TxnError.TxnLockNotFound lost) {

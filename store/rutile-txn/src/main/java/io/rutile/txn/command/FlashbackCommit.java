@@ -11,7 +11,7 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
 import java.util.List;
 
-/** Ends a flashback: commits its locks in the range, and with them the whole. */
+/** Finishes a flashback by committing its locks in the range. */
 public final class FlashbackCommit extends Command<FlashbackToVersionResponse> {
   private final FlashbackToVersionRequest request;
   private final byte[] first;

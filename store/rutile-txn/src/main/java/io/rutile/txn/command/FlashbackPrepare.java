@@ -11,8 +11,8 @@ import io.rutile.txn.mvcc.MvccReader;
 import java.util.List;
 
 /**
- * Last step of preparing a flashback: locks the first key of the range, which keeps the resolved
- * timestamp from passing the flashback. Succeeds without a change when that was done before.
+ * The last step of preparing a flashback: locks the first key of the range, which keeps the
+ * resolved ts from passing the flashback. Idempotent.
  */
 public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionResponse> {
   private final PrepareFlashbackToVersionRequest request;
@@ -35,7 +35,7 @@ public final class FlashbackPrepare extends Command<PrepareFlashbackToVersionRes
   public WriteResult<PrepareFlashbackToVersionResponse> process(CommandEnv env) {
     TxnChanges changes = new TxnChanges();
     byte[] locked = FlashbackAction.lockedKey(env.snapshot(), start, end, request.getStartTs());
-    // The lock may be that of a request for only the end of this range.
+    // The lock may come from a request that covered only the tail of this range.
     byte[] first =
         locked == null
             ? FlashbackAction.nextKey(env.snapshot(), start, end)

@@ -17,9 +17,9 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the keys of a prepared range back to what they were at a version, batch by batch, and goes
- * on with {@link FlashbackCommit}. A flashback that is committed already is left as it is. Needs no
- * latches: nobody else writes.
+ * Restores the keys of a prepared range to their values at a version, batch by batch, and continues
+ * with {@link FlashbackCommit}. Does nothing if the flashback is already committed. Needs no
+ * latches, since the region accepts no other writes.
  */
 public final class FlashbackRewrite extends Command<FlashbackToVersionResponse> {
   /** The versions are committed without a prewrite, so CDC must treat them as a 1PC commit. */

@@ -19,12 +19,11 @@ import io.rutile.txn.record.SharedLocks;
 import java.util.List;
 
 /**
- * Second step of preparing a flashback, after the region has stopped to take other writes: rolls
- * back every lock of the range, batch by batch, and goes on with {@link FlashbackPrepare}. Needs no
- * latches: nobody else writes.
+ * The second step of preparing a flashback, once the region rejects other writes: rolls back every
+ * lock in the range, batch by batch, and continues with {@link FlashbackPrepare}. Needs no latches.
  */
 public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVersionResponse> {
-  /** Properties of every entry that a flashback writes. */
+  /** The flags of a flashback's entries. */
   static final WriteBatchData.Flags FLAGS = new WriteBatchData.Flags(false, true);
 
   private final PrepareFlashbackToVersionRequest request;
@@ -43,9 +42,9 @@ public final class FlashbackRollbackLocks extends Command<PrepareFlashbackToVers
   }
 
   /**
-   * Checks the request before the region is changed for it.
+   * Validates the request before the region enters the flashback state.
    *
-   * @throws TxnException when it makes no sense
+   * @throws TxnException if it is invalid
    */
   public void check() {
     Requests.checkStartTs(request.getStartTs());

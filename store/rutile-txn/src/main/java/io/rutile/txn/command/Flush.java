@@ -22,10 +22,10 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes a part of a pipelined transaction's buffer: a prewrite that may come again with newer
- * values. Of two flushes of a key the one with the higher generation stands, in whatever order they
- * arrive. Keys that others have locked are reported and the rest is written: the client resolves
- * the locks and flushes all once more.
+ * Flushes part of a pipelined transaction's buffer: a prewrite that may be repeated with newer
+ * values. For each key, the higher generation wins, regardless of arrival order. Keys that are
+ * locked by others are reported and the rest are written; the client then resolves the locks and
+ * repeats the flush.
  */
 public final class Flush extends Command<FlushResponse> {
   /** Keeps clients from resolving the transaction key by key. */

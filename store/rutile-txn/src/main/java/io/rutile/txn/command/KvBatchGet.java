@@ -25,8 +25,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads many keys at a timestamp. The keys are read in their own order with one cursor and answered
- * in the order of the request; missing ones are left out, a locked one has its error in its place.
+ * Reads a batch of keys at a timestamp. The keys are read in key order with one cursor, and
+ * returned in request order. Missing keys are omitted, and a locked key is returned as an error.
  */
 public final class KvBatchGet implements ReadCommand<BatchGetResponse> {
   private final BatchGetRequest request;

@@ -71,10 +71,9 @@ public final class KvGet implements ReadCommand<GetResponse> {
   }
 
   /**
-   * The answer if the row is at hand; null when it is not, or when the request has to be refused.
-   * Preparation and look-up are those of a read with a snapshot: max_ts is raised and the locks in
-   * memory are looked at before. A row at hand bears no lock, and a lock that comes later belongs
-   * to a transaction that commits above max_ts.
+   * Serves the read from the row cache. Returns null on a miss, or if the read would fail. As for a
+   * snapshot read, max_ts is raised and memory locks are checked first. A cached row has no lock,
+   * and any later lock belongs to a transaction that commits above max_ts.
    */
   public @Nullable GetResponse fromCache(
       ConcurrencyView concurrency,

@@ -24,10 +24,10 @@ import io.rutile.txn.scan.ScanRange;
 import java.util.List;
 
 /**
- * Reads a range at a timestamp, up to a number of pairs, in either direction. A reverse scan gets
- * its exclusive upper bound as start_key and its inclusive lower bound as end_key. A locked key
- * takes one of the pairs with its error; any other error ends the scan. With a sample step of n
- * every n-th key is given, and locks are not looked at.
+ * Scans a range at a timestamp in either direction, up to a limit. A reverse scan has its exclusive
+ * upper bound in start_key and its inclusive lower bound in end_key. A locked key is returned as an
+ * error and counts toward the limit; any other error fails the scan. With a sample step of n, every
+ * nth key is returned, and locks are ignored.
  */
 public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
   private final ScanRequest request;
@@ -103,7 +103,7 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     return pairs.finish(ScanResponse.parser());
   }
 
-  /** A scan may run into the end of the region, but has to begin inside. */
+  /** A scan may extend past the region, but must start inside it. */
   private void checkStart(RegionSnapshot snapshot) {
     byte[] start = request.getReverse() ? upper : lower;
     if (start.length == 0) {
@@ -118,7 +118,10 @@ public final class KvScan implements ReadCommand<Encoded<ScanResponse>> {
     }
   }
 
-  /** A split at a raw key leaves an end that is no encoded key; the next one stands for it. */
+  /**
+   * A split at a raw key leaves an end key that is not validly encoded; the next encoded key is
+   * equivalent.
+   */
   private static boolean isRegionEnd(byte[] bound, byte[] regionEnd) {
     return Bytes.compare(bound, KeyCodec.encodeBound(KeyCodec.decodeBound(regionEnd))) == 0;
   }

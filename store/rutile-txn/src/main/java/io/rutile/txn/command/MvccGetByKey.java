@@ -10,7 +10,7 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 
-/** Shows everything that stands under a key, for those who debug. */
+/** Returns all MVCC records of a key, for debugging. */
 public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
   private final MvccGetByKeyRequest request;
 
@@ -38,7 +38,7 @@ public final class MvccGetByKey implements ReadCommand<MvccGetByKeyResponse> {
     return ReadGuard.LEADER;
   }
 
-  /** What is stored is shown as it is; no timestamp is read at. */
+  /** Reads raw records rather than at a timestamp, so there is nothing to prepare. */
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {}
 

@@ -14,8 +14,8 @@ import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccInfos;
 
 /**
- * Shows the first key that a transaction wrote, for those who debug. Reads the region from its
- * start until it finds one.
+ * Returns the MVCC records of the first key that a transaction wrote, for debugging. Scans the
+ * region from its start.
  */
 public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsResponse> {
   private final MvccGetByStartTsRequest request;
@@ -44,7 +44,7 @@ public final class MvccGetByStartTs implements ReadCommand<MvccGetByStartTsRespo
     return ReadGuard.LEADER;
   }
 
-  /** What is stored is shown as it is; no timestamp is read at. */
+  /** Reads raw records rather than at a timestamp, so there is nothing to prepare. */
   @Override
   public void beforeSnapshot(ConcurrencyView concurrency) {}
 

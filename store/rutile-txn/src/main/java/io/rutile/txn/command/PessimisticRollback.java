@@ -15,8 +15,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Gives pessimistic locks back that a failed statement took. Touches neither prewritten locks nor
- * locks that a later statement took with a larger for_update_ts, and leaves no record.
+ * Releases the pessimistic locks of a failed statement, without writing a rollback record.
+ * Prewritten locks, and locks that a later statement took with a larger for_update_ts, are kept.
  */
 public final class PessimisticRollback extends Command<PessimisticRollbackResponse> {
   private final PessimisticRollbackRequest request;
@@ -31,14 +31,17 @@ public final class PessimisticRollback extends Command<PessimisticRollbackRespon
     this.rest = rest;
   }
 
-  /** The command for a request: without keys it is for all locks of the region. */
+  /**
+   * The command for a request. Without keys, it covers all of the transaction's locks in the
+   * region.
+   */
   public static Command<PessimisticRollbackResponse> of(PessimisticRollbackRequest request) {
     return request.getKeysCount() == 0
         ? new PessimisticRollbackScan(request)
         : new PessimisticRollback(request, Requests.encode(request.getKeysList()), null);
   }
 
-  /** Whether a request is about this lock. */
+  /** Whether the request covers this lock. */
   static boolean matches(PessimisticRollbackRequest request, Lock lock) {
     return lock.isPessimistic()
         && lock.startTs() == request.getStartVersion()

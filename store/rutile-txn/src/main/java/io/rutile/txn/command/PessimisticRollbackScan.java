@@ -15,8 +15,8 @@ import io.rutile.txn.record.SharedLocks;
 import java.util.List;
 
 /**
- * Finds the next locks in the region that a {@link PessimisticRollback} without keys is about, in
- * memory or stored. Holds no latches.
+ * The read phase of a {@link PessimisticRollback} without keys: finds the next batch of matching
+ * locks in the region, in memory or in the lock CF. Holds no latches.
  */
 public final class PessimisticRollbackScan extends Command<PessimisticRollbackResponse> {
 

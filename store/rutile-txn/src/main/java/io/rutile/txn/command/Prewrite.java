@@ -32,14 +32,14 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * First phase of a commit, optimistic or pessimistic: locks the transaction's keys with their new
- * values. As an async commit it also fixes the lowest commit_ts, as a one-phase commit it commits.
+ * The first phase of 2PC, optimistic or pessimistic: locks the transaction's keys with their new
+ * values. Async commit also determines min_commit_ts here, and 1PC commits.
  *
- * <p>Either all keys of the request are locked or none; all locks that are in the way are reported
- * together. A repeated request succeeds, also after the transaction was committed.
+ * <p>Either all keys of the request are locked or none, and all conflicting locks are reported
+ * together. A retried request succeeds, even after the transaction has committed.
  */
 public final class Prewrite extends Command<PrewriteResponse> {
-  /** Above this many mutations it pays to find out that the range is unwritten. */
+  /** Above this many mutations, it pays to check whether the whole range is empty. */
   private static final int SKIP_CHECK_MUTATIONS = Threshold.of(12);
 
   private final PrewriteRequest request;
@@ -151,8 +151,8 @@ public final class Prewrite extends Command<PrewriteResponse> {
   }
 
   /**
-   * With many mutations, none of whose range has ever been written, no key can have a version. The
-   * mutations are sorted to find that out.
+   * Whether to skip the per-key conflict check, as a large batch can if its whole range is empty.
+   * Sorts the mutations to find the range.
    */
   private boolean skipsConstraintCheck(MvccReader reader, List<PrewriteMutation> mutations) {
     if (request.getForUpdateTs() != 0 || request.getSkipConstraintCheck()) {
@@ -166,7 +166,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         mutations.getFirst().encodedKey(), mutations.getLast().encodedKey());
   }
 
-  /** Clients list pessimistic actions in optimistic transactions too, where they mean nothing. */
+  /** Clients send pessimistic actions in optimistic transactions too, where they are ignored. */
   private List<PrewriteMutation> mutations() {
     Requests.checkStartTs(request.getStartVersion());
     Requests.checkNotEmpty(request.getMutationsList(), "mutations");
@@ -223,7 +223,7 @@ public final class Prewrite extends Command<PrewriteResponse> {
         expected);
   }
 
-  /** What a mutation locks its key as; null for a check. */
+  /** The lock type for a mutation; null for CheckNotExists. */
   static @Nullable LockType lockType(Op op) {
     return switch (op) {
       case Put, Insert -> LockType.PUT;

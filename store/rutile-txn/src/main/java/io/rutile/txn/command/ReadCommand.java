@@ -7,8 +7,8 @@ import io.rutile.txn.concurrency.ConcurrencyView;
 import io.rutile.txn.error.TxnException;
 
 /**
- * A request that only reads. It runs in two steps, {@link #beforeSnapshot} and {@link #read}, with
- * the snapshot of {@link #guard()} taken in between: that order is what makes async commit correct.
+ * A transactional read. It runs in two steps, {@link #beforeSnapshot} and {@link #read}, and the
+ * snapshot is taken in between. Async commit depends on that order.
  *
  * @param <R> the response, a message or its encoding
  */
@@ -20,7 +20,7 @@ public interface ReadCommand<R> {
 
   ReadGuard guard();
 
-  /** The timestamp of the read; 0 for a look at records as they are. */
+  /** The timestamp of the read; 0 if it reads raw records. */
   default long readTs() {
     return 0;
   }
@@ -46,22 +46,22 @@ public interface ReadCommand<R> {
   }
 
   /**
-   * Raises max_ts and checks the locks in memory.
+   * Raises max_ts and checks memory locks.
    *
-   * @throws TxnException when such a lock blocks the read
+   * @throws TxnException if one blocks the read
    */
   void beforeSnapshot(ConcurrencyView concurrency);
 
   /**
    * Reads and builds the response.
    *
-   * @throws TxnException when the request is refused as a whole
+   * @throws TxnException if the whole request fails
    */
   R read(ReadEnv env);
 
-  /** The response to a request that was refused. */
+  /** The response for a key error. */
   R failure(TxnException exception);
 
-  /** The response to a request that the region did not take. */
+  /** The response for a region error. */
   R regionError(Error error);
 }

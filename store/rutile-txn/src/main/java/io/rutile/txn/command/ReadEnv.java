@@ -5,20 +5,20 @@ import io.rutile.region.RegionSnapshot;
 import io.rutile.txn.mvcc.ReadStatistics;
 import io.rutile.txn.request.RequestMemory;
 
-/** What a read sees of the world. The snapshot is closed by whoever made the environment. */
+/** The environment in which a read runs. Its creator closes the snapshot. */
 public interface ReadEnv {
   RegionSnapshot snapshot();
 
-  /** Counts of what was read, added to by the read. */
+  /** Read statistics, which the read adds to. */
   ReadStatistics statistics();
 
-  /** Is told of each row that the response is going to hold. */
+  /** Charged for each row of the response. */
   RequestMemory memory();
 
-  /** Called once at the end of the read: its statistics, and whatever times are known. */
+  /** The read's statistics and any known timings. Called once, at the end of the read. */
   ExecDetailsV2 execDetails();
 
-  /** An environment that reports statistics and no times, with as much memory as there is. */
+  /** An environment with statistics, but no timings or memory limit. */
   static ReadEnv of(RegionSnapshot snapshot, ReadStatistics statistics) {
     record Plain(RegionSnapshot snapshot, ReadStatistics statistics) implements ReadEnv {
       @Override

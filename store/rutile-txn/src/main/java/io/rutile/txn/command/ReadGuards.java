@@ -9,8 +9,8 @@ import java.util.List;
 import java.util.function.Supplier;
 
 /**
- * Which snapshot a transactional read needs, by what its context asks for. Ranges are named to the
- * leader only by reads that heed locks.
+ * Chooses the {@link ReadGuard} for a transactional read from its context. Only reads that check
+ * locks send their ranges to the leader.
  */
 public final class ReadGuards {
   private ReadGuards() {}

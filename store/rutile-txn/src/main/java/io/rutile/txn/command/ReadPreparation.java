@@ -8,8 +8,8 @@ import io.rutile.txn.mvcc.LockCheck;
 import io.rutile.txn.mvcc.ReadSpec;
 
 /**
- * The part of a read that comes before its snapshot. Stale reads skip it: what they read is below
- * every lock that can still commit.
+ * Raises max_ts and checks memory locks before a read takes its snapshot. Stale reads skip this,
+ * since they read below every lock that can still commit.
  */
 public final class ReadPreparation {
   private ReadPreparation() {}
@@ -42,9 +42,9 @@ public final class ReadPreparation {
   }
 
   /**
-   * For a read of several ranges.
+   * Prepares a read of several ranges.
    *
-   * @throws io.rutile.txn.error.TxnException when a lock in memory blocks it
+   * @throws io.rutile.txn.error.TxnException if a memory lock blocks it
    */
   public static void ranges(
       ConcurrencyView concurrency,
@@ -60,8 +60,8 @@ public final class ReadPreparation {
   }
 
   /**
-   * Refuses when the lock blocks the read. Nothing is read through a lock in memory: its value is
-   * perhaps not in the snapshot yet.
+   * Throws if the lock blocks the read. A memory lock is never read through, since its value may
+   * not be in the snapshot yet.
    */
   private static ConcurrencyView.LockVisitor visitor(ReadSpec spec) {
     ReadSpec strict = spec.withoutReadThrough();

@@ -19,11 +19,11 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Resolves the locks that {@link ResolveLockScan} found, as far as one write may grow, and goes
- * back to it. Latches are on the keys, and the locks are read anew: some may be gone by now.
+ * Resolves the locks that {@link ResolveLockScan} found, up to a write size limit, and then resumes
+ * the scan. The locks are read again under their latches, since some may be gone.
  */
 public final class ResolveLock extends Command<ResolveLockResponse> {
-  /** Bytes after which a write is cut off. */
+  /** The size at which a write batch ends. */
   static final int MAX_WRITE_BYTES = Threshold.of(32 * 1024);
 
   private final ResolveLockRequest request;
@@ -92,7 +92,7 @@ public final class ResolveLock extends Command<ResolveLockResponse> {
     }
   }
 
-  /** A fate counts as known where a lock has met it: the request alone may be mistaken. */
+  /** Records the status only for a lock that was resolved, since the request alone may be wrong. */
   private void tell(WriteResult.Builder<ResolveLockResponse> result, Lock resolved) {
     result.status(resolved.startTs(), commitTsByStartTs.getOrDefault(resolved.startTs(), 0L));
   }

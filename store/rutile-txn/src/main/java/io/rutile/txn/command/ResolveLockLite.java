@@ -12,7 +12,7 @@ import io.rutile.txn.error.KeyErrors;
 import io.rutile.txn.error.TxnException;
 import io.rutile.txn.mvcc.MvccReader;
 
-/** Ends a transaction whose fate is known on the keys given: commits or rolls back each. */
+/** Commits or rolls back the given keys of a transaction whose status is known. */
 public final class ResolveLockLite extends Command<ResolveLockResponse> {
   private final ResolveLockRequest request;
 

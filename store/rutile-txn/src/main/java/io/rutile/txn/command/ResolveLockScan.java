@@ -18,8 +18,9 @@ import java.util.List;
 import java.util.Map;
 
 /**
- * Finds the next locks in the region that belong to transactions whose fate is known, and hands
- * them to {@link ResolveLock}, which comes back here for more. Holds no latches.
+ * The read phase of ResolveLock: finds the next batch of the region's locks that belong to the
+ * request's transactions, and passes them to {@link ResolveLock}, which resumes the scan
+ * afterwards. Holds no latches.
  */
 public final class ResolveLockScan extends Command<ResolveLockResponse> {
 
@@ -27,7 +28,7 @@ public final class ResolveLockScan extends Command<ResolveLockResponse> {
   private final Map<Long, Long> commitTsByStartTs;
   private final byte[] fromKey;
 
-  /** The command for a whole request. */
+  /** Starts a request at the beginning of the region. */
   public ResolveLockScan(ResolveLockRequest request) {
     this(request, fates(request), Bytes.EMPTY);
   }

@@ -20,12 +20,11 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.SharedLocks;
 
 /**
- * Lists the locks of a range that are as old as max_version or older, for those who resolve them
- * before they collect garbage. Always on the leader. Of a shared container only the old enough
- * members count, each as one lock.
+ * Lists the locks in a range with a start_ts at or below max_version, so that they can be resolved
+ * before GC. Always runs on the leader. Each qualifying member of a shared lock counts as one lock.
  */
 public final class ScanLock implements ReadCommand<ScanLockResponse> {
-  /** The objects of one listed lock. */
+  /** The heap overhead of one listed lock. */
   private static final int LOCK_INFO_BYTES = 256;
 
   private final ScanLockRequest request;

@@ -16,8 +16,8 @@ import io.rutile.txn.record.SharedLocks;
 import java.util.List;
 
 /**
- * Prolongs the life of a transaction by its primary lock; of a pipelined transaction it also raises
- * the lowest commit_ts. Neither ever goes down.
+ * Extends the TTL of a transaction's primary lock, and raises the min_commit_ts of a pipelined
+ * transaction. Neither ever decreases.
  */
 public final class TxnHeartBeat extends Command<TxnHeartBeatResponse> {
   private final TxnHeartBeatRequest request;

@@ -1,9 +1,9 @@
 package io.rutile.txn.command;
 
-/** Outcomes of recently finished transactions that this store happens to know. */
+/** A cache of the status of recently finished transactions. */
 @FunctionalInterface
 public interface TxnStatusView {
-  /** Knows nothing. */
+  /** An empty cache. */
   TxnStatusView EMPTY = startTs -> 0;
 
   /** The commit_ts of a transaction known to be committed, else 0. */

@@ -14,23 +14,22 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a command decided. The owner applies {@code modifies} atomically, closes {@code guards}
- * after that (or after the write failed), tells waiters about {@code released}, and then answers
- * with {@code response}, or runs {@code next} and answers with what comes of that.
+ * The result of processing a command. The scheduler applies {@code modifies} atomically, closes
+ * {@code guards} whether or not that succeeds, and wakes the waiters for {@code released}. It then
+ * responds with {@code response}, or runs {@code next} and responds with its result.
  *
- * @param response the answer once the write is applied; the default message while {@code next} is
- *     set or {@code lockWait} is
- * @param modifies changes in order, empty when there is nothing to write
- * @param before what the keys had that are prewritten
+ * @param response the response once the write is applied; the default message if {@code next} or
+ *     {@code lockWait} is set
+ * @param modifies the changes in order; empty if there is nothing to write
+ * @param before the old values of prewritten keys
  * @param flags properties of the entry
- * @param released locks that end with this write
- * @param acquired locks that begin with this write or are refreshed by it
- * @param guards handles of the memory lock table to give back after the write
- * @param statuses transactions whose outcome is decided by this write
- * @param lockWait the lock that this request is to wait for; nothing is written then
+ * @param released locks that this write releases
+ * @param acquired locks that this write acquires or refreshes
+ * @param guards memory lock handles to release after the write
+ * @param statuses transactions whose outcome this write decides
+ * @param lockWait the lock that the request must wait for; nothing is written then
  * @param next the command that continues the work
- * @param amendable whether the client can do without this write: should it get lost, a later write
- *     of the transaction makes it good
+ * @param amendable whether the write may be lost, because the transaction's prewrite would amend it
  */
 public record WriteResult<R extends Message>(
     R response,
@@ -56,8 +55,8 @@ public record WriteResult<R extends Message>(
    * A lock to wait for.
    *
    * @param encodedKey the contended key
-   * @param lock as the client sees it, should the wait time out
-   * @param mayWait false when the request is to be refused at once, whatever its timeout says
+   * @param lock what the client gets if the wait times out
+   * @param mayWait false if the request must fail immediately, regardless of its timeout
    */
   public record LockWait(byte[] encodedKey, LockInfo lock, boolean mayWait) {}
 
@@ -85,13 +84,16 @@ public record WriteResult<R extends Message>(
 
     private Builder() {}
 
-    /** Plain changes without locks, as those of raw keys. */
+    /** Sets changes that acquire and release no locks. */
     public Builder<R> modifies(List<Modify> plain) {
       modifies = plain;
       return this;
     }
 
-    /** Takes over the changes, the locks they begin and end, and the handles they hold. */
+    /**
+     * Adopts the changes, with the locks that they acquire and release and the guards that they
+     * hold.
+     */
     public Builder<R> changes(TxnChanges changes) {
       modifies = changes.modifies();
       before = changes.before();

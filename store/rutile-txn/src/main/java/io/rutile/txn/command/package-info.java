@@ -1,11 +1,10 @@
 /**
- * Transactional commands and reads as pure functions: a request and a view of the region go in, the
- * changes to make and the response to give come out. Nothing here waits, does I/O of its own, reads
- * a clock or knows that replication exists.
+ * Transactional commands and reads as pure functions, from a request and a region snapshot to
+ * changes and a response. Nothing here waits, does its own I/O, reads a clock or depends on
+ * replication.
  *
- * <p>A command object is immutable; any thread may process it, one at a time, while it holds the
- * latches of {@link io.rutile.txn.command.Command#latchKeys()}. Invariant: a refused command
- * changes nothing, there is no partial write.
+ * <p>A command is immutable; any thread may process it while holding the latches of {@link
+ * io.rutile.txn.command.Command#latchKeys()}. Invariant: a failed command changes nothing.
  */
 @NullMarked
 package io.rutile.txn.command;

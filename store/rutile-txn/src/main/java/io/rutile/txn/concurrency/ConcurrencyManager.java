@@ -16,19 +16,19 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The store's {@link ConcurrencyView}: max_ts as one atomic, memory locks in a concurrent ordered
- * table.
+ * The store's {@link ConcurrencyView}: max_ts in one atomic, and memory locks in a concurrent
+ * ordered table.
  *
- * <p>Why the order of steps matters. A reader raises max_ts, then looks into the table, then takes
- * its snapshot. A writer enters the table, then, under the slot's monitor, reads max_ts and
- * publishes its lock with a commit timestamp above that, then writes, and leaves the table only
- * after the write is applied. Whichever way the steps interleave, the reader finds the lock (in the
- * table or in its snapshot), or it raised max_ts before the writer read it, and then the commit
- * lies above the read. A reader that does not find the slot was there before the writer entered;
- * the fences make that so although the table itself orders less.
+ * <p>The order of steps matters. A reader raises max_ts, checks the table, and then takes its
+ * snapshot. A writer enters the table; then, under the slot's monitor, reads max_ts and publishes
+ * its lock with a min_commit_ts above it; then writes; and leaves the table only after the write is
+ * applied. In every interleaving, either the reader finds the lock (in the table or in its
+ * snapshot), or it raised max_ts before the writer read it, so the commit is above the read. A
+ * reader that does not find the slot ran before the writer entered; the fences guarantee that,
+ * since the table's own ordering is weaker.
  *
- * <p>The latch of a key keeps two writers from being in its slot at a time; a slot counts handles,
- * so that one command may name a key twice.
+ * <p>A key's latch keeps two writers from using its slot at once. A slot counts its handles, so
+ * that one command may list a key twice.
  */
 public final class ConcurrencyManager implements ConcurrencyView {
   private final AtomicLong maxTs;
@@ -37,8 +37,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
   private final MaxTsLimit limit;
 
   /**
-   * @param initialMaxTs a timestamp of the oracle, or 0
-   * @param maxDrift how far a timestamp may lie above what the oracle can have given out
+   * @param initialMaxTs a timestamp from the TSO, or 0
+   * @param maxDrift how far a timestamp may exceed the estimated TSO
    */
   public ConcurrencyManager(long initialMaxTs, Clock clock, Duration maxDrift) {
     this.maxTs = new AtomicLong(initialMaxTs);
@@ -66,8 +66,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /**
-   * Raises max_ts to a timestamp that comes from the oracle itself, or that another store has
-   * judged. MAX stands for the newest version and is no timestamp: no commit could lie above it.
+   * Raises max_ts without validation, to a timestamp from the TSO or one that another store has
+   * validated. MAX is rejected: it means the newest version, and no commit could be above it.
    */
   public void raiseMaxTs(long timestamp) {
     if (TimeStamp.isMax(timestamp)) {
@@ -81,8 +81,8 @@ public final class ConcurrencyManager implements ConcurrencyView {
   }
 
   /**
-   * To be called before the oracle is asked for a timestamp, which goes to the result: it is the
-   * limit for timestamps in requests.
+   * Call before requesting a timestamp from the TSO, and pass the timestamp to the result. It
+   * updates the limit for timestamps in requests.
    */
   public LongConsumer beginOracleLook() {
     return limit.beginLook();
@@ -93,7 +93,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     return limit.estimateMillis();
   }
 
-  /** Says how to have the oracle looked at when a request's timestamp is above the limit. */
+  /** Sets the callback that queries the TSO when a request's timestamp is above the limit. */
   public void onDoubtfulTimestamp(Runnable look) {
     limit.onDoubt(look);
   }
@@ -140,7 +140,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     return Bytes.compare(start, end) < 0 ? table.subMap(start, true, end, false) : Map.of();
   }
 
-  /** The least start_ts of all published locks: no resolved timestamp may reach it. */
+  /** The minimum start_ts of all published locks, which the resolved ts must not reach. */
   public OptionalLong globalMinLock() {
     long min = TimeStamp.MAX;
     boolean found = false;
@@ -154,12 +154,12 @@ public final class ConcurrencyManager implements ConcurrencyView {
     return found ? OptionalLong.of(min) : OptionalLong.empty();
   }
 
-  /** Keys that have a handle now. */
+  /** The number of keys with an open handle. */
   int size() {
     return table.size();
   }
 
-  /** One key's place in the table; gone for good once its last handle is closed. */
+  /** One key's entry in the table; removed permanently once its last handle is closed. */
   private final class Slot {
     private final byte[] key;
     private int handles;
@@ -204,7 +204,7 @@ public final class ConcurrencyManager implements ConcurrencyView {
     }
   }
 
-  /** Owned by one command, which may close it on another thread than it was made on. */
+  /** Owned by one command, which may close it on a different thread. */
   private static final class Handle implements Guard {
     private final Slot slot;
     private boolean closed;

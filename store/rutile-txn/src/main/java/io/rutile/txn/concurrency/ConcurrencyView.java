@@ -5,13 +5,13 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What commands and reads need of the concurrency manager: the largest timestamp that was ever read
- * on this store, and the locks of commits under way, which are in memory before they are in the
- * engine. Safe for use by any thread.
+ * The concurrency manager as commands and reads use it: max_ts, the largest timestamp read on this
+ * store, and the memory locks of commits in flight, which are visible before they reach the engine.
+ * Thread-safe.
  *
- * <p>The order that makes async commit correct: a reader raises max_ts, then checks memory locks,
- * then takes its snapshot; a writer takes the key's handle, then, in one step as readers see it,
- * reads max_ts and publishes the lock, then writes.
+ * <p>Async commit depends on this order. A reader raises max_ts, checks memory locks, and then
+ * takes its snapshot. A writer takes the key's handle, atomically reads max_ts and publishes its
+ * lock, and then writes.
  */
 public interface ConcurrencyView {
   /** Every read so far had a timestamp at or below this. */
@@ -20,10 +20,9 @@ public interface ConcurrencyView {
   /**
    * Raises max_ts to at least {@code timestamp}; {@code TimeStamp.MAX} is ignored.
    *
-   * @param exact whether the timestamp must not lie above the oracle's at all, rather than above
-   *     its last known value plus the allowed drift
-   * @throws io.rutile.region.RegionErrorException when the oracle cannot have given such a
-   *     timestamp
+   * @param exact whether to validate against the estimated TSO with only a small tolerance, rather
+   *     than the allowed drift
+   * @throws io.rutile.region.RegionErrorException if the TSO cannot have issued such a timestamp
    */
   void updateMaxTs(long timestamp, boolean exact);
 
@@ -36,13 +35,13 @@ public interface ConcurrencyView {
    */
   Guard lockKey(byte[] encodedKey);
 
-  /** Shows the lock published under an encoded key, if any, to {@code check}. */
+  /** Passes the lock published for an encoded key, if any, to {@code check}. */
   void checkKey(byte[] encodedKey, LockVisitor check);
 
-  /** Shows every published lock in [start, end) in key order; an empty end means no bound. */
+  /** Visits every published lock in [start, end) in key order. An empty end is unbounded. */
   void checkRange(byte[] encodedStart, byte[] encodedEnd, LockVisitor check);
 
-  /** Looks at a lock that is in memory only; refuses the request by throwing. */
+  /** Checks a memory lock, and fails the request by throwing. */
   @FunctionalInterface
   interface LockVisitor {
     /** Throws {@link io.rutile.txn.error.TxnException} when the lock blocks the caller. */
@@ -54,17 +53,17 @@ public interface ConcurrencyView {
     byte[] encodedKey();
 
     /**
-     * Makes a lock out of max_ts and shows it to readers, in place of an earlier one of this
-     * handle. To a reader that checks this key the two are one step: it sees the lock, or it has
-     * raised max_ts before that was read here.
+     * Builds a lock from max_ts and publishes it, replacing any earlier one of this handle. This is
+     * atomic for a reader of the key: it either sees the lock, or raised max_ts before it was read
+     * here.
      *
-     * @param maker makes the lock, its min_commit_ts above the max_ts that it is given; null
-     *     publishes nothing
-     * @return what {@code maker} made
+     * @param maker builds the lock, with a min_commit_ts above the given max_ts; null publishes
+     *     nothing
+     * @return the lock that {@code maker} built
      */
     @Nullable Lock publish(LongFunction<@Nullable Lock> maker);
 
-    /** Takes the lock away from readers and gives the handle back. Idempotent. */
+    /** Removes the lock and releases the handle. Idempotent. */
     @Override
     void close();
   }

@@ -12,28 +12,25 @@ import java.util.function.LongConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The largest timestamp that the oracle can have given out by now, as far as this store can tell: a
- * timestamp it saw, moved on by the time that has passed since. A request with a larger one would
- * raise max_ts into the future and make every later commit wait for it, so it is refused.
+ * An upper bound on the timestamps that the TSO can have issued: the last one seen, plus the time
+ * since. A request with a larger one would raise max_ts into the future and make every later commit
+ * wait for it, so it is rejected.
  *
- * <p>The last look at the oracle may be some time ago, and its clock may have jumped since. So the
- * first time that such a timestamp comes, the oracle is asked, and the client to come again soon;
- * only what the newest timestamp disproves is refused for good.
+ * <p>The last sample may be old, and the TSO's clock may have jumped since. So such a timestamp
+ * first triggers a new sample and gets a retryable error. It is rejected permanently only if that
+ * sample disproves it.
  *
- * <p>Threads: any. Before the first timestamp is seen there is no limit.
+ * <p>Thread-safe. There is no limit before the first sample.
  */
 final class MaxTsLimit {
-  /**
-   * How far the oracle's clock may run ahead of this store's between two looks at it, where no
-   * drift is granted.
-   */
+  /** How far the TSO's clock may run ahead of this store's between two samples, in exact checks. */
   static final Duration EXACT_TOLERANCE = Duration.ofSeconds(3);
 
   /**
-   * A look at the oracle.
+   * A TSO sample.
    *
-   * @param atNanos when it began
-   * @param disproved the least timestamp that it showed to be impossible then, MAX for none
+   * @param atNanos when it was requested
+   * @param disproved the lowest timestamp that it proved impossible, MAX for none
    */
   private record Seen(long physicalMillis, long atNanos, long disproved) {}
 
@@ -42,7 +39,7 @@ final class MaxTsLimit {
   private volatile @Nullable Seen seen;
   private volatile Runnable oracle = () -> {};
 
-  /** The least timestamp that waits for the next look, MAX for none. */
+  /** The lowest timestamp that is waiting for the next sample, MAX for none. */
   private final AtomicLong doubted = new AtomicLong(TimeStamp.MAX);
 
   MaxTsLimit(Clock clock, Duration maxDrift) {
@@ -50,15 +47,15 @@ final class MaxTsLimit {
     this.maxDriftMillis = maxDrift.toMillis();
   }
 
-  /** Says how to have the oracle looked at soon. */
+  /** Sets the callback that requests a new sample. */
   void onDoubt(Runnable look) {
     oracle = look;
   }
 
   /**
-   * Begins a look at the oracle, whose timestamp the result takes. It counts as given when it was
-   * asked for: answers can take seconds, and timestamps that others got meanwhile are good. A look
-   * disproves only what was doubted before it.
+   * Starts a TSO sample; pass its timestamp to the result. It is dated to the request, since the
+   * response can take seconds, and timestamps issued meanwhile are valid. A sample disproves only
+   * timestamps that were doubted before it started.
    */
   LongConsumer beginLook() {
     long askedNanos = clock.monotonicNanos();
@@ -74,7 +71,7 @@ final class MaxTsLimit {
     };
   }
 
-  /** The physical time that the TSO should have reached by now; 0 before the first look. */
+  /** The physical time that the TSO should have reached by now; 0 before the first sample. */
   long estimateMillis() {
     Seen last = seen;
     return last == null

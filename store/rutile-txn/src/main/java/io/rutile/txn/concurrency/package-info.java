@@ -1,7 +1,7 @@
 /**
- * What makes async commit correct: the largest timestamp ever read, and the locks of commits under
- * way. Shared by every thread of a store. Invariant: a reader that has raised max_ts and found no
- * lock here can never miss a commit at or below its timestamp.
+ * The concurrency manager, which async commit depends on: max_ts, and the memory locks of commits
+ * in flight. Shared by all threads of a store. Invariant: a reader that has raised max_ts and found
+ * no lock here never misses a commit at or below its timestamp.
  */
 @NullMarked
 package io.rutile.txn.concurrency;

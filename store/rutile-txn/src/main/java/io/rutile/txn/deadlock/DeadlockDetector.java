@@ -14,14 +14,14 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * This store's part in finding deadlocks. While it leads the first region it keeps the graph and
- * answers its own waits and those that other stores send; otherwise it reports its waits to the
- * store that does. A report that is lost costs a waiter its timeout, no more.
+ * This store's deadlock detector. While the store leads the first region, it is the detector
+ * leader: it keeps the wait-for graph, and checks its own waits and those of other stores.
+ * Otherwise it forwards its waits to the leader. A lost report only makes a waiter time out.
  *
- * <p>Threads: any, under one monitor that is never held while somebody else's code runs.
+ * <p>Thread-safe, with one monitor that is never held during callbacks.
  */
 public final class DeadlockDetector {
-  /** Counter of what waits for locks make a store do, by type. */
+  /** The name of the lock manager's task counter. */
   public static final String TASKS = "tikv_lock_manager_task_counter";
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
@@ -39,7 +39,7 @@ public final class DeadlockDetector {
   private long sessionNumber;
 
   /**
-   * @param ttl how long a wait counts that is not reported again
+   * @param ttl how long a wait stays in the graph unless it is reported again
    */
   public DeadlockDetector(
       DeadlockTransport transport, Clock clock, Duration ttl, MetricRegistry metrics) {
@@ -69,12 +69,14 @@ public final class DeadlockDetector {
     this.graph = new WaitForGraph(clock, ttl);
   }
 
-  /** Where deadlocks of this store's own waits are told, once, before the first wait. */
+  /**
+   * Sets the listener for deadlocks of this store's own waits. Call once, before the first wait.
+   */
   public synchronized void onDeadlock(Consumer<DeadlockResponse> newListener) {
     listener = newListener;
   }
 
-  /** Tells whether this store leads the first region from now on; the graph begins anew. */
+  /** Sets whether this store leads the first region. A change clears the graph. */
   public void setLeader(boolean newLeader) {
     DeadlockTransport.Session old;
     synchronized (this) {
@@ -96,7 +98,7 @@ public final class DeadlockDetector {
     return leader;
   }
 
-  /** Changes how long a wait counts that is not reported again. */
+  /** Changes how long a wait stays in the graph unless it is reported again. */
   public synchronized void setTtl(Duration ttl) {
     graph.setTtl(ttl);
   }
@@ -106,7 +108,7 @@ public final class DeadlockDetector {
     report(DeadlockRequestType.Detect, wait);
   }
 
-  /** Takes back one wait of this store. */
+  /** Withdraws one wait of this store. */
   public void cleanUpWaitFor(WaitForEntry wait) {
     report(DeadlockRequestType.CleanUpWaitFor, wait);
   }
@@ -163,10 +165,9 @@ public final class DeadlockDetector {
   }
 
   /**
-   * Handles a request as the leader: from this store or, through the service, from another.
+   * Handles a request as the leader, from this store or from another.
    *
-   * @return the deadlock that a Detect request has found; its chain leaves out the request's own
-   *     wait
+   * @return the deadlock that a Detect request has found; its chain omits the request's own wait
    */
   public synchronized Optional<DeadlockResponse> handle(DeadlockRequest request) {
     WaitForEntry entry = request.getEntry();

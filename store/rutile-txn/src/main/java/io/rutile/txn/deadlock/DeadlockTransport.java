@@ -3,10 +3,13 @@ package io.rutile.txn.deadlock;
 import io.rutile.proto.deadlock.DeadlockRequest;
 import io.rutile.proto.deadlock.DeadlockResponse;
 
-/** The way to the store that leads the first region. Implementations never block. */
+/**
+ * The connection to the detector leader, the store that leads the first region. Implementations
+ * never block.
+ */
 @FunctionalInterface
 public interface DeadlockTransport {
-  /** For a store that is alone: there is nobody else to ask. */
+  /** For a single store, which has no remote leader. */
   DeadlockTransport NONE =
       listener -> {
         listener.onClosed();
@@ -24,14 +27,14 @@ public interface DeadlockTransport {
 
   /** An open stream. */
   interface Session extends AutoCloseable {
-    /** Sends in order; what is sent on a stream that has failed is lost. */
+    /** Sends in order. Requests on a failed stream are lost. */
     void send(DeadlockRequest request);
 
     @Override
     void close();
   }
 
-  /** Hears from the stream, on any thread. */
+  /** Receives the stream's events, on any thread. */
   interface Listener {
     /** The wait in the response closes a cycle. */
     void onDeadlock(DeadlockResponse response);

@@ -2,7 +2,7 @@ package io.rutile.txn.deadlock;
 
 import com.google.common.hash.Hashing;
 
-/** The hash by which keys are named in deadlock reports. */
+/** The hash that identifies a key in deadlock reports. */
 public final class KeyHash {
   private KeyHash() {}
 

@@ -17,21 +17,22 @@ import java.util.Optional;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Who waits for whom, and why. An edge that is not reported again dies after a time to live:
- * waiters that vanished must not refuse others for ever. Dead edges are swept as reports come in. A
- * graph that is too large even then is cleared, which costs a deadlocked waiter its timeout. Not
- * safe for use by several threads.
+ * The wait-for graph of transactions. An edge expires unless it is reported again, so that a
+ * vanished waiter cannot cause false deadlocks forever. Expired edges are swept as reports arrive.
+ * If the graph is still too large, it is cleared, which only makes deadlocked waiters time out. Not
+ * thread-safe.
  */
 final class WaitForGraph {
   /**
    * A wait that would close a cycle.
    *
-   * @param keyHash of the key that the refused transaction holds and the cycle's last waits for
-   * @param chain the waits from the holder that was to be waited for back to the refused one
+   * @param keyHash of the key that the rejected transaction holds, and that the last transaction in
+   *     the chain waits for
+   * @param chain the waits from the lock holder back to the rejected transaction
    */
   record Cycle(long keyHash, List<WaitForEntry> chain) {}
 
-  /** Why one transaction waits for another: by key hash, the newest report of each key. */
+  /** One transaction's waits for another: the latest report for each key hash. */
   private static final class Edge {
     private final Map<Long, WaitForEntry> reasons = new LinkedHashMap<>();
     private long reportedNanos;
@@ -41,7 +42,7 @@ final class WaitForGraph {
     }
   }
 
-  /** A step of the search, with the way back to where it began. */
+  /** A step of the search, linked back to its start. */
   private record Step(long txn, @Nullable Step previous, @Nullable Edge by) {}
 
   /** The bytes of reports between two sweeps, and the most that a sweep keeps. */
@@ -106,7 +107,7 @@ final class WaitForGraph {
     return (long) WAIT_OVERHEAD_BYTES + wait.getSerializedSize();
   }
 
-  /** Looks for a way from {@code holder} to {@code waiter}, dropping dead edges on the way. */
+  /** Searches for a path from {@code holder} to {@code waiter}, dropping expired edges. */
   private Optional<Cycle> search(long waiter, long holder) {
     Deque<Step> open = new ArrayDeque<>();
     Map<Long, Step> seen = new HashMap<>();
@@ -153,7 +154,7 @@ final class WaitForGraph {
     return clock.monotonicNanos() - edge.reportedNanos > ttlNanos;
   }
 
-  /** Forgets one wait. */
+  /** Removes one wait. */
   void cleanUpWaitFor(long txn, long waitForTxn, long keyHash) {
     Map<Long, Edge> out = edges.get(txn);
     Edge edge = out == null ? null : out.get(waitForTxn);
@@ -169,7 +170,7 @@ final class WaitForGraph {
     }
   }
 
-  /** Forgets all waits of a transaction. */
+  /** Removes all waits of a transaction. */
   void cleanUp(long txn) {
     edges.remove(txn);
   }

@@ -1,7 +1,7 @@
 /**
- * Cycles in who waits for whom. The store that leads the first region keeps the graph of all waits
- * of the cluster; the others report to it. State is guarded by one monitor; listeners run outside
- * of it. Invariant: of the waits of a cycle that are known, the last one reported is refused.
+ * Deadlock detection. The store that leads the first region keeps the cluster's wait-for graph, and
+ * the others report to it. State is guarded by one monitor, and listeners run outside it.
+ * Invariant: the wait that completes a cycle is the one that is rejected.
  */
 @NullMarked
 package io.rutile.txn.deadlock;

@@ -9,7 +9,7 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.SharedLocks;
 
-/** Locks as clients see them. */
+/** Converts locks to {@code LockInfo}, the form that clients see. */
 public final class LockInfos {
   private LockInfos() {}
 
@@ -38,7 +38,7 @@ public final class LockInfos {
     return info.build();
   }
 
-  /** A container names only its key and its members. */
+  /** A shared lock has only its key and its members. */
   private static LockInfo ofShared(byte[] rawKey, SharedLocks shared) {
     LockInfo.Builder info =
         LockInfo.newBuilder().setKey(unsafeWrap(rawKey)).setLockType(Op.SharedLock);

@@ -13,23 +13,23 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Why a transactional request was refused. Keys are raw keys as the client knows them. The first
- * group has fields of its own in {@code KeyError}; the rest, those of {@link Abort}, reach the
- * client as text only, in which the variant's name is what operators and upper layers look for.
+ * Why a transactional request failed. Keys are raw keys. The first group of errors have their own
+ * fields in {@code KeyError}. The rest, {@link Abort}, reach the client only as text, in which
+ * operators and upper layers match on the variant's name.
  */
 public sealed interface TxnError {
 
-  /** Code of the error catalogue. */
+  /** The error code. */
   String code();
 
   default ErrorCategory category() {
     return ErrorCategory.CALLER;
   }
 
-  /** One sentence for a person. */
+  /** A human-readable message. */
   String text();
 
-  /** Another transaction's lock stands in the way. */
+  /** Another transaction's lock blocks the request. */
   record KeyIsLocked(LockInfo lock) implements TxnError {
     @Override
     public String code() {
@@ -49,11 +49,11 @@ public sealed interface TxnError {
   }
 
   /**
-   * A write that this transaction does not see stands in the way.
+   * A write conflict.
    *
-   * @param startTs of the refused transaction
-   * @param conflictStartTs of the transaction it lost to
-   * @param conflictCommitTs of the same, 0 when that one rolled back
+   * @param startTs of the failed transaction
+   * @param conflictStartTs of the conflicting transaction
+   * @param conflictCommitTs of the conflicting transaction, 0 if it rolled back
    */
   record Conflict(
       long startTs,
@@ -105,7 +105,7 @@ public sealed interface TxnError {
   /**
    * A commit found neither the lock nor a commit record.
    *
-   * @param debugInfo what stands under the key, when that was worth reading
+   * @param debugInfo the key's MVCC records, if they were collected
    */
   record TxnLockNotFound(long startTs, long commitTs, byte[] key, @Nullable MvccInfo debugInfo)
       implements TxnError {
@@ -141,7 +141,7 @@ public sealed interface TxnError {
    * Waiting for the lock would close a cycle.
    *
    * @param lockTs start_ts of the lock's owner
-   * @param waitChain the cycle, the refused wait last
+   * @param waitChain the cycle, ending with the rejected wait
    */
   record Deadlock(
       long startTs, long lockTs, byte[] lockKey, long deadlockKeyHash, List<WaitForEntry> waitChain)
@@ -164,7 +164,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** The commit_ts is below what readers have been promised. */
+  /** The commit_ts is below the lock's min_commit_ts. */
   record CommitTsExpired(long startTs, long commitTs, byte[] key, long minCommitTs)
       implements TxnError {
     @Override
@@ -183,7 +183,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** The lowest possible commit_ts lies above what the client allows. */
+  /** The min_commit_ts exceeds the client's max_commit_ts. */
   record CommitTsTooLarge(long startTs, long minCommitTs, long maxCommitTs) implements TxnError {
     @Override
     public String code() {
@@ -222,7 +222,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** The key that should be its transaction's primary is not. */
+  /** The key is not its transaction's primary. */
   record PrimaryMismatch(LockInfo lock) implements TxnError {
     @Override
     public String code() {
@@ -238,7 +238,7 @@ public sealed interface TxnError {
   /** The errors that reach the client as {@code KeyError.abort} text. */
   sealed interface Abort extends TxnError {}
 
-  /** Why {@link PessimisticLockNotFound}. */
+  /** The reason for a {@link PessimisticLockNotFound}. */
   enum LockLoss {
     LOCK_TS_MISMATCH("LockTsMismatch"),
     LOCK_MISSING_AMEND_FAIL("LockMissingAmendFail"),
@@ -406,7 +406,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** The same of a range: one end may be fine, so both are named. */
+  /** Like {@link InvalidKeyMode}, for a range. Either end may be at fault, so both are shown. */
   record InvalidKeyRangeMode(String command, APIVersion storage, String range) implements Abort {
     @Override
     public String code() {
@@ -425,7 +425,7 @@ public sealed interface TxnError {
     }
   }
 
-  /** A committed long value has lost its row: stored data is damaged. */
+  /** A committed long value is missing from the default CF, so the data is corrupt. */
   record DefaultNotFound(byte[] key, long startTs) implements Abort {
     @Override
     public String code() {
@@ -504,7 +504,7 @@ public sealed interface TxnError {
     return Bytes.hex(key);
   }
 
-  /** The error as an exception to throw. */
+  /** Wraps the error in an exception. */
   default TxnException exception() {
     return new TxnException(this);
   }

@@ -3,8 +3,8 @@ package io.rutile.txn.error;
 import io.rutile.base.error.RutileException;
 
 /**
- * Carries a {@link TxnError} to whoever answers the request. Has no stack trace: these are ordinary
- * outcomes, and under contention there are many a second.
+ * The exception for a {@link TxnError}. Has no stack trace, since these errors are ordinary, and
+ * frequent under contention.
  */
 public final class TxnException extends RutileException {
   private final TxnError error;

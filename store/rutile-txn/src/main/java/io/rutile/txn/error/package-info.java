@@ -1,7 +1,4 @@
-/**
- * Every way a transactional request can be refused for its keys, and the one mapping of these to
- * the wire. Stateless; any thread.
- */
+/** The key errors of transactional requests, and their mapping to the wire. Stateless. */
 @NullMarked
 package io.rutile.txn.error;
 

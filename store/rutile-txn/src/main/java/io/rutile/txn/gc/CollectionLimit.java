@@ -2,18 +2,18 @@ package io.rutile.txn.gc;
 
 import java.util.OptionalLong;
 
-/** How much garbage may be missing from a store's data. Safe for use by any thread. */
+/** Bounds how far GC may have progressed in a store's data. Thread-safe. */
 @FunctionalInterface
 public interface CollectionLimit {
   /**
-   * A safe point beyond which nothing was removed; empty while that is not known. What is known
-   * only grows.
+   * The highest safe point at which versions may have been removed; empty while unknown. Never
+   * decreases.
    */
   OptionalLong collectedUpTo();
 
   /**
-   * The data of another store is about to come in. That one may have collected more, up to a safe
-   * point which this store has yet to hear of.
+   * A snapshot from another store is about to be applied. That store may have run GC at a safe
+   * point that this one has not seen yet.
    */
   default void onForeignData() {}
 }

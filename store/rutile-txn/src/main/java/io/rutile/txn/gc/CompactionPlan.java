@@ -10,9 +10,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The ranges that several regions want compacted. A compaction rewrites whole SST files, and small
- * regions share theirs, so ranges that lie close together are compacted as one. Owned by the GC
- * worker.
+ * Collects the ranges that several regions need compacted. A compaction rewrites whole SST files,
+ * which small regions share, so nearby ranges are joined. Owned by the GC worker.
  */
 final class CompactionPlan {
   /** Uncompressed bytes of about two SST files, which two compactions would rewrite anyway. */

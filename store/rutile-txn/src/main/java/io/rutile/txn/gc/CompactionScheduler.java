@@ -30,8 +30,8 @@ import org.slf4j.LoggerFactory;
  * small or overdue.
  *
  * <p>All replicas of a region find the same garbage at the same time, and if they all compact, no
- * quorum is fast. So they take turns by the wall clock, which needs no messages, and a skewed clock
- * costs only latency.
+ * quorum is fast. So each gets its own time slot by the wall clock. That needs no messages, and a
+ * skewed clock costs only latency.
  *
  * <p>Owned by: the GC worker.
  */
@@ -40,20 +40,20 @@ public final class CompactionScheduler {
 
   static final int MAX_REWRITE_RATIO = 4;
 
-  /** A compaction that rewrites less than this is never declined, and waits for no turn. */
+  /** A compaction that rewrites less than this is never declined, and does not wait for a slot. */
   static final long SMALL_BYTES = 16L << 20;
 
   static final long TURN_MILLIS = TimeUnit.SECONDS.toMillis(20);
 
-  /** The end of a turn, in which compactions finish and none starts. */
+  /** The end of a slot, in which compactions finish and none starts. */
   private static final long GUARD_MILLIS = TURN_MILLIS / 4;
 
-  /** A compaction that has been queued for this long stops waiting for its turn. */
+  /** A compaction that has been queued for this long stops waiting for its slot. */
   static final long MAX_WAIT_MILLIS = TimeUnit.MINUTES.toMillis(5);
 
   private static final long POLL_NANOS = TimeUnit.SECONDS.toNanos(1);
 
-  /** What became of a compaction. */
+  /** The outcome of a submitted compaction. */
   public enum Outcome {
     DONE,
     /** It would free too little. */
@@ -63,7 +63,7 @@ public final class CompactionScheduler {
   }
 
   /**
-   * @param regions tell this store's turn
+   * @param regions determine this store's time slots
    */
   public record Parts(
       KvEngine engine,
@@ -136,7 +136,7 @@ public final class CompactionScheduler {
     }
   }
 
-  /** A range without a replica here, such as that of a removed one, is this store's alone. */
+  /** A range without a replica here, such as that of a removed one, need not wait for a slot. */
   private LocalRegions.Turn turnAt(byte[] dataKey) {
     for (LocalRegion region : parts.regions().all()) {
       if (Bytes.inRange(

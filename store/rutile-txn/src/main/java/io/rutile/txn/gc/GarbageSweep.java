@@ -5,36 +5,33 @@ import io.rutile.region.RegionSnapshot;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/**
- * Finds in a region what nobody can see any more, one batch at a time. Stateless; safe for use by
- * any thread.
- */
+/** Finds a region's garbage, one batch at a time. Stateless and thread-safe. */
 @FunctionalInterface
 public interface GarbageSweep {
   /** Size at which a batch of deletions is written. */
   long MAX_BATCH_BYTES = 512 << 10;
 
   /**
-   * What counts as garbage, and how much of it one batch may take.
+   * What counts as garbage, and the limits of one batch.
    *
    * @param safePoint readers are at or above it
-   * @param nowSeconds unix time, for values that expire
-   * @param maxKeys keys of which something is removed
-   * @param maxBytes bytes of the removals
-   * @param maxScanned records looked at, which bounds how long the snapshot is held
+   * @param nowSeconds Unix time, for values that expire
+   * @param maxKeys keys with deletions
+   * @param maxBytes size of the deletions
+   * @param maxScanned records scanned, which bounds how long the snapshot is held
    */
   record Aim(long safePoint, long nowSeconds, int maxKeys, long maxBytes, long maxScanned) {}
 
   /**
    * One batch.
    *
-   * @param modifies the removals, which may be applied in one write
+   * @param modifies the deletions, which may be applied in one write
    * @param bytes their size
-   * @param next where the next batch begins, null when the region is done
-   * @param scanned records looked at
+   * @param next where the next batch starts; null if the region is done
+   * @param scanned records scanned
    * @param removed records removed
-   * @param dueAt the least safe point at which something that was seen and left becomes garbage;
-   *     {@link io.rutile.base.codec.TimeStamp#MAX} when nothing ever will without another write
+   * @param dueAt the lowest safe point at which a kept record becomes garbage; {@link
+   *     io.rutile.base.codec.TimeStamp#MAX} if none will without another write
    */
   record Batch(
       List<Modify> modifies,
@@ -46,9 +43,9 @@ public interface GarbageSweep {
       implements LocalRemover.Removal {}
 
   /**
-   * Looks at the region from {@code from} on, an encoded key within it.
+   * Scans the region from the encoded key {@code from}.
    *
-   * @throws io.rutile.base.error.CorruptionException when a record cannot be read
+   * @throws io.rutile.base.error.CorruptionException if a record cannot be read
    */
   Batch next(RegionSnapshot snapshot, byte[] from, Aim aim);
 }

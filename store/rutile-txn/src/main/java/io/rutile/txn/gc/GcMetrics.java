@@ -5,13 +5,16 @@ import io.rutile.base.metric.Gauge;
 import io.rutile.base.metric.Histogram;
 import io.rutile.base.metric.MetricRegistry;
 
-/** What garbage collection counts. Names and labels are TiKV's. */
+/** GC metrics, with TiKV's names and labels. */
 public final class GcMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0005, 2.0, 20);
 
   private static final String MODE = "txn";
 
-  /** The tasks that a safe point causes. An alert fires when there have been none for a day. */
+  /**
+   * The label of tasks that a safe point triggers. An alert fires if there have been none for a
+   * day.
+   */
   public static final String GC_TASK = "gc";
 
   final Gauge safePoint;

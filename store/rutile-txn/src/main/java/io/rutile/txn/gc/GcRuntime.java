@@ -6,9 +6,9 @@ import java.util.function.BooleanSupplier;
 import java.util.function.Supplier;
 
 /**
- * What the jobs on the GC thread share.
+ * The dependencies that the jobs on the GC thread share.
  *
- * @param remover also queues a job's next step, behind the common write limit
+ * @param remover also queues a job's next step, subject to the common write limit
  * @param stopped whether GC is paused or closed
  */
 public record GcRuntime(

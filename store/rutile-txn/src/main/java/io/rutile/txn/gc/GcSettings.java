@@ -109,7 +109,7 @@ public record GcSettings(
               || garbageBytes >= bytes);
     }
 
-    /** The same where sizes are known instead of counts. */
+    /** Like {@link #isReached}, by size alone. */
     public boolean isReachedByBytes(long garbageBytes, long totalBytes) {
       return garbageBytes > 0
           && (garbageBytes >= bytes || garbageBytes * 100.0 >= (double) totalBytes * percent);

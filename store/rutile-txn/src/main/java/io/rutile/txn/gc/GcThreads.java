@@ -8,10 +8,10 @@ import java.util.function.Consumer;
 import java.util.function.Supplier;
 
 /**
- * Runs GC's scans, deletions and compactions side by side, off the worker that owns its state.
+ * Runs GC's scans, deletions and compactions concurrently, off the worker that owns its state.
  *
  * @param pool has {@code gc.num-threads} threads, and one more for the compaction in flight
- * @param paced runs a step on {@code pool}, at the pace of background work
+ * @param paced runs a step on {@code pool}, under the background quota
  * @param worker the GC worker
  */
 public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
@@ -27,7 +27,7 @@ public record GcThreads(TaskPool pool, Executor paced, TaskPool worker) {
   /**
    * Runs a step, unless GC has stopped by then, and continues on the worker.
    *
-   * @param log is told why the step failed
+   * @param log receives the step's failure
    * @param giveUp runs instead of {@code then} if the step was skipped or failed
    */
   <R> void run(

@@ -28,10 +28,10 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(GcWorker.class);
 
   /**
-   * What the worker works with.
+   * The worker's dependencies.
    *
-   * @param scans runs steps on the worker, at the pace of background work
-   * @param local the regions of which this store has a peer
+   * @param scans runs steps on the worker, under the background quota
+   * @param local the regions that have a peer on this store
    * @param filter drops versions in {@code engine}'s compactions
    */
   public record Parts(
@@ -48,7 +48,8 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
   /**
    * How far garbage may have been removed.
    *
-   * @param foreignData how much data had come from other stores when the safe point was asked for
+   * @param foreignData the number of Raft snapshots that had arrived when the safe point was
+   *     requested
    */
   private record Collected(long upTo, int foreignData) {}
 
@@ -99,7 +100,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     return closed || settings.isPaused() || restoring.getAsBoolean();
   }
 
-  /** Keeps the guard informed; its source must be the one of this worker. */
+  /** Sets the guard to notify. It must be watching this worker's safe point source. */
   public void protectWith(RetentionGuard newGuard) {
     guard = newGuard;
   }
@@ -118,19 +119,19 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         () -> closed);
   }
 
-  /** Begins to poll the safe point; {@code afterEachRound} ends every round. */
+  /** Starts polling the safe point; {@code afterEachRound} runs at the end of every round. */
   public void start(GcJob afterEachRound) {
     job = afterEachRound;
     poll();
   }
 
-  /** Makes every later round end with another job. Called after {@link #start}, by its thread. */
+  /** Appends a job to every later round. Call after {@link #start}, on the same thread. */
   public void addJob(GcJob next) {
     GcJob before = job;
     job = (safePoints, done) -> before.round(safePoints, () -> next.round(safePoints, done));
   }
 
-  /** Changes what can change while it runs: everything. */
+  /** Applies changed settings online. */
   public void setSettings(GcSettings changed) {
     settings = changed;
     parts.threads().resize(changed.threads());
@@ -145,7 +146,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
         : OptionalLong.of(known.upTo());
   }
 
-  /** The next answer about the safe point covers what any store had collected by now. */
+  /** The next safe point from PD covers whatever any store has collected by now. */
   @Override
   public void onForeignData() {
     foreignData.incrementAndGet();
@@ -188,7 +189,7 @@ public final class GcWorker implements CollectionLimit, AutoCloseable {
     if (last != null && Long.compareUnsigned(newest, last.upTo()) < 0) {
       newest = last.upTo();
     }
-    collected = new Collected(newest, foreignBefore); // before anything is removed for it
+    collected = new Collected(newest, foreignBefore); // published before anything is removed at it
     parts.filter().setSafePoints(safePoints);
     if (!inRound) {
       beginRound(safePoints);

@@ -13,8 +13,9 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Tells one compaction which of its write records readers still find. Keys are asked for in
- * ascending order, so a single cursor follows the compaction and passes each tombstone once.
+ * Checks whether the write records that a compaction sees are still visible to readers. Keys are
+ * looked up in ascending order, so a single cursor follows the compaction and passes each tombstone
+ * once.
  *
  * <p>Owned by the thread that compacts.
  */

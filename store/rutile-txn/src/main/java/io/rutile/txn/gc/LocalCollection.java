@@ -43,8 +43,8 @@ import org.slf4j.LoggerFactory;
  * several regions are gathered in a {@link CompactionPlan}, and run by the {@link
  * CompactionScheduler}.
  *
- * <p>Threads: the worker owns all state, and has the {@link GcThreads} scan several regions at a
- * time.
+ * <p>Threads: the worker owns all state, and scans several regions at a time on the {@link
+ * GcThreads}.
  */
 final class LocalCollection {
   private static final Logger LOG = LoggerFactory.getLogger(LocalCollection.class);
@@ -58,7 +58,10 @@ final class LocalCollection {
   /** A region whose compaction was declined is surveyed again after this long. */
   private static final long RETRY_NANOS = TimeUnit.MINUTES.toNanos(5);
 
-  /** And compacted after this long, whatever it costs: old versions also slow down scans. */
+  /**
+   * A declined region is compacted after this long, whatever it costs: old versions also slow down
+   * scans.
+   */
   private static final long OVERDUE_NANOS = TimeUnit.MINUTES.toNanos(30);
 
   /** Regions whose compactions are planned together. */
@@ -101,7 +104,7 @@ final class LocalCollection {
             ReportedRows.MAX_QUEUED_BYTES);
   }
 
-  /** Where the compaction filter reports. */
+  /** Receives the compaction filter's reports. */
   ReportedRows reportedRows() {
     return reportedRows;
   }
@@ -188,7 +191,7 @@ final class LocalCollection {
    */
   private record Round(Deque<History> due, SafePoints safePoints, boolean surveys, Runnable done) {}
 
-  /** Scans due regions until enough of them want compactions, and then runs those. */
+  /** Scans due regions until enough of them need compactions, and then runs those. */
   private final class Batch {
     private final Round round;
     private final CompactionPlan plan = new CompactionPlan(engine);
@@ -272,7 +275,7 @@ final class LocalCollection {
       }
     }
 
-    /** What became of the compaction of a range; {@code DONE} if it had none. */
+    /** The outcome of a range's compaction; {@code DONE} if it had none. */
     Outcome outcome(Cf cf, KeyRange range) {
       return skipped.entrySet().stream()
           .filter(entry -> entry.getKey().cf() == cf && entry.getKey().range().overlaps(range))

@@ -4,15 +4,15 @@ import io.rutile.proto.metapb.Peer;
 import io.rutile.proto.metapb.Region;
 import java.util.List;
 
-/** The regions of which this store has a peer now, in any order. */
+/** Lists the regions that currently have a peer on this store, in any order. */
 @FunctionalInterface
 public interface LocalRegions {
   List<LocalRegion> all();
 
   /**
-   * @param start encoded first key
-   * @param end encoded end, empty for no bound
-   * @param dataIndex versions what is replicated of its data
+   * @param start encoded start key
+   * @param end encoded end key, empty for unbounded
+   * @param dataIndex the version of its replicated data
    */
   record LocalRegion(long id, byte[] start, byte[] end, long dataIndex, Turn turn) {
     /** A region without other replicas. */
@@ -34,7 +34,7 @@ public interface LocalRegions {
     }
   }
 
-  /** This store's place among a region's replicas, which take turns at compacting it. */
+  /** This store's compaction time slot, out of one for each of a region's replicas. */
   record Turn(int index, int count) {
     static final Turn ALWAYS = new Turn(0, 1);
   }

@@ -45,7 +45,7 @@ public final class LocalRemover {
     this.timers = timers;
   }
 
-  /** The same remover, under the same write limit, for a job that paces its steps by itself. */
+  /** A remover with the same write limit, for a job that paces its own steps. */
   LocalRemover unpaced(GcThreads threads) {
     return new LocalRemover(engine, threads::onWorker, limiter, timers);
   }

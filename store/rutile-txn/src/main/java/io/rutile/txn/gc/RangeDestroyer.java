@@ -12,11 +12,11 @@ import java.util.concurrent.CompletionStage;
 import java.util.function.BiConsumer;
 
 /**
- * Destroys key ranges on this store only, without replication: whole files first, then what is
- * left. Repeating it does no harm. Work is queued to one background thread.
+ * Destroys key ranges on this store only, without replication: whole SST files first, then the
+ * remaining keys. Idempotent. Work is queued to one background thread.
  */
 public final class RangeDestroyer {
-  /** How many tasks may wait; beyond, requests are answered "gc worker is busy". */
+  /** The queue limit, beyond which requests fail with "gc worker is busy". */
   public static final int MAX_QUEUED = 4096;
 
   private final KvEngine engine;
@@ -28,14 +28,14 @@ public final class RangeDestroyer {
     this.worker = worker;
   }
 
-  /** Who hears of every range that was destroyed, on the background thread. */
+  /** Sets the listener for destroyed ranges, which runs on the background thread. */
   public void onDestroyed(BiConsumer<byte[], byte[]> newListener) {
     listener = newListener;
   }
 
   /**
-   * Destroys [start, end) of encoded keys, both given. The stage fails with a region error while
-   * too much work waits.
+   * Destroys the encoded range [start, end), which must be bounded. Fails with a region error if
+   * the queue is full.
    */
   public CompletionStage<Void> destroy(byte[] start, byte[] end) {
     CompletableFuture<Void> done = new CompletableFuture<>();
@@ -58,9 +58,9 @@ public final class RangeDestroyer {
   }
 
   /**
-   * Files of the lock family stay: the deletion of a lock may lie in one that is dropped while the
-   * lock lies in an older one that is not, and whoever met it then, before the second step or after
-   * a crash between the two, would roll a committed transaction back.
+   * Lock CF files are not dropped. A lock's tombstone could be in a dropped file while the lock is
+   * in an older one that stays. A reader that found the lock before the second step, or after a
+   * crash between the two, would roll back a committed transaction.
    */
   private void destroyNow(byte[] start, byte[] end) {
     engine.deleteFilesInRange(Cf.WRITE, start, end);

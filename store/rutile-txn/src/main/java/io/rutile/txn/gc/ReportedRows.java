@@ -66,7 +66,7 @@ final class ReportedRows implements VersionFilter.Leftovers {
 
   /**
    * @param stopped whether GC is paused or closed
-   * @param onRemoved told of each batch, on the worker
+   * @param onRemoved receives each batch, on the worker
    */
   ReportedRows(
       Runner runner,

@@ -15,13 +15,13 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Refuses transactions below the GC safe point while PD's {@code gc.retention} is on. Without that
+ * Rejects transactions below the GC safe point while PD's {@code gc.retention} is on. Without that
  * setting they are served from whatever versions are left, as in TiKV.
  *
  * <p>GC removes versions even from open snapshots, so a read is checked <em>after</em> it has read.
- * GC learns each safe point through this class, so the check knows of whatever was removed here.
+ * GC gets each safe point through this class, so the check covers everything that was removed here.
  * That does not hold after a restart, or after a Raft snapshot from a store that has collected
- * further. Until PD has answered again, reads older than the retention are told to retry.
+ * further. Until PD has answered again, reads older than the retention get a retryable error.
  *
  * <p>Thread-safe.
  */
@@ -53,7 +53,7 @@ public final class RetentionGuard {
     this.known = new Known(SafePoints.ofCluster(0).withRetention(saved), -1);
   }
 
-  /** Returns a source that tells this guard each answer before it passes it on. */
+  /** Wraps a source so that this guard records each response before the caller sees it. */
   public SafePoints.Source watching(SafePoints.Source pd) {
     SafePoints.Source watched =
         () -> {
@@ -65,7 +65,7 @@ public final class RetentionGuard {
   }
 
   private synchronized SafePoints learn(SafePoints safePoints, int snapshotsBefore) {
-    // Answers may overtake each other, and safe points only grow.
+    // Responses may arrive out of order, and safe points only grow.
     known =
         new Known(
             safePoints.atLeast(known.safePoints()), Math.max(snapshotsBefore, known.snapshots()));

@@ -8,11 +8,11 @@ import java.util.Map;
 import java.util.concurrent.CompletionStage;
 
 /**
- * The safe points in force, as the placement driver gives them: one for the cluster, and one for
- * each keyspace that keeps its own (API V2). Immutable.
+ * The GC safe points from PD: one for the cluster, and one for each API V2 keyspace that has its
+ * own. Immutable.
  *
- * @param cluster safe point of everything that no keyspace has its own for, 0 while there is none
- * @param keyspaces safe point by keyspace id
+ * @param cluster the safe point of all other keys, 0 while there is none
+ * @param keyspaces safe points by keyspace ID
  * @param retention PD's {@code gc.retention}; zero when it is off
  */
 public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration retention) {
@@ -31,7 +31,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return new SafePoints(cluster, keyspaces, changed);
   }
 
-  /** Where they come from. */
+  /** Fetches the latest safe points. */
   @FunctionalInterface
   public interface Source {
     CompletionStage<SafePoints> newest();
@@ -41,7 +41,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return new SafePoints(safePoint, Map.of());
   }
 
-  /** These, each lowered by one timestamp, so that the versions at a safe point are all kept. */
+  /** A copy with each safe point lowered by one, so that all versions at a safe point are kept. */
   public SafePoints exclusive() {
     Map<Integer, Long> lowered = new HashMap<>(keyspaces);
     lowered.replaceAll((id, own) -> before(own));
@@ -52,7 +52,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return safePoint == 0 ? 0 : safePoint - 1;
   }
 
-  /** These, with each safe point raised to the other's. */
+  /** A copy with each safe point raised to at least the other's. */
   SafePoints atLeast(SafePoints other) {
     Map<Integer, Long> raised = new HashMap<>(keyspaces);
     raised.replaceAll((id, own) -> Math.max(own, other.keyspaces.getOrDefault(id, 0L)));
@@ -64,7 +64,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return newest() == 0;
   }
 
-  /** The largest of them all. */
+  /** The highest safe point. */
   public long newest() {
     long most = cluster;
     for (long safePoint : keyspaces.values()) {
@@ -73,7 +73,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return most;
   }
 
-  /** The safe point for one encoded key, given as on disk, behind the prefix byte. */
+  /** The safe point for one data key. */
   public long withinRow(byte[] row) {
     if (keyspaces.isEmpty()) {
       return cluster;
@@ -100,7 +100,9 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     return least;
   }
 
-  /** Encoded keys begin with the first eight bytes of the key: mode and keyspace among them. */
+  /**
+   * An encoded key starts with the key's first eight bytes, which include the mode and keyspace.
+   */
   private static boolean isOfKeyspaces(byte[] encoded) {
     return encoded.length >= MODE_AND_KEYSPACE && (encoded[0] == 'x' || encoded[0] == 'r');
   }
@@ -114,7 +116,7 @@ public record SafePoints(long cluster, Map<Integer, Long> keyspaces, Duration re
     if (keyspace(end) != keyspace) {
       return false;
     }
-    // The encoding of the bare prefix: four zero bytes of padding and how many there are.
+    // The encoding of the bare prefix: four zero bytes of padding, then the marker.
     for (int i = MODE_AND_KEYSPACE; i < end.length - 1; i++) {
       if (end[i] != 0) {
         return false;

@@ -40,7 +40,7 @@ final class SurveySchedule {
   private static final long VERSION_BYTES = 64;
   private static final long RECORDS_PER_ROUND = 200_000;
 
-  /** As many entries may stem from elections and log truncation alone. */
+  /** Elections and log truncation alone may account for this many entries. */
   private static final int IDLE_ENTRIES = 16;
 
   /** What opening a survey costs, in records. */
@@ -49,9 +49,9 @@ final class SurveySchedule {
   /**
    * The result of a region's last scan.
    *
-   * @param surveyed rather than swept
+   * @param surveyed whether it was a survey rather than a sweep
    * @param index data index at which it was accurate, -1 for none
-   * @param dueAt the least safe point at which there may be work without further writes
+   * @param dueAt the lowest safe point at which there may be work without further writes
    * @param estimate the engine's estimate of the region's write records at that time
    */
   record Mark(
@@ -59,7 +59,7 @@ final class SurveySchedule {
 
   record Declined(long firstNanos, long lastNanos) {}
 
-  /** What is known about one region. */
+  /** The GC state of one region. */
   static final class History {
     private LocalRegion region;
 

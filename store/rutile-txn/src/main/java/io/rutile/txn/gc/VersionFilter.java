@@ -14,16 +14,16 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Garbage collection while the engine compacts: versions that no reader at or above the safe point
- * can see are not written again. Costs no replicated writes; each replica collects for itself, so
- * at and below the safe point replicas may differ in what nobody sees.
+ * The GC compaction filter: drops versions that no reader at or above the safe point can see. It
+ * needs no replicated writes. Each replica collects independently, so replicas may differ in
+ * invisible versions at or below the safe point.
  *
- * <p>Why it is right although a compaction sees only some versions of a row: of what it sees, Lock
- * and Rollback records at or below the safe point go, which hide nothing, and Puts and Deletes for
- * which it has seen a newer one at or below the safe point. That newer one stays, and hides the
- * dropped one from every such reader, whatever lies in other files.
+ * <p>This is correct even though a compaction sees only some versions of a row. It drops Lock and
+ * Rollback records at or below the safe point, which hide nothing, and Puts and Deletes for which
+ * it has seen a newer one at or below the safe point. That newer one stays, and hides the dropped
+ * one from every such reader, whatever other files contain.
  *
- * <p>A compaction also sees records that are deleted already: RocksDB applies range tombstones
+ * <p>A compaction also sees records that are already deleted: RocksDB applies range tombstones
  * after the filter, and a point tombstone may be in another file. A restore can put older versions
  * under such a record, so it hides nothing until {@link LiveRecords} has confirmed it. Only rows
  * with garbage pay for that read.
@@ -34,17 +34,17 @@ import org.jspecify.annotations.Nullable;
  * atomically, so dropping the record would leak the value whenever its deletion failed or the
  * process died first. The worker deletes record and value in one batch instead.
  *
- * <p>Threads: any. The engine's background threads call {@link #begin} and the runs, each of which
- * one thread owns; they read the engine, but never wait for the worker.
+ * <p>Thread-safe. The engine's background threads call {@link #begin}, and each run is owned by one
+ * thread. They read the engine, but never wait for the worker.
  */
 public final class VersionFilter implements CompactionFilter {
   /** Records after which a compaction releases its view of the engine, which pins memtables. */
   private static final int VIEW_RECORDS = Threshold.of(1 << 18);
 
-  /** What is reported at a time. */
+  /** The maximum number of rows per report. */
   private static final int REPORT_MAX = Threshold.of(512);
 
-  /** Encoded keys consist of groups of eight bytes and a marker, behind the prefix on disk. */
+  /** After the data prefix, an encoded key consists of groups of eight bytes and a marker. */
   private static final int GROUP = 9;
 
   /** Receives the rows that a compaction cannot finish. Must not block. */
@@ -62,14 +62,14 @@ public final class VersionFilter implements CompactionFilter {
   private volatile Leftovers leftovers = (rows, inForce) -> {};
   private volatile @Nullable GcMetrics metrics;
 
-  /** From here on it may collect; what is left to do goes to {@code sink}. */
+  /** Enables collection. Rows that a compaction cannot finish go to {@code sink}. */
   void bind(EngineReader compacted, Leftovers sink, GcMetrics counts) {
     engine = compacted;
     leftovers = sink;
     metrics = counts;
   }
 
-  /** From here on these safe points are in force. */
+  /** Sets the safe points for compactions that start from now on. */
   void setSafePoints(SafePoints newest) {
     safePoints = newest;
   }
@@ -90,7 +90,7 @@ public final class VersionFilter implements CompactionFilter {
     return new Pass(inForce, counts, new LiveRecords(compacted));
   }
 
-  /** Whether a key in the write family has the form of a version, as raw keys there have not. */
+  /** Whether a write CF key has the form of an MVCC version. Raw keys there do not. */
   public static boolean isVersion(byte[] key, int rowLength) {
     return rowLength > GROUP && (rowLength - 1) % GROUP == 0 && key[0] == KeyCodec.DATA_PREFIX;
   }

@@ -11,13 +11,13 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Counts, over a range of the write family, what a compaction could drop at a safe point and, in
- * powers of two, when the rest will be garbage. One pass over the records, in as many steps as the
- * caller likes. The size of obsolete values is estimated from a logarithmic number of samples.
- * Owned by one thread.
+ * Counts the records in a range of the write CF that a compaction could drop at a safe point, and
+ * builds a log-scale histogram of when the rest become garbage. It makes one pass, in any number of
+ * steps. The size of obsolete values is estimated from a logarithmic number of samples. Owned by
+ * one thread.
  */
 final class VersionSurvey {
-  /** A survey must not push what clients read out of the block cache. */
+  /** A survey must not evict clients' data from the block cache. */
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
   private final long safePoint;
@@ -36,11 +36,11 @@ final class VersionSurvey {
   /** Records that will be garbage, by the bit length of how far that is above the safe point. */
   private final long[] later = new long[Long.SIZE + 1];
 
-  /** Those of them that have a value in the default CF. */
+  /** The subset of those with a value in the default CF. */
   private final long[] laterValues = new long[Long.SIZE + 1];
 
-  // The row under way: the last Put or Delete above the safe point, and whether one at or below it
-  // was seen.
+  // State of the current row: its last Put or Delete above the safe point, and whether one at or
+  // below it was seen.
   private byte @Nullable [] row;
   private long newerChange;
   private boolean hidden;
@@ -50,9 +50,9 @@ final class VersionSurvey {
   }
 
   /**
-   * Goes on from {@code from} within a state that shows [from, end).
+   * Scans up to {@code maxRecords} records of [from, end).
    *
-   * @return where to go on, null at the end
+   * @return the key to resume from, or null at the end
    */
   byte @Nullable [] look(EngineReader reader, byte[] from, byte[] end, long maxRecords) {
     try (EngineIterator writes = reader.iterator(Cf.WRITE, from, end, SCAN)) {
@@ -143,14 +143,14 @@ final class VersionSurvey {
     return records;
   }
 
-  /** Of these, such as no reader at or above the safe point can see. */
+  /** The records that no reader at or above the safe point can see. */
   long garbage() {
     return garbage;
   }
 
   /**
-   * A safe point below which the garbage does not reach that much, unless something is written;
-   * {@link TimeStamp#MAX} when it never will.
+   * A safe point below which the garbage stays under the thresholds, barring new writes; {@link
+   * TimeStamp#MAX} if it always will.
    *
    * @param collected whether the present garbage has been removed since the survey
    */

@@ -13,14 +13,14 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
 /**
- * Garbage of transactions: walks over the write family once, and hands the keys that have something
- * to remove to {@link GcAction}. On the way it learns at which safe point each record that stays
- * will be garbage, so that a region that nobody writes to need not be walked over before.
+ * Scans the write CF once, and passes the keys that have garbage to {@link GcAction}. It also
+ * computes the lowest safe point at which a kept record becomes garbage, so that an idle region
+ * need not be scanned before then.
  *
- * <p>Keys are as the reader has them, with the prefix on disk or without. Stateless.
+ * <p>Keys have the data prefix if the reader's do.
  */
 final class VersionSweep {
-  /** Garbage collection must not push what clients read out of the block cache. */
+  /** GC must not evict clients' data from the block cache. */
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
   private VersionSweep() {}
@@ -35,7 +35,7 @@ final class VersionSweep {
     return new Run(reader, aim, false).within(from, end);
   }
 
-  /** The same, but only of keys with garbage that {@link VersionFilter} cannot drop. */
+  /** Like {@link #next}, but only for keys with garbage that {@link VersionFilter} cannot drop. */
   static GarbageSweep.Batch nextLeftovers(
       EngineReader reader, byte[] from, byte[] end, GarbageSweep.Aim aim) {
     return new Run(reader, aim, true).within(from, end);
@@ -83,9 +83,9 @@ final class VersionSweep {
     }
 
     /**
-     * Goes over the versions of a key, newest first, to behind its last one.
+     * Scans the versions of a key, newest first, and leaves the iterator after the last.
      *
-     * @return false when the key has to be looked at again because the batch is full
+     * @return false if the batch is full and the key must be scanned again
      */
     private boolean walk(EngineIterator writes, byte[] key) {
       long newerChange = 0;

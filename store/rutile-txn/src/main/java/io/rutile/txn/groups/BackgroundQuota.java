@@ -41,8 +41,8 @@ public final class BackgroundQuota {
   private static final long PACED_SAVINGS_NANOS = TimeUnit.MILLISECONDS.toNanos(20);
 
   /**
-   * Under a pace, a debt is repaid and the queue turns over within this time, so that clients do
-   * not time out.
+   * Under a pace, a debt is repaid and the queue drains within this time, so that clients do not
+   * time out.
    */
   private static final long PACED_WAIT_NANOS = 5 * SECOND;
 
@@ -65,7 +65,7 @@ public final class BackgroundQuota {
   private double prepaidNanos;
   private long releasedNanos;
 
-  /** The most that the rate may be, in cores. */
+  /** The maximum rate, in cores. */
   private double most;
 
   private double rate;
@@ -99,7 +99,7 @@ public final class BackgroundQuota {
     return isPaced() ? Math.min(rate, pace) : rate;
   }
 
-  /** Holds background work to this many cores; 0 lifts the pace. */
+  /** Limits background work to this many cores; 0 lifts the pace. */
   public synchronized void pace(double cores) {
     fill();
     pace = cores;
@@ -110,7 +110,7 @@ public final class BackgroundQuota {
   }
 
   /**
-   * @param percent of the machine that it may take, 0 for as much as there is
+   * @param percent of the machine that background work may use, 0 for the maximum
    */
   synchronized void setLimit(long percent) {
     double share = percent <= 0 ? 1 : percent / PERCENT;
@@ -147,7 +147,7 @@ public final class BackgroundQuota {
     };
   }
 
-  /** For a job that has a thread to block: completes when it may continue after this much work. */
+  /** Charges a blocking job for its work, and completes when it may continue. */
   public CompletableFuture<Void> afterWorking(long nanos) {
     CompletableFuture<Void> turn = new CompletableFuture<>();
     if (isPaced()) {
@@ -200,7 +200,7 @@ public final class BackgroundQuota {
     return requests.size() + jobs.size();
   }
 
-  /** Looks again within a second, since the rate or the queue may have grown by then. */
+  /** Rechecks within a second, since the rate or the queue may have grown by then. */
   private void releaseLater() {
     timers.after(Math.min(SECOND, delayNanos()), this::release);
   }
@@ -220,7 +220,7 @@ public final class BackgroundQuota {
     prepaidNanos += estimateNanos;
   }
 
-  /** The task, charged for the time that it takes. */
+  /** Wraps a task so that its running time is charged. */
   public Runnable metered(Runnable task) {
     return () -> {
       long began = clock.monotonicNanos();

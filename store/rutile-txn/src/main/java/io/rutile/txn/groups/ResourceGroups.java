@@ -14,15 +14,12 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * Gives each request its priority. The priority of its resource group decides, or the one that the
- * request brings instead, as TiDB does for a query that is to cool down. Among requests of medium
- * priority {@code Context.priority} decides, as it does where nobody has made groups.
+ * Assigns each request a priority. Its resource group's priority decides, unless the request
+ * overrides it, as TiDB does to cool down a runaway query. Among requests of medium priority, and
+ * while no groups are known, {@code Context.priority} decides.
  *
- * <p>Work is in the background when its group, or the default one in its place, names the last part
- * of {@code Context.request_source} among its kinds of background work.
- *
- * <p>Until it has heard of any group, {@code Context.priority} decides alone. Safe for use by any
- * thread.
+ * <p>A request is background work if its group, or else the default group, lists the last part of
+ * {@code Context.request_source} among its background job types. Thread-safe.
  */
 public final class ResourceGroups {
   private static final String DEFAULT = "default";
@@ -31,10 +28,10 @@ public final class ResourceGroups {
   private static final int MEDIUM = 8;
 
   /**
-   * What matters of a group here.
+   * The scheduling settings of a group.
    *
-   * @param rank 1 to 16, the greatest first
-   * @param jobs kinds of its background work
+   * @param rank its priority, from 1 (lowest) to 16
+   * @param jobs its background job types
    */
   private record Group(long rank, Set<String> jobs) {
     static final Group NONE = new Group(MEDIUM, Set.of());
@@ -43,8 +40,8 @@ public final class ResourceGroups {
   /**
    * All groups by name.
    *
-   * @param other stands for those that are not known
-   * @param differ whether any is of another rank than medium or has background work
+   * @param other the fallback for unknown names
+   * @param differ whether any group has a priority other than medium, or has background jobs
    */
   private record Groups(Map<String, Group> byName, Group other, boolean differ) {
     static final Groups NONE = new Groups(Map.of(), Group.NONE, false);
@@ -58,13 +55,13 @@ public final class ResourceGroups {
   private volatile Groups groups = Groups.NONE;
 
   /**
-   * @param cores processors that this store may use
+   * @param cores the CPU cores that this store may use
    */
   public ResourceGroups(Clock clock, Timers timers, int cores, MetricRegistry metrics) {
     this.quota = new BackgroundQuota(clock, timers, cores, metrics);
   }
 
-  /** Takes over the groups as they are now. */
+  /** Replaces the known groups. */
   public void update(List<ResourceGroup> all) {
     Set<String> jobs = Set.of();
     long limitPercent = 0;
@@ -92,9 +89,9 @@ public final class ResourceGroups {
   }
 
   /**
-   * Fits what background work may take to how busy the store is.
+   * Adjusts the background quota to the store's load.
    *
-   * @param load share of the processors that the whole store takes, 0 to 1
+   * @param load the whole store's CPU utilization, from 0 to 1
    */
   public void adjust(double load) {
     quota.adjust(load);
@@ -104,7 +101,7 @@ public final class ResourceGroups {
     return quota;
   }
 
-  /** Processors that background work may take. */
+  /** The cores that background work may use. */
   double limit() {
     return quota.rate();
   }

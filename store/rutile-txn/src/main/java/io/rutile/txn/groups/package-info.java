@@ -1,7 +1,7 @@
 /**
- * Resource groups as a store knows them: whose requests run first, and how much processor time
- * background work may take. Owns no thread. Invariant: a request is delayed only before it has a
- * latch, a snapshot or a place in a pool, so that others never wait for it.
+ * Resource control on a store: request priorities, and the CPU quota of background work. Owns no
+ * thread. Invariant: a request is delayed only before it holds a latch, a snapshot or a pool slot,
+ * so that others never wait for it.
  */
 @NullMarked
 package io.rutile.txn.groups;

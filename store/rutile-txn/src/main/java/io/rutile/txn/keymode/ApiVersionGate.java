@@ -7,11 +7,11 @@ import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Decides whether this store serves a request of some API version for some keys.
+ * Checks a request's API version and keys against the store's API version.
  *
- * <p>A V1 store serves V1 requests of both kinds, a V1TTL store raw V1 requests only. A V2 store
- * serves V2 requests whose keys have the prefix of their kind, and V1 transactions on TiDB's keys.
- * Each method answers null when the request may pass. Immutable.
+ * <p>A V1 store serves raw and transactional V1 requests, and a V1TTL store only raw ones. A V2
+ * store serves V2 requests whose keys have the prefix of their mode, and V1 transactions on TiDB's
+ * keys. Each check returns null if the request is allowed. Immutable.
  */
 public final class ApiVersionGate {
   private final APIVersion storage;
@@ -77,7 +77,7 @@ public final class ApiVersionGate {
     return served ? null : new ModeViolation.VersionMismatch(command, storage, request);
   }
 
-  /** Checks each item's key; {@code key} takes the user key out of an item. */
+  /** Checks each item's key; {@code key} extracts the user key from an item. */
   public <T> @Nullable ModeViolation txnKeys(
       String command, APIVersion request, List<T> items, Function<T, byte[]> key) {
     ModeViolation violation = txnVersion(command, request);

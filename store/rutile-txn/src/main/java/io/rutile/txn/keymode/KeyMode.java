@@ -1,6 +1,6 @@
 package io.rutile.txn.keymode;
 
-/** Owner of a key in API version 2, told by its first byte. */
+/** The mode of a key in API V2, determined by its first byte. */
 public enum KeyMode {
   RAW,
   TXN,
@@ -23,10 +23,7 @@ public enum KeyMode {
     };
   }
 
-  /**
-   * The mode of [start, end): that of its keys when all must have the same first byte, which is so
-   * when both bounds begin with it or the end is the single next byte.
-   */
+  /** The mode of all keys in [start, end), or UNKNOWN if the range may span modes. */
   public static KeyMode ofRange(byte[] start, byte[] end) {
     if (start.length == 0 || end.length == 0) {
       return UNKNOWN;

@@ -4,15 +4,15 @@ import io.rutile.base.bytes.Bytes;
 import io.rutile.base.error.ErrorCodes;
 import io.rutile.proto.kvrpcpb.APIVersion;
 
-/** Why {@link ApiVersionGate} does not let a request through. */
+/** Why {@link ApiVersionGate} rejects a request. */
 public sealed interface ModeViolation {
-  /** Code of the error catalogue. */
+  /** The error code. */
   String code();
 
-  /** The text that raw requests are answered with. */
+  /** The error text for raw requests. */
   String text();
 
-  /** The store does not speak the request's API version, or not for such a command. */
+  /** The store does not support the request's API version for this command. */
   record VersionMismatch(String command, APIVersion storage, APIVersion request)
       implements ModeViolation {
     @Override
@@ -31,7 +31,7 @@ public sealed interface ModeViolation {
     }
   }
 
-  /** The key is not one of the request's mode. */
+  /** The key is not in the request's mode. */
   record WrongKeyMode(String command, APIVersion storage, byte[] key) implements ModeViolation {
     @Override
     public String code() {
@@ -49,7 +49,7 @@ public sealed interface ModeViolation {
     }
   }
 
-  /** The range has, or might have, keys that are not of the request's mode. */
+  /** The range may contain keys outside the request's mode. */
   record WrongRangeMode(String command, APIVersion storage, byte[] start, byte[] end)
       implements ModeViolation {
     @Override
@@ -67,7 +67,7 @@ public sealed interface ModeViolation {
           + range();
     }
 
-    /** Both ends as TiKV prints them; no end is above all keys. */
+    /** Both ends as TiKV prints them; an empty end is unbounded. */
     public String range() {
       String last = end.length == 0 ? "None" : "Some(\"" + Bytes.hex(end) + "\")";
       return "(Some(\"" + Bytes.hex(start) + "\"), " + last + ")";

@@ -1,7 +1,4 @@
-/**
- * Which keys belong to whom: API versions and the first byte of a key. Stateless; any thread.
- * Invariant: no request reaches data of another mode.
- */
+/** API versions and key modes. Stateless. Invariant: no request reaches data of another mode. */
 @NullMarked
 package io.rutile.txn.keymode;
 

@@ -42,7 +42,7 @@ public final class LatchHold {
     return (int) (latch >>> Integer.SIZE);
   }
 
-  /** Tells the keys of one slot apart. Always odd. */
+  /** Distinguishes the keys of one slot. Always odd. */
   static int tagOf(long latch) {
     return (int) latch;
   }

@@ -10,7 +10,7 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * Serializes commands that touch the same keys. A command holds the latches of all its keys while
- * it runs, so two commands on one key run one after the other, in the order in which they asked.
+ * it runs, so two commands on one key run one after the other, in FIFO order.
  *
  * <p>A key hashes to one of a fixed number of slots, and to a tag. Keys that only share a slot do
  * not wait for each other: two batches of a large transaction nearly always share one.
@@ -24,7 +24,7 @@ import org.jspecify.annotations.Nullable;
  * the waiter's behalf. The waiter is therefore woken once, when it has all of its latches.
  *
  * <p>Threads: any; nothing blocks. Invariants: each latch has at most one holder; every hold that
- * {@link #acquire} answered false for is woken exactly once, provided that holders release.
+ * {@link #acquire} returned false for is woken exactly once, provided that holders release.
  */
 public final class Latches {
   /** Bound on the number of slots. */
@@ -49,7 +49,7 @@ public final class Latches {
   private final int mask;
 
   /**
-   * @param minSlots least number of slots, rounded up to a power of two
+   * @param minSlots the minimum number of slots, rounded up to a power of two
    */
   public Latches(int minSlots) {
     if (minSlots < 1 || minSlots > MAX_SLOTS) {
@@ -63,14 +63,14 @@ public final class Latches {
   /**
    * Prepares the latches of {@code keys}.
    *
-   * @param onAcquired run once, by the releasing thread, if {@link #acquire} answers false: should
-   *     only pass the command on
+   * @param onAcquired run once, by the releasing thread, if {@link #acquire} returns false; should
+   *     only dispatch the command
    */
   public LatchHold prepare(List<byte[]> keys, Runnable onAcquired) {
     return LatchHold.of(keys, mask, onAcquired);
   }
 
-  /** Whether all latches are held now; if not, the hold's callback says when they are. */
+  /** Returns whether all latches were acquired. If not, the hold's callback runs once they are. */
   public boolean acquire(LatchHold hold) {
     while (!hold.complete()) {
       if (!acquireLatch(hold.nextLatch(), hold)) {
@@ -81,7 +81,9 @@ public final class Latches {
     return true;
   }
 
-  /** Gives back all latches of a hold that is complete, and wakes who has got all of theirs. */
+  /**
+   * Releases all latches of a complete hold, and wakes the waiters that then have all of theirs.
+   */
   public void release(LatchHold hold) {
     ArrayDeque<LatchHold> ready = null;
     for (long latch : hold.latches()) {

@@ -1,6 +1,6 @@
 /**
- * Mutual exclusion of commands by key. Owned by the scheduler; any thread may take and give back
- * latches, none ever blocks. Invariant: a slot's waiters get it in the order in which they asked.
+ * Mutual exclusion of commands by key. Owned by the scheduler; any thread may acquire and release
+ * latches, and none ever blocks. Invariant: a latch's waiters get it in FIFO order.
  */
 @NullMarked
 package io.rutile.txn.latch;

@@ -4,7 +4,7 @@ import io.rutile.base.metric.CompatCounter;
 import io.rutile.base.metric.MetricRegistry;
 import java.util.concurrent.atomic.AtomicLong;
 
-/** The memory that a store's lock tables may take. Safe for use by any thread. */
+/** The memory budget of a store's lock tables. Thread-safe. */
 final class LockBudget {
   private final AtomicLong usedBytes = new AtomicLong();
   private final CompatCounter.Child kept;

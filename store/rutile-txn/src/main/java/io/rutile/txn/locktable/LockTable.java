@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
  * <p>Any thread may read. A key's lock changes only under the key's latch.
  */
 public final class LockTable {
-  /** Heap that a lock takes beside its key and record. */
+  /** The heap overhead of a lock, beyond its key and record. */
   private static final int OVERHEAD_BYTES = 80;
 
   private final Context region;
@@ -34,7 +34,7 @@ public final class LockTable {
   private @Nullable CompletionStage<?> handOver;
 
   /**
-   * @param region names the region, its epoch and this store's peer
+   * @param region identifies the region, its epoch and this store's peer
    */
   LockTable(Context region, long term, LockBudget budget) {
     this.region = region;
@@ -58,8 +58,8 @@ public final class LockTable {
   }
 
   /**
-   * Carries out a write in memory, all of it or nothing: one that only removes locks of this table,
-   * or only acquires locks for which there is room.
+   * Applies a write in memory, atomically, if it only removes locks of this table or acquires locks
+   * that fit.
    *
    * @param mayBeLost whether prewrite can amend the locks that the write puts
    * @return false if the write has to be replicated; call {@link #onReplicated} once it is
@@ -81,7 +81,7 @@ public final class LockTable {
     return change(modifies, true);
   }
 
-  /** A replicated write has replaced or removed the locks of its keys. */
+  /** Drops the in-memory locks that a replicated write has replaced or removed. */
   public void onReplicated(List<Modify> modifies) {
     if (locks.size() > 0) {
       change(modifies, false);
@@ -144,7 +144,7 @@ public final class LockTable {
     return groups;
   }
 
-  /** Stops taking locks and runs {@code replicate}, both only once. Returns its stage. */
+  /** Stops accepting locks and runs {@code replicate}, both only once. Returns its stage. */
   synchronized CompletionStage<?> handOver(Supplier<CompletionStage<?>> replicate) {
     if (handOver == null) {
       closed = true;

@@ -39,7 +39,7 @@ public final class LockTables {
     budget.setLimits(regionBytes, storeBytes);
   }
 
-  /** The table that goes with a leader's snapshot, which was taken for {@code request}. */
+  /** The table for a leader's snapshot that was taken for {@code request}. */
   public LockTable of(Context request, RegionSnapshot snapshot) {
     if (snapshot.flashbackStartTs() != 0) {
       // A flashback rewrites keys whether they are locked or not.
@@ -56,8 +56,8 @@ public final class LockTables {
   }
 
   /**
-   * Returns what gives the region's current locks for a snapshot that is taken afterwards. A reader
-   * without latches needs that order, or it would miss a lock that moves to the lock CF in between.
+   * Captures a region's in-memory locks, for a snapshot that is taken afterwards. A reader without
+   * latches needs that order, or it would miss a lock that moves to the lock CF in between.
    */
   public Function<RegionSnapshot, SortedTree<byte[]>> capture(Context request) {
     LockTable before = tables.getOrDefault(request.getRegionId(), none);
@@ -95,8 +95,8 @@ public final class LockTables {
   }
 
   /**
-   * Closes the region's table, so that new locks are replicated, and has {@code replicate} write
-   * the locks in it. Calls while it is closed return the same stage.
+   * Closes the region's table, so that new locks are replicated, and calls {@code replicate} to
+   * write the existing ones. Calls while it is closed return the same stage.
    */
   public CompletionStage<?> handOver(
       long regionId, Function<LockTable, CompletionStage<?>> replicate) {

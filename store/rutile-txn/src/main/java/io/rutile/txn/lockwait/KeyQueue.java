@@ -16,13 +16,13 @@ final class KeyQueue {
           Comparator.<Waiter, Long>comparing(w -> w.request.startTs(), Long::compareUnsigned)
               .thenComparingLong(w -> w.number));
 
-  /** The newest release that woke somebody, and when. */
+  /** The latest release that woke a waiter, and its time. */
   ReleasedLock lastRelease;
 
   long lastWakeNanos;
   boolean sweepScheduled;
 
-  /** Whether the new holder of the key is going to be reported. */
+  /** Whether a report of the key's new holder to the deadlock detector is scheduled. */
   boolean reportScheduled;
 
   long lastChangeNanos;
@@ -51,7 +51,9 @@ final class KeyQueue {
     return List.copyOf(waiters);
   }
 
-  /** The first waiter, and with one that shares all that follow it and share too. */
+  /**
+   * Removes the first waiter and, if it wants a shared lock, the shared waiters directly after it.
+   */
   List<Waiter> popHead() {
     List<Waiter> head = new ArrayList<>(1);
     Waiter first = waiters.pollFirst();
@@ -64,7 +66,7 @@ final class KeyQueue {
     return head;
   }
 
-  /** All waiters up to and including the first that is to be run again. */
+  /** Removes all waiters up to and including the first resumable one. */
   List<Waiter> popSweep() {
     List<Waiter> swept = new ArrayList<>();
     Waiter next = waiters.pollFirst();

@@ -35,29 +35,30 @@ import java.util.function.Consumer;
 import java.util.function.Function;
 
 /**
- * The requests of this store that wait for locks: one queue for each key, the oldest transaction
- * first.
+ * The lock wait queues of this store: one per key, ordered by start_ts.
  *
- * <p>A release wakes the first waiter. An ordinary one is told of the conflict and will come again
- * with a newer timestamp; so that its comrades need not each wait for a release of their own, they
- * are all told after a short delay, up to the first that is to be run again. A waiter that is to be
- * run again takes the lock itself; should it end without the lock, the next one is woken.
+ * <p>A release wakes the first waiter. An ordinary waiter gets a write conflict, and retries with a
+ * newer for_update_ts. So that the others need not each wait for their own release, they are woken
+ * after a short delay, up to the first resumable one. A resumable waiter acquires the lock itself;
+ * if it fails to, the next one is woken.
  *
- * <p>A wait is reported to the detector of deadlocks when it begins. Most waiters leave soon after
- * their key has changed hands. For whom those wait who stay is reported once that one has held the
- * key for a while: a key that goes through a long queue quickly must not cause as many reports as
- * the queue's length times the changes.
+ * <p>A wait is reported to the deadlock detector when it begins. Most waiters leave soon after
+ * their key changes hands, so the remaining ones are reported again only once the new holder has
+ * kept the key for a while. Otherwise, a key that passes quickly through a long queue would cause a
+ * quadratic number of reports.
  *
- * <p>Threads: any, under one monitor. Locks that have no waiters do not take it: a request enters
- * its queue under the latch of its key, and so does each acquisition and release look for one.
+ * <p>Thread-safe, with one monitor. Locks without waiters do not take it, which is safe because
+ * requests are queued, and locks acquired and released, under the key's latch.
  */
 public final class LockManager implements LockEvents {
-  /** Waits for such locks are never refused: the quota of their requests limits them. */
+  /**
+   * Waits for locks up to this size are never rejected, since their requests' quota bounds them.
+   */
   private static final int SMALL_LOCK_BYTES = 1 << 10;
 
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.0001, 2.0, 20);
 
-  /** Who gives a key back sooner than this is part of no circle and is not reported. */
+  /** A holder that releases a key sooner than this is not in a deadlock, and is not reported. */
   private static final long SETTLED_NANOS = TimeUnit.MILLISECONDS.toNanos(100);
 
   private final DeadlockDetector detector;
@@ -129,16 +130,16 @@ public final class LockManager implements LockEvents {
     return queues.size();
   }
 
-  /** Changes the times for requests that come from now on. */
+  /** Changes the timeout and wake-up delay for new requests. */
   public void setTimes(Duration newWaitTimeout, Duration newWakeUpDelay) {
     waitTimeout = newWaitTimeout;
     wakeUpDelay = newWakeUpDelay;
   }
 
   /**
-   * How long a request waits at most: what it asks for, but not more than the server allows.
+   * A request's wait timeout, capped at the server's.
    *
-   * @param requestedMillis 0 for the server's own time
+   * @param requestedMillis 0 for the server's timeout
    */
   long timeoutNanos(long requestedMillis) {
     long server = waitTimeout.toNanos();
@@ -218,7 +219,9 @@ public final class LockManager implements LockEvents {
     }
   }
 
-  /** Answers or resumes waiters that have left their queue; whether any was told of a conflict. */
+  /**
+   * Fails or resumes waiters that have left their queue. Returns whether any got a write conflict.
+   */
   private boolean wake(KeyQueue queue, List<Waiter> woken, List<Runnable> actions) {
     boolean told = false;
     ReleasedLock release = queue.lastRelease;
@@ -250,7 +253,7 @@ public final class LockManager implements LockEvents {
     timers.after(delayNanos, () -> sweep(encodedKey));
   }
 
-  /** Wakes those that stayed, unless a release in the meantime has begun a new delay. */
+  /** Wakes the remaining waiters, unless a later release has restarted the delay. */
   private void sweep(byte[] encodedKey) {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {
@@ -308,7 +311,10 @@ public final class LockManager implements LockEvents {
     timers.after(delayNanos, () -> reportHolder(encodedKey));
   }
 
-  /** Reports whom those wait for now who stayed when the key changed hands, unless it just did. */
+  /**
+   * Reports the remaining waiters' edges to the key's new holder, once it has been stable for a
+   * while.
+   */
   private void reportHolder(byte[] encodedKey) {
     List<WaitForEntry> gone = new ArrayList<>();
     List<WaitForEntry> fresh = new ArrayList<>();
@@ -379,7 +385,7 @@ public final class LockManager implements LockEvents {
     }
   }
 
-  /** Answers the waiters of a region that this store no longer leads. */
+  /** Fails the waiters of a region that this store no longer leads. */
   public void cancelRegion(long regionId, RegionErrorException reason) {
     List<Waiter> cancelled = new ArrayList<>();
     synchronized (this) {
@@ -427,7 +433,7 @@ public final class LockManager implements LockEvents {
     cancelled.forEach(this::onTimeout);
   }
 
-  /** Takes a waiter out of its queue and answers it, if nobody else has. */
+  /** Removes a waiter from its queue and answers it, unless it is already done. */
   private void remove(Waiter waiter, Runnable answer) {
     List<Runnable> actions = new ArrayList<>();
     synchronized (this) {
@@ -460,7 +466,7 @@ public final class LockManager implements LockEvents {
     }
   }
 
-  /** Every wait of this store as it stands, for people to look at. */
+  /** The current waits of this store, for diagnostics. */
   public List<WaitForEntry> waits() {
     List<WaitForEntry> waits = new ArrayList<>();
     forEachWaiter(waiter -> {

@@ -15,8 +15,8 @@ import java.util.concurrent.CompletableFuture;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How one pessimistic lock request waits, possibly several times. Its time to wait runs from the
- * first wait on. Owned by the request.
+ * The lock waits of one pessimistic lock request, which may wait several times under one timeout.
+ * Owned by the request.
  */
 public final class PessimisticWaits implements LockWaits<PessimisticLockResponse> {
   private final AcquirePessimisticLock command;
@@ -25,11 +25,12 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
   private final long deadlineNanos;
 
   /**
-   * Set while the request runs again after a release: what to do should it end without the lock.
+   * Set while the request is resumed after a release: the action to run if it ends without the
+   * lock.
    */
   private volatile @Nullable Runnable notLocked;
 
-  /** When the wait that goes on began, and how long all before it were. */
+  /** When the current wait began, and the total length of earlier waits. */
   private long waitsSinceNanos;
 
   private long waitedNanos;
@@ -56,7 +57,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
     manager.await(request(wait, new Answers(reply, again)), wait.lock(), left);
   }
 
-  /** The response with the time that the request has waited for locks. */
+  /** Adds the lock wait time to a response. */
   public PessimisticLockResponse tell(PessimisticLockResponse response) {
     if (waitedNanos == 0) {
       return response;
@@ -131,7 +132,7 @@ public final class PessimisticWaits implements LockWaits<PessimisticLockResponse
       }
     }
 
-    /** A request that met no error has the lock, unless it wanted existing keys only. */
+    /** A request without an error holds the lock, unless lock_only_if_exists skipped its key. */
     private boolean holdsLock(PessimisticLockResponse response) {
       return !response.hasRegionError()
           && response.getErrorsCount() == 0

@@ -5,16 +5,17 @@ import io.rutile.region.RegionErrorException;
 import io.rutile.txn.error.TxnError;
 
 /**
- * A request for a pessimistic lock as the wait queues see it.
+ * A pessimistic lock request in a wait queue.
  *
  * @param rawKey the contended key
  * @param startTs of the waiting transaction
  * @param forUpdateTs of its statement
  * @param primary its primary key
  * @param firstLock the transaction holds no lock yet, so it cannot be part of a cycle
- * @param shared it wants to share the lock
- * @param resumable it is run again when the lock is free, rather than refused with a conflict
- * @param tag names the resource group in reports of waits
+ * @param shared whether it wants a shared lock
+ * @param resumable whether it is processed again when the lock is free, rather than failed with a
+ *     write conflict
+ * @param tag the resource group tag for wait reports
  */
 record WaitRequest(
     long regionId,
@@ -29,7 +30,7 @@ record WaitRequest(
     ByteString tag,
     Answers answers) {
 
-  /** How the request ends or goes on. Called once in all, outside of any monitor. */
+  /** Callbacks that end or resume the request. Exactly one is called, outside any monitor. */
   interface Answers {
     void refuse(TxnError error);
 

@@ -10,7 +10,7 @@ import io.rutile.txn.error.LockInfos;
 import java.util.ArrayList;
 import java.util.List;
 
-/** One waiting request. Its changing fields are guarded by the monitor of {@link LockManager}. */
+/** One waiting request. Its mutable fields are guarded by the monitor of {@link LockManager}. */
 final class Waiter {
   final WaitRequest request;
   final long number;
@@ -21,7 +21,7 @@ final class Waiter {
   boolean lockUpdated;
   boolean done;
 
-  /** The waits that were reported and not taken back, none for a request that is no danger. */
+  /** The edges currently reported to the detector; none for a request that cannot deadlock. */
   List<WaitForEntry> reported = List.of();
 
   Timers.Timeout timeout = () -> false;
@@ -35,7 +35,7 @@ final class Waiter {
     this.lockUpdatedNanos = nowNanos;
   }
 
-  /** The waits that this one means: for the owner of the lock, or for each of its sharers. */
+  /** Its wait-for edges: one to the lock's owner, or one to each holder of a shared lock. */
   List<WaitForEntry> edges() {
     List<WaitForEntry> edges = new ArrayList<>(1);
     if (lock.getLockType() == Op.SharedLock && lock.getSharedLockInfosCount() > 0) {

@@ -1,7 +1,7 @@
 /**
- * Requests that wait for somebody else's lock. Owns the wait queues, guarded by one monitor;
- * replies complete outside of it. Invariant: a waiting request is answered or run again exactly
- * once, by a release, a deadlock, its timeout or the loss of its region, whichever comes first.
+ * Lock waiting for pessimistic transactions. The wait queues are guarded by one monitor, and
+ * responses complete outside it. Invariant: a waiting request is answered or resumed exactly once,
+ * by a release, a deadlock, its timeout or the loss of its region, whichever comes first.
  */
 @NullMarked
 package io.rutile.txn.lockwait;

@@ -1,17 +1,17 @@
 package io.rutile.txn.mvcc;
 
 /**
- * Reads rows of one range after the other into sinks, as a read at one timestamp sees them. Keys
- * are user keys here: plain, without a timestamp. Owned by one thread; closed before its snapshot.
+ * Reads the rows of successive ranges into sinks, at one timestamp. Keys are user keys: not
+ * encoded, and without a timestamp. Owned by one thread; closed before its snapshot.
  *
- * <p>Where a key is locked, or for reads that check it has a newer version, all methods that read
- * throw {@link io.rutile.txn.error.TxnException}; rows before it are in the sink.
+ * <p>Read methods throw {@link io.rutile.txn.error.TxnException} at a locked key or, under
+ * RCCheckTS, at a newer version. The rows before it are already in the sink.
  */
 public interface BlockScanner extends AutoCloseable {
   /**
-   * Begins with [start, end), in place of the range before.
+   * Starts scanning [start, end), replacing the previous range.
    *
-   * @param end empty for no bound
+   * @param end empty for unbounded
    */
   void begin(byte[] start, byte[] end);
 
@@ -25,8 +25,8 @@ public interface BlockScanner extends AutoCloseable {
   boolean get(byte[] key, RowSink sink);
 
   /**
-   * Whether something stood in the way that another read of the same data at another timestamp may
-   * see otherwise: a lock, or a newer version. Then an answer is no good for later reads.
+   * Whether the scan encountered a lock or a newer version. If so, a read of the same data at
+   * another timestamp may differ, and the result must not be cached.
    */
   boolean sawUnsettled();
 

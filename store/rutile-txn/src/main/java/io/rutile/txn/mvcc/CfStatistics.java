@@ -11,22 +11,22 @@ public final class CfStatistics {
   long processedBytes;
   long flowBytes;
 
-  /** Entries touched, whether they were of use or not. */
+  /** The number of cursor operations and lookups. */
   public long totalOperations() {
     return get + seek + seekForPrev + next + prev;
   }
 
-  /** Entries that made a result. */
+  /** The number of entries returned. */
   public long processedKeys() {
     return processedKeys;
   }
 
-  /** Bytes of keys and values that made a result. */
+  /** The size of the keys and values returned. */
   public long processedBytes() {
     return processedBytes;
   }
 
-  /** Bytes of everything touched. */
+  /** The size of all keys and values read. */
   public long flowBytes() {
     return flowBytes;
   }
@@ -43,7 +43,6 @@ public final class CfStatistics {
     return next + prev;
   }
 
-  /** A key was looked up. */
   public void countGet() {
     get++;
   }
@@ -60,7 +59,6 @@ public final class CfStatistics {
     next++;
   }
 
-  /** So many steps at once. */
   public void countNext(int steps) {
     next += steps;
   }
@@ -69,18 +67,17 @@ public final class CfStatistics {
     prev++;
   }
 
-  /** Bytes of a key or value were looked at. */
   public void countFlow(long bytes) {
     flowBytes += bytes;
   }
 
-  /** An entry of so many bytes made a result. */
+  /** Counts one returned entry. */
   public void countProcessed(long bytes) {
     processedKeys++;
     processedBytes += bytes;
   }
 
-  /** So many entries made a result, of so many bytes together. */
+  /** Counts several returned entries, with their total size. */
   public void countProcessed(int entries, long bytes) {
     processedKeys += entries;
     processedBytes += bytes;

@@ -4,27 +4,27 @@ import io.rutile.txn.record.Write;
 import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
-/** What the write family says about one transaction on one key. */
+/** The result of searching the write CF for one transaction's record on one key. */
 public sealed interface CommitRecord {
 
   /** The transaction's own record, a commit or a rollback. */
   record Single(long commitTs, Write write) implements CommitRecord {}
 
-  /** Its rollback, noted on the record that another transaction committed at its start_ts. */
+  /** Its rollback, flagged on the record that another transaction committed at its start_ts. */
   record OverlappedRollback() implements CommitRecord {}
 
   /**
-   * Nothing.
+   * No record.
    *
-   * @param overlapped the record of another transaction that was committed at this one's start_ts,
-   *     on which a rollback would have to be noted
+   * @param overlapped another transaction's record committed at this one's start_ts, on which a
+   *     rollback would have to be flagged
    */
   record None(@Nullable Overlapped overlapped) implements CommitRecord {
     public static final None WITHOUT_OVERLAP = new None(null);
   }
 
   /**
-   * A record where the rollback record would go.
+   * A record that occupies the rollback record's position.
    *
    * @param gcFence commit_ts of the nearest newer Put or Delete, 0 for none
    */

@@ -6,14 +6,15 @@ import io.rutile.engine.api.PrefixCursor;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The versions of one key at a time, newest first. It counts its moves, and can try a few steps
- * before it seeks: keys that are read in order are usually close. Owned by one thread.
+ * A write CF cursor over the versions of one key at a time, newest first. It counts its moves, and
+ * can try a few steps before it seeks, since keys that are read in order are usually close. Owned
+ * by one thread.
  */
 final class Cursor implements AutoCloseable {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
-  /** Keys in a row that are sought without a try, at most. */
+  /** The most consecutive keys to seek without first trying steps. */
   private static final int UNTRIED_MAX = Threshold.of(16);
 
   private final PrefixCursor entries;
@@ -23,7 +24,7 @@ final class Cursor implements AutoCloseable {
   private long commitTs;
   private byte @Nullable [] value;
 
-  /** Further keys to seek without a try, and how many that will be after the next failed one. */
+  /** How many more keys to seek without trying steps, and the backoff after the next failed try. */
   private int untried;
 
   private int nextUntried;
@@ -59,7 +60,7 @@ final class Cursor implements AutoCloseable {
     moved(entries.seek(target, target.length - KeyCodec.TIMESTAMP_LENGTH));
   }
 
-  /** The same for a target that is probably a few entries ahead. */
+  /** Like {@link #seekVersion}, for a target that is probably a few entries ahead. */
   void nearSeekVersion(byte[] target) {
     if (!stepTo(target, SEEK_BOUND)) {
       seekVersion(target);
@@ -67,8 +68,8 @@ final class Cursor implements AutoCloseable {
   }
 
   /**
-   * The same for the next key of a batch. The rows to which an index leads are often all far apart,
-   * so after each failed try, more of the following keys are sought at once.
+   * Like {@link #nearSeekVersion}, for the next key of a batch. The rows of an index lookup are
+   * often all far apart, so each failed try makes more of the following keys seek directly.
    */
   void seekFurtherVersion(byte[] target) {
     long stepsBefore = statistics.next;
@@ -87,7 +88,9 @@ final class Cursor implements AutoCloseable {
     seekVersion(target);
   }
 
-  /** Tries to do the same by steps alone. If it returns false, the next move must be a seek. */
+  /**
+   * Tries to reach the target by steps alone. If it returns false, the next move must be a seek.
+   */
   boolean stepTo(byte[] target, int maxSteps) {
     int steps = entries.trySteps(target, target.length - KeyCodec.TIMESTAMP_LENGTH, maxSteps);
     statistics.next += steps < 0 ? ~steps : steps;

@@ -1,10 +1,9 @@
 package io.rutile.txn.mvcc;
 
 /**
- * A value as a reader sees it.
+ * A row that a read returns.
  *
- * @param encodedKey its key
- * @param value empty when only keys were asked for
- * @param commitTs when it was committed; 0 when it was taken from a lock
+ * @param value empty for a key-only read
+ * @param commitTs 0 if the value was read from a lock
  */
 public record KvRow(byte[] encodedKey, byte[] value, long commitTs) {}

@@ -13,21 +13,21 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.LockType;
 import io.rutile.txn.record.SharedLocks;
 
-/** Whether a lock stands in the way of a read. The same rule holds for locks in memory. */
+/** Checks whether a lock blocks a read. The same rules apply to memory locks. */
 public final class LockCheck {
   /** What a read does about a lock that does not block it. */
   public enum Verdict {
     IGNORE,
-    /** The value is in the lock: its transaction is known to be committed. */
+    /** Read the value from the lock, whose transaction is known to be committed. */
     READ_THROUGH
   }
 
   private LockCheck() {}
 
   /**
-   * Judges one lock.
+   * Checks one lock CF record.
    *
-   * @throws TxnException KeyIsLocked, or a conflict for reads that check timestamps only
+   * @throws TxnException KeyIsLocked, or a write conflict under RCCheckTS
    */
   public static Verdict check(byte[] encodedKey, LockRecord record, ReadSpec spec) {
     return switch (record) {
@@ -36,7 +36,7 @@ public final class LockCheck {
     };
   }
 
-  /** Judges a lock of one transaction; see {@link #check(byte[], LockRecord, ReadSpec)}. */
+  /** Checks a single transaction's lock; see {@link #check(byte[], LockRecord, ReadSpec)}. */
   public static Verdict check(byte[] encodedKey, Lock lock, ReadSpec spec) {
     return switch (spec.isolation()) {
       case RC, UNRECOGNIZED -> Verdict.IGNORE;
@@ -76,7 +76,7 @@ public final class LockCheck {
     throw newer(encodedKey, spec, lock.startTs(), 0, lock.primary());
   }
 
-  /** The refusal of a read that found a version newer than it may see. */
+  /** The error for an RCCheckTS read that found a newer version. */
   public static TxnException newerVersion(
       byte[] encodedKey, ReadSpec spec, long startTs, long commitTs) {
     return newer(encodedKey, spec, startTs, commitTs, Bytes.EMPTY);
@@ -94,7 +94,7 @@ public final class LockCheck {
         .exception();
   }
 
-  /** Whether reads of this isolation look at the locks in memory. */
+  /** Whether reads at this isolation level check memory locks. */
   public static boolean appliesToMemoryLocks(IsolationLevel isolation) {
     return isolation == IsolationLevel.SI || isolation == IsolationLevel.RCCheckTS;
   }

@@ -27,14 +27,14 @@ import io.rutile.txn.record.WriteType;
 import java.util.function.BiPredicate;
 import org.jspecify.annotations.Nullable;
 
-/** Everything that stands under a key, for those who debug. */
+/** Collects all MVCC records of a key, for debugging. */
 public final class MvccInfos {
-  /** The objects of one listed record. */
+  /** The heap overhead of one listed record. */
   private static final int RECORD_BYTES = 160;
 
   private MvccInfos() {}
 
-  /** Lists all versions of a key, for each of which it reserves memory. */
+  /** Lists all versions of a key, reserving memory for each. */
   public static MvccInfo of(
       RegionSnapshot snapshot, byte[] encodedKey, ReadStatistics statistics, MemoryAccount memory) {
     try (MvccReader reader = new MvccReader(snapshot, statistics)) {
@@ -43,11 +43,11 @@ public final class MvccInfos {
   }
 
   /**
-   * Shows the keys of [start, end) of an engine under which transactions left anything, in order,
-   * each without a timestamp. Locks that are in memory only are not seen.
+   * Visits, in order, each key in an engine's [start, end) that has any MVCC record. Keys have no
+   * timestamp, and in-memory locks are not included.
    *
-   * @param memory is reserved for one key after the other; the visitor releases it
-   * @param visitor says whether it wants more
+   * @param memory reserved for each key in turn; the visitor releases it
+   * @param visitor returns whether to continue
    */
   public static void scan(
       EngineReader engine,
@@ -115,7 +115,9 @@ public final class MvccInfos {
     return info.build();
   }
 
-  /** The first encoded key with a write of the transaction, found by reading all; or null. */
+  /**
+   * The first encoded key with a write record of the transaction, or null. Scans the whole region.
+   */
   public static byte @Nullable [] findKey(
       RegionSnapshot snapshot, long startTs, ReadStatistics statistics) {
     WriteRef write = new WriteRef();

@@ -18,18 +18,21 @@ import io.rutile.txn.record.WriteRef;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The searches that commands make, one key after the other: its lock, its newest records, what
- * became of a transaction on it. One cursor over the write family serves all questions, and asking
- * for an older record of a key goes on from where the last question about it ended.
+ * Reads the MVCC state that commands need for each key: its lock, its newest write records, and a
+ * transaction's commit record. One write CF cursor serves all lookups, and a lookup of an older
+ * record continues from the previous one.
  *
- * <p>The look at a key's lock also refuses a key outside the region, so it comes before questions
- * about its records. Owned by one thread; closed before its snapshot.
+ * <p>Loading a lock also rejects a key outside the region, so it must precede reads of that key's
+ * write records. Owned by one thread; closed before its snapshot.
  */
 public final class MvccReader implements AutoCloseable {
-  /** Keys that are sought before the reader tries to step from one to the next. */
+  /** The number of keys to seek before trying to step from one to the next. */
   private static final int FILTERED_KEYS = Threshold.of(32);
 
-  /** Keys in a row that may be out of reach before it goes back to seeks, for twice as long. */
+  /**
+   * The number of consecutive failed step attempts after which it returns to seeks, for twice as
+   * long.
+   */
   private static final int TRIES = Threshold.of(2);
 
   private final RegionSnapshot snapshot;
@@ -79,8 +82,8 @@ public final class MvccReader implements AutoCloseable {
   }
 
   /**
-   * The newest Put or Delete at or below a timestamp, or null when there is none or it is fenced
-   * off from readers at {@code fenceTs}.
+   * The newest Put or Delete at or below a timestamp. Null if there is none, or its GC fence hides
+   * it at {@code fenceTs}.
    */
   public @Nullable VersionedWrite newestChange(byte[] encodedKey, long timestamp, long fenceTs) {
     Cursor writes = seek(encodedKey, timestamp);
@@ -120,7 +123,7 @@ public final class MvccReader implements AutoCloseable {
     return Long.compareUnsigned(trueFromTs, seenTs) <= 0 ? hint : LastChange.UNKNOWN;
   }
 
-  /** The value of a Put, from its record or the default family. */
+  /** The value of a Put, from its record or the default CF. */
   public byte[] value(byte[] encodedKey, Write put) {
     byte[] shortValue = put.shortValue();
     return shortValue != null ? shortValue : versions.longValue(encodedKey, put.startTs());
@@ -132,7 +135,7 @@ public final class MvccReader implements AutoCloseable {
     return shortValue != null ? shortValue : versions.longValue(encodedKey, put.startTs());
   }
 
-  /** What the write family says about the transaction {@code startTs} on a key. */
+  /** Finds the record of the transaction {@code startTs} on a key. */
   public CommitRecord commitRecord(byte[] encodedKey, long startTs) {
     Cursor writes = seek(encodedKey, TimeStamp.MAX);
     long newerChange = 0;
@@ -158,7 +161,7 @@ public final class MvccReader implements AutoCloseable {
     return CommitRecord.None.WITHOUT_OVERLAP;
   }
 
-  /** Whether the write family holds nothing for any key in [first, last]. */
+  /** Whether the write CF has no record for any key in [first, last]. */
   public boolean isRangeUnwritten(byte[] firstEncoded, byte[] lastEncoded) {
     byte[] upper = Bytes.next(KeyCodec.appendTimestamp(lastEncoded, 0));
     try (EngineIterator iterator =

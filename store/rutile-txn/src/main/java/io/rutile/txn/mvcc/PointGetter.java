@@ -12,13 +12,13 @@ import io.rutile.txn.record.LockCodec;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Reads single keys at one timestamp. For one key a cursor over the write family is borrowed for a
- * look at that key's versions; for many keys, which are to be asked for in ascending order, one
- * serves all. Owned by one thread; closed before its snapshot.
+ * Reads single keys at one timestamp. A single get borrows a write CF cursor for that key's
+ * versions. A batch, whose keys must be in ascending order, shares one cursor. Owned by one thread;
+ * closed before its snapshot.
  */
 public final class PointGetter implements AutoCloseable {
   /**
-   * Keys that are sought through the Bloom filters before a batch counts as large. The keys of a
+   * The number of keys to seek through Bloom filters before a batch counts as large. The keys of a
    * large batch are often neighbors, which a cursor over all rows reaches by steps.
    */
   private static final int FILTERED_KEYS = Threshold.of(16);
@@ -54,10 +54,10 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * The value of a key, null when there is none.
+   * The value of a key, or null.
    *
-   * @throws io.rutile.txn.error.TxnException when a lock or, for reads that check it, a newer
-   *     version is in the way
+   * @throws io.rutile.txn.error.TxnException if a lock blocks the read, or a newer version does
+   *     under RCCheckTS
    */
   public @Nullable KvRow get(byte[] encodedKey) {
     lockFree = false;
@@ -76,8 +76,8 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * Whether the row that was got last is the key's newest version, bears no lock, and is what every
-   * later reader finds as long as nothing is written to the key.
+   * Whether the last row returned is the key's newest version and is unlocked, so that every later
+   * reader finds it until the key is written.
    */
   public boolean gotNewest() {
     return lockFree && newest && !versions.write().isFenced();
@@ -100,8 +100,8 @@ public final class PointGetter implements AutoCloseable {
   }
 
   /**
-   * For one key, to its newest version and from there, if that is too new, to where the read
-   * begins: nearly always the first is what is read, and then it is known to be the newest.
+   * A single get seeks to the key's newest version first, and to the read timestamp only if that is
+   * too new. The newest is nearly always the one read, and is then known to be cacheable.
    */
   private Cursor position(byte[] encodedKey) {
     long from = spec.refusesNewerVersions() ? TimeStamp.MAX : spec.readTs();
@@ -140,7 +140,9 @@ public final class PointGetter implements AutoCloseable {
     return writes;
   }
 
-  /** The look at the lock has told then that a key is one that the reader shows. */
+  /**
+   * A borrowed cursor is unbounded, so the lock lookup must have checked that the key is in range.
+   */
   private boolean mayBorrow() {
     return spec.checksLocks() && spec.fillCache();
   }

@@ -11,9 +11,9 @@ import java.util.Map;
 import org.jspecify.annotations.Nullable;
 
 /**
- * How many rows and versions a range holds, under the names that TiKV's tools print. TiKV keeps
- * estimates beside its data files; here the write records are counted, past the block cache, which
- * takes some seconds for a large region and is exact. Owned by one thread.
+ * Counts the rows and versions of a range, under the property names that TiKV's tools print. TiKV
+ * keeps estimates in its SST files. This scans the write records instead, bypassing the block
+ * cache, which is exact but takes seconds for a large region. Owned by one thread.
  */
 public final class RangeProperties {
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
@@ -28,11 +28,7 @@ public final class RangeProperties {
 
   private RangeProperties() {}
 
-  /**
-   * Counts the write records of [start, end).
-   *
-   * @param start key of the engine
-   */
+  /** Counts the write records of [start, end), given as data keys. */
   public static Map<String, String> of(EngineReader engine, byte[] start, byte[] end) {
     RangeProperties properties = new RangeProperties();
     properties.count(engine, start, end);

@@ -5,16 +5,16 @@ import io.rutile.proto.kvrpcpb.IsolationLevel;
 import java.util.List;
 
 /**
- * What a read is to see.
+ * The parameters of a transactional read.
  *
  * @param readTs its timestamp, {@code TimeStamp.MAX} for the newest
  * @param isolation how it treats locks
- * @param resolvedLocks start_ts of transactions whose locks do not matter to it
+ * @param resolvedLocks start_ts of transactions whose locks it may ignore
  * @param committedLocks start_ts of transactions that are known to be committed at or below {@code
- *     readTs}: their values are taken from their locks
- * @param replicaRead whether a replica serves it, which may not skip the primary's lock
+ *     readTs}, whose values are read from their locks
+ * @param replicaRead whether it is a replica read, which may not skip the primary's lock
  * @param fillCache whether blocks that are read enter the block cache
- * @param needCommitTs whether the commit_ts of each value is wanted, which a lock cannot tell
+ * @param needCommitTs whether each value's commit_ts is needed, which a lock does not have
  */
 public record ReadSpec(
     long readTs,
@@ -41,7 +41,7 @@ public record ReadSpec(
     return new ReadSpec(readTs, IsolationLevel.SI, List.of(), List.of(), false, true, false);
   }
 
-  /** The same without any look at locks, as samples are read. */
+  /** A copy that ignores locks, for sampling. */
   public ReadSpec withoutLockCheck() {
     return new ReadSpec(
         readTs,
@@ -53,7 +53,7 @@ public record ReadSpec(
         needCommitTs);
   }
 
-  /** The same with every lock that is not resolved in the way. */
+  /** A copy that never reads through locks. */
   public ReadSpec withoutReadThrough() {
     return committedLocks.isEmpty()
         ? this
@@ -65,7 +65,7 @@ public record ReadSpec(
     return isolation != IsolationLevel.RC;
   }
 
-  /** Whether a version above the timestamp refuses the read. */
+  /** Whether a version above the timestamp fails the read. */
   public boolean refusesNewerVersions() {
     return isolation == IsolationLevel.RCCheckTS;
   }

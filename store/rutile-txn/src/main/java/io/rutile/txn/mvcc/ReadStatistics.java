@@ -20,7 +20,7 @@ public final class ReadStatistics {
     return data;
   }
 
-  /** A row of so many bytes was found without any search for versions. */
+  /** Counts a row that was found without searching versions. */
   public void foundRow(int bytes) {
     write.get++;
     write.processedKeys++;
@@ -28,7 +28,7 @@ public final class ReadStatistics {
     write.flowBytes += bytes;
   }
 
-  /** Processed versions are those that made a result, total versions all that were stepped over. */
+  /** Processed versions are those returned; total versions are all that were visited. */
   public ScanDetailV2.Builder toScanDetail() {
     return ScanDetailV2.newBuilder()
         .setProcessedVersions(write.processedKeys())

@@ -8,22 +8,22 @@ import io.rutile.base.threshold.Threshold;
 import java.util.Arrays;
 
 /**
- * Rows as they are stored, many at once: their keys one behind the other in one array, their values
- * in another, so that a row costs no object. Emptied and filled again, it keeps its arrays.
+ * A batch of rows, with all keys packed into one array and all values into another, so that a row
+ * needs no object. The arrays are reused after {@link #clear}.
  *
  * <p>Owned by the thread that runs the request.
  */
 public final class RowBlock implements RowSink {
-  /** Where a block counts as full, however few rows it has. */
+  /** The size at which a block is full, however few rows it has. */
   private static final int FULL_BYTES = Threshold.of(1 << 20);
 
-  /** Arrays that one huge row made are not kept longer than the block's rows. */
+  /** A value array that a huge row grew beyond this size is shrunk on clear. */
   private static final int KEPT_BYTES = 4 * FULL_BYTES;
 
   private static final int FIRST_ROWS = Threshold.of(32);
   private static final int FIRST_BYTES_MAX = Threshold.of(4 << 10);
 
-  /** Of a row in the arrays of ends and timestamps. */
+  /** The size of a row in the offset and timestamp arrays. */
   private static final int ROW_BYTES = 2 * Integer.BYTES + Long.BYTES;
 
   private final MemoryAccount memory;
@@ -35,7 +35,7 @@ public final class RowBlock implements RowSink {
   private long[] commitTs = new long[FIRST_ROWS];
   private long storedBytes;
 
-  /** A block for rows that are few and small, or counted elsewhere. */
+  /** A block without memory accounting, for a few small rows or rows that are counted elsewhere. */
   public RowBlock() {
     this(MemoryAccount.UNLIMITED);
   }
@@ -77,7 +77,7 @@ public final class RowBlock implements RowSink {
     }
   }
 
-  /** The array with all keys; valid until the next row is added, as {@link #values()} is. */
+  /** The packed keys. Like {@link #values()}, valid until the next row is added. */
   public byte[] keys() {
     return keys;
   }
@@ -116,7 +116,7 @@ public final class RowBlock implements RowSink {
     return valueEnds[row + 1];
   }
 
-  /** When the row was committed; 0 where that is not known. */
+  /** The row's commit_ts; 0 if unknown. */
   public long commitTs(int row) {
     return commitTs[row];
   }
@@ -156,7 +156,7 @@ public final class RowBlock implements RowSink {
     end(keyLength, valueLength, from.commitTs[row]);
   }
 
-  /** The array with room for so many bytes more. */
+  /** Returns the key array, with room for {@code length} more bytes. */
   private byte[] keyRoom(int length) {
     keys = room(keys, keyEnds[size], length);
     return keys;
@@ -167,7 +167,7 @@ public final class RowBlock implements RowSink {
     return values;
   }
 
-  /** Ends the row whose key and value were written behind those of the others. */
+  /** Finishes a row whose key and value have been appended. */
   private void end(int keyLength, int valueLength, long timestamp) {
     if (size == commitTs.length) {
       memory.reserve((long) ROW_BYTES * size);

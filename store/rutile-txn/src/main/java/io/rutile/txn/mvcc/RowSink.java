@@ -1,28 +1,27 @@
 package io.rutile.txn.mvcc;
 
 /**
- * Where a scan puts the rows that it reads: a {@link RowBlock}, which copies them, or somebody who
- * takes only what is wanted of them. Owned by the thread that reads.
+ * Receives the rows of a scan: a {@link RowBlock}, which copies them, or a consumer that extracts
+ * only what it needs. Owned by the thread that reads.
  */
 public interface RowSink {
-  /** How many rows it has. */
   int size();
 
-  /** Whether it holds so many bytes that it should be worked off first. */
+  /** Whether it holds so many bytes that it should be drained first. */
   boolean isFull();
 
-  /** Adds rows. Their addresses are good only until this returns. */
+  /** Adds rows. Their addresses are valid only during the call. */
   void add(RowsInPlace rows);
 
   /**
    * Adds a row.
    *
-   * @param key a user key: plain, without a timestamp
-   * @param timestamp when it was committed; 0 if that is not known
+   * @param key a user key: not encoded, and without a timestamp
+   * @param timestamp its commit_ts; 0 if unknown
    */
   void add(byte[] key, byte[] value, long timestamp);
 
-  /** Bytes of the encoded keys and of the values of its rows. */
+  /** The total size of its rows' encoded keys and values. */
   long storedBytes();
 
   /** The user key of the last row. */

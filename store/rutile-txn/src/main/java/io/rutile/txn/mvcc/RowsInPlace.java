@@ -1,10 +1,10 @@
 package io.rutile.txn.mvcc;
 
 /**
- * Some rows of a scan, by the addresses at which the storage engine has them. In arrays, so that a
- * loop over them makes no call a row.
+ * A batch of scanned rows, given by their addresses in the engine's memory. They are kept in
+ * arrays, so that a loop over them needs no call per row.
  *
- * <p>Filled by a scan and shown to a {@link RowSink}, which may read it until it returns.
+ * <p>Filled by a scan and passed to a {@link RowSink}, which may read it only during that call.
  */
 public final class RowsInPlace {
   private long[] keys = new long[1];
@@ -15,7 +15,7 @@ public final class RowsInPlace {
   private int size;
   private long bytes;
 
-  /** Begins anew, with room for so many rows. */
+  /** Clears the batch, and ensures capacity for {@code rows} rows. */
   public void clear(int rows) {
     size = 0;
     bytes = 0;
@@ -72,7 +72,7 @@ public final class RowsInPlace {
     return valueLengths;
   }
 
-  /** When each row was committed; 0 where that is not known. */
+  /** Each row's commit_ts; 0 if unknown. */
   public long[] commitTs() {
     return commitTs;
   }

@@ -12,8 +12,8 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The walk down the versions of one key, which gets, scans and commands share: the newest usable
- * Put or Delete at or below a timestamp. Owned by one thread, like the cursor it moves.
+ * Finds the newest Put or Delete among the versions of one key, and loads its value. Shared by gets
+ * and commands. Owned by one thread, like the cursor it moves.
  */
 final class Versions {
   private final EngineReader reader;
@@ -31,11 +31,11 @@ final class Versions {
   }
 
   /**
-   * Walks down from the cursor's position, a version of {@code encodedKey} or beyond its versions,
-   * to the newest Put or Delete. Over long runs of other records it jumps as they tell.
+   * Walks from the cursor's position, a version of {@code encodedKey} or past its versions, to the
+   * newest Put or Delete. Last-change hints skip long runs of other records.
    *
-   * @return the commit_ts of the record then in {@link #write()}, or 0 when there is none. The
-   *     cursor is left on that record, or behind the key's versions, or where the jump began
+   * @return the commit_ts of the record now in {@link #write()}, or 0 if there is none. The cursor
+   *     is left on that record, past the key's versions, or where the jump began
    */
   long walkToChange(Cursor cursor, byte[] encodedKey) {
     while (cursor.valid()) {
@@ -70,7 +70,10 @@ final class Versions {
     return write.type().changesValue() ? commitTs : 0;
   }
 
-  /** The value of the Put in {@link #write()}, or null when a reader at {@code readTs} may not. */
+  /**
+   * The value of the record in {@link #write()}; null unless it is a Put that is visible at {@code
+   * readTs}.
+   */
   byte @Nullable [] valueAt(byte[] encodedKey, long readTs) {
     if (write.type() != WriteType.PUT || !write.isUsableAt(readTs)) {
       return null;
@@ -97,9 +100,9 @@ final class Versions {
   }
 
   /**
-   * A value of the default family.
+   * Loads a value from the default CF.
    *
-   * @throws io.rutile.txn.error.TxnException DefaultNotFound when it is missing
+   * @throws io.rutile.txn.error.TxnException DefaultNotFound if it is missing
    */
   byte[] longValue(byte[] encodedKey, long startTs) {
     byte[] value = reader.get(Cf.DEFAULT, KeyCodec.appendTimestamp(encodedKey, startTs));

@@ -4,7 +4,7 @@ import io.rutile.base.metric.Readings;
 import java.util.List;
 import java.util.Map;
 
-/** How many tasks wait and have run in the pools, under the names that such pools have in TiKV. */
+/** Exports the pools' pending and handled task counts, with TiKV's metric names. */
 public record PoolMetrics(TaskPool reads, TaskPool queries, TaskPool writes, List<TaskPool> garbage)
     implements Readings {
   private static final String PRIORITY = "priority";

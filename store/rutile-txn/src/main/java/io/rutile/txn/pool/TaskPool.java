@@ -1,35 +1,32 @@
 package io.rutile.txn.pool;
 
-/** Runs tasks. A seam: production has threads, a simulation runs them as it likes. */
+/** Runs tasks: on threads in production, and in any order that it chooses in a simulation. */
 public interface TaskPool extends AutoCloseable {
   /**
-   * Takes in new work unless the pool has too much of it already.
+   * Submits new work.
    *
-   * @return false when the pool is full or closed; the task will not run then
+   * @return false if the pool is full or closed; the task will not run
    */
   boolean offer(Priority priority, Runnable task);
 
   /**
-   * Takes in the continuation of work that was accepted before: never refused for lack of room.
-   * After close it runs on the calling thread, so that whoever waits for it is answered.
+   * Submits the continuation of accepted work, which is never rejected. After close it runs on the
+   * calling thread, so that its request is still answered.
    */
   void resume(Priority priority, Runnable task);
 
-  /** How long a task that is offered now would wait, as far as recent tasks tell. */
+  /** Estimates from recent tasks how long a new one would wait. */
   long estimatedWaitNanos();
 
-  /**
-   * Changes how many tasks run at a time, and how many may wait for each thread. A simulation,
-   * which runs one at a time, keeps to that.
-   */
+  /** Changes the number of threads, and the queue limit per thread. A simulation ignores this. */
   default void resize(int threads, int maxTasksPerThread) {}
 
-  /** How many tasks run at a time. */
+  /** The number of tasks that can run concurrently. */
   default int threads() {
     return 1;
   }
 
-  /** Tasks that have run so far, where they are counted. */
+  /** The number of tasks run so far; 0 if the pool does not count them. */
   default long handled() {
     return 0;
   }
@@ -37,15 +34,12 @@ public interface TaskPool extends AutoCloseable {
   /** Tasks that wait for a thread. */
   int queued();
 
-  /** Whether the pool is closed or being closed: what runs on it for long should end. */
+  /** Whether the pool is closed or closing, in which case long tasks should stop. */
   default boolean closed() {
     return false;
   }
 
-  /**
-   * Refuses new tasks; returns when those that were taken in have run, but does not wait for ever
-   * for one that does not end.
-   */
+  /** Rejects new tasks and waits for the accepted ones, up to a timeout. */
   @Override
   void close();
 }

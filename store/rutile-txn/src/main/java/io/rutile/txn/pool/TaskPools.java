@@ -3,15 +3,14 @@ package io.rutile.txn.pool;
 import io.rutile.base.clock.Clock;
 import io.rutile.base.metric.MetricRegistry;
 
-/** Makes the pools of a store. A seam: production makes threads, a simulation keeps to its own. */
+/** Creates a store's pools: threads in production, fakes in a simulation. */
 @FunctionalInterface
 public interface TaskPools {
   /**
-   * A pool that the caller closes.
+   * Creates a pool, which the caller closes.
    *
-   * @param name of its threads
-   * @param threads how many tasks run at a time
-   * @param maxTasksPerThread how many tasks may wait for each thread before new ones are refused
+   * @param name the prefix of its thread names
+   * @param maxTasksPerThread the queue limit per thread, beyond which new tasks are rejected
    */
   TaskPool create(String name, int threads, int maxTasksPerThread);
 

@@ -5,8 +5,8 @@ import io.rutile.base.metric.MetricRegistry;
 import java.util.Map;
 
 /**
- * How long tasks wait for a thread and how long they run, under the names that such pools have in
- * TiKV. Tasks are quick and many: one in {@value #TIMED} is timed, and stands for as many.
+ * Histograms of task wait and run times, with TiKV's metric names. Tasks are short and frequent, so
+ * one in {@value #TIMED} is sampled, with that weight.
  */
 final class TaskTimes {
   /** A power of two. */

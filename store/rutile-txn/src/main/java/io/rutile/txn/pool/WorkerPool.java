@@ -19,22 +19,22 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * A fixed number of threads that take tasks from three queues: high before normal before low. One
- * turn in {@link #FAIRNESS_TURNS} looks at the low queue first, so that it cannot starve.
+ * A thread pool with three priority queues, served in order: high, normal, low. One poll in {@link
+ * #FAIRNESS_TURNS} checks the low queue first, so that it cannot starve.
  *
- * <p>Admission is bounded by the number of tasks that wait; what was admitted may resume without
- * limit. The semaphore counts tasks in the queues; a worker owns one permit for the task it takes.
+ * <p>Admission is bounded by the number of queued tasks; admitted work may resume without limit.
+ * The semaphore counts queued tasks, and a worker acquires one permit per task.
  *
- * <p>Threads: any may offer. {@link #close} waits for the workers to finish what they have, up to
- * {@link #CLOSE_NANOS_MAX} in all, and runs what is left in the queues.
+ * <p>Thread-safe. {@link #close} waits up to {@link #CLOSE_NANOS_MAX} in all for the workers to
+ * finish, and then runs any tasks left in the queues.
  */
 public final class WorkerPool implements TaskPool {
   private static final Logger LOG = LoggerFactory.getLogger(WorkerPool.class);
   private static final int FAIRNESS_TURNS = 32;
 
   /**
-   * Tasks end by themselves within moments, those that read too once the pool is closed. One that
-   * does not must not keep the process from stopping.
+   * Tasks, including reads, end quickly once the pool is closed. One that does not must not keep
+   * the process from stopping.
    */
   private static final long CLOSE_NANOS_MAX = TimeUnit.SECONDS.toNanos(5);
 
@@ -55,7 +55,7 @@ public final class WorkerPool implements TaskPool {
   private final long closeNanosMax;
   private final TaskTimes times;
 
-  /** Chooses which tasks are timed; threads may count at once and lose some. */
+  /** Selects the tasks to time. Lost updates are harmless. */
   private int offered;
 
   private volatile int threads;
@@ -65,7 +65,7 @@ public final class WorkerPool implements TaskPool {
 
   /**
    * @param threads number of workers
-   * @param maxTasksPerWorker how many tasks may wait for each worker before new ones are refused
+   * @param maxTasksPerWorker the queue limit per worker, beyond which new tasks are rejected
    */
   public WorkerPool(ThreadFactory factory, int threads, int maxTasksPerWorker, Clock clock) {
     this(
@@ -99,10 +99,7 @@ public final class WorkerPool implements TaskPool {
     resize(threads, maxTasksPerWorker);
   }
 
-  /**
-   * Threads that are too many end when they are free: a permit without a task tells one to. It may
-   * be another that finds no task then, but it is as many as there were such permits.
-   */
+  /** Shrinks by releasing permits without tasks: for each, one worker finds no task and exits. */
   @Override
   public void resize(int wanted, int maxTasksPerThread) {
     synchronized (workers) {
@@ -219,8 +216,9 @@ public final class WorkerPool implements TaskPool {
   }
 
   /**
-   * The task of a permit; null when the worker is to end. The queues are looked at one by one, so
-   * another worker may take the task ahead while a new one comes behind: then this one looks again.
+   * The task for an acquired permit, or null if the worker should exit. The queues are polled one
+   * by one, so a pass can miss if another worker takes a later task while a new one enters an
+   * earlier queue. It then retries.
    */
   private @Nullable Runnable next(boolean lowFirst) {
     Runnable task = take(lowFirst);
@@ -266,7 +264,7 @@ public final class WorkerPool implements TaskPool {
     }
   }
 
-  /** Refuses new tasks, lets the workers end and runs what they left. */
+  /** Rejects new tasks, waits for the workers to exit, and runs the remaining tasks. */
   @Override
   public void close() {
     List<Thread> ending;

@@ -11,18 +11,18 @@ import java.util.function.IntFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Causal timestamps taken from the oracle in batches. A batch that runs out, grows old or is
- * flushed is replaced by a new one; writers wait for that one only. The batch doubles while it runs
- * out before it grows old, and shrinks again when it does not.
+ * Causal timestamps, fetched from the TSO in batches. A batch is replaced when it runs out, expires
+ * or is flushed, and writers wait only for that fetch. The batch size doubles when a batch runs
+ * out, and halves when one expires first.
  *
- * <p>Threads: any, under one monitor; stages complete outside of it. Invariant: timestamps are
- * given out in rising order, in the order in which they were asked for.
+ * <p>Thread-safe, with one monitor; stages complete outside it. Invariant: timestamps increase in
+ * the order in which they were requested.
  */
 public final class BatchedCausalTimestamps implements CausalTimestamps {
   private static final int MIN_BATCH = 100;
   private static final int MAX_BATCH = 8192;
 
-  /** A cached timestamp is given out for this long after its batch was fetched. */
+  /** How long a batch may be used after it was fetched. */
   private static final Duration MAX_AGE = Duration.ofSeconds(3);
 
   private final IntFunction<CompletionStage<Long>> oracle;
@@ -36,7 +36,7 @@ public final class BatchedCausalTimestamps implements CausalTimestamps {
   private boolean fetching;
 
   /**
-   * @param oracle asks for so many consecutive timestamps; answers the last of them
+   * @param oracle requests that many consecutive timestamps, and returns the last
    */
   public BatchedCausalTimestamps(IntFunction<CompletionStage<Long>> oracle, Clock clock) {
     this.oracle = oracle;

@@ -7,16 +7,16 @@ import java.util.concurrent.ConcurrentHashMap;
 import java.util.function.Supplier;
 
 /**
- * Keeps causal timestamps above two things that the cache of this store knows nothing of.
+ * Keeps causal timestamps above two bounds that this store's cached batch does not reflect.
  *
- * <p>One is what other stores have stamped: an earlier leader of a region, or the leader of a
- * region that it has taken in. So the first write in each term and each range of a region drops the
- * cache.
+ * <p>The first is the timestamps that other stores have used, as an earlier leader of a region or
+ * the leader of a merge source. So the first write in each term and epoch version of a region
+ * flushes the cache.
  *
- * <p>The other is what change feeds were told is resolved. To resolve drops the cache as well, and
- * writes that are under way hold the resolved timestamp where it was when they began.
+ * <p>The second is the resolved ts reported to CDC. Resolving flushes the cache too, and writes in
+ * flight hold the resolved ts where it was when they began.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  */
 final class CausalFence {
   private record Reign(long term, long rangeVersion) {}
@@ -24,10 +24,10 @@ final class CausalFence {
   private final CausalTimestamps timestamps;
   private final Map<Long, Reign> reignOfRegion = new ConcurrentHashMap<>();
 
-  /** How many writes are under way, by the floor at their beginning. Guarded by this. */
+  /** The number of writes in flight, by the floor when they began. Guarded by this. */
   private final TreeMap<Long, Integer> open = new TreeMap<>();
 
-  /** All timestamps that are asked for from now on lie above it. Guarded by this. */
+  /** All timestamps requested from now on are above this. Guarded by this. */
   private long floor;
 
   CausalFence(CausalTimestamps timestamps) {
@@ -48,7 +48,10 @@ final class CausalFence {
     return timestamps.next();
   }
 
-  /** Begins a write that will ask for a timestamp; it is under way until its stage completes. */
+  /**
+   * Runs a write that will request a timestamp, and counts it as in flight until its stage
+   * completes.
+   */
   <R> CompletionStage<R> track(Supplier<CompletionStage<R>> write) {
     long began = begin();
     try {
@@ -71,7 +74,7 @@ final class CausalFence {
   /**
    * A timestamp at or below which no version can still be written, at most {@code wanted}.
    *
-   * @param wanted no later than one that the oracle has given out
+   * @param wanted must not be ahead of the TSO
    */
   synchronized long resolve(long wanted) {
     if (wanted > floor) {

@@ -15,16 +15,17 @@ import java.util.concurrent.TimeUnit;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Finds the expired versions of raw keys in API V2 that can go without a GC safe point: a key's
- * oldest versions, as long as each is expired or a deletion. They go oldest first, so nothing is
- * ever uncovered.
+ * Finds the expired versions of API V2 raw keys that can be removed without a GC safe point: a
+ * key's oldest versions, as long as each is expired or a deletion. They are removed oldest first,
+ * so no older version is ever exposed.
  *
  * <p>An expired version above one that has not expired is an overwrite, and waits for the safe
- * point like any other. Nothing refuses a change feed that resumes between the two, and it would
- * keep the older value for good. A feed that misses what is removed here ends up with no live value
+ * point like any other. Nothing stops a change feed from resuming between the two, and it would
+ * keep the older value forever. A feed that misses what is removed here ends up with no live value
  * either way.
  *
- * <p>The aim's safe point is the newest version that may go. No write may be in flight below it.
+ * <p>The safe point passed in is the newest version that may be removed. No write may be in flight
+ * below it.
  */
 final class ExpiredVersionSweep implements GarbageSweep {
   @Override
@@ -61,7 +62,8 @@ final class ExpiredVersionSweep implements GarbageSweep {
     }
 
     /**
-     * Goes over the versions of a key, newest first; false if not all that can go fit the batch.
+     * Scans the versions of a key, newest first. Returns false if its removable versions do not all
+     * fit the batch.
      */
     private boolean walk(EngineIterator versions, byte[] key) {
       Deque<byte[]> oldestFirst = new ArrayDeque<>();

@@ -31,13 +31,13 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Collects old RawKV versions in API V2, through Raft. It goes through the regions that this store
- * leads, one batch at a time: a snapshot, a sweep, and the deletions as an ordinary write. The
- * write carries the snapshot's term, so it fails if another peer has led in between.
+ * Collects old RawKV versions in API V2, through Raft. It visits the regions that this store leads,
+ * one batch at a time: it takes a snapshot, sweeps it, and proposes the deletions as an ordinary
+ * write. The write carries the snapshot's term, so it fails if another peer has led in between.
  *
  * <p>A region is skipped if it has not changed since its last sweep and the safe point has not
  * reached the first timestamp at which one of its versions becomes garbage. A region that could not
- * be finished, because it split or its leader moved, is tried again in the next round.
+ * be finished, because it split or its leader moved, is retried in the next round.
  *
  * <p>Owned by: the GC thread, which never waits for replication or for the write limit.
  */
@@ -45,7 +45,7 @@ public final class RawCollector implements GcJob {
   private static final Logger LOG = LoggerFactory.getLogger(RawCollector.class);
   private static final int MAX_BATCH_SCANNED = Threshold.of(200_000);
 
-  /** The regions that this store leads now, in any order. */
+  /** Lists the regions that this store currently leads, in any order. */
   @FunctionalInterface
   public interface LedRegions {
     List<LedRegion> led();
@@ -62,10 +62,10 @@ public final class RawCollector implements GcJob {
   /**
    * A region that this store leads.
    *
-   * @param context addresses it
-   * @param start encoded first key
-   * @param end encoded end, empty for no bound
-   * @param dataIndex versions its data
+   * @param context its request context
+   * @param start encoded start key
+   * @param end encoded end key, empty for unbounded
+   * @param dataIndex the version of its data
    */
   public record LedRegion(Context context, byte[] start, byte[] end, long dataIndex) {
     long id() {
@@ -74,9 +74,9 @@ public final class RawCollector implements GcJob {
   }
 
   /**
-   * What was learnt when a region was last walked over completely.
+   * The result of a region's last complete sweep.
    *
-   * @param unchangedIndex applied index at which this is the whole truth, -1 for none
+   * @param unchangedIndex the applied index at which it was accurate, -1 for none
    * @param dueAt as in {@link GarbageSweep.Batch}
    */
   private record Mark(long safePoint, long unchangedIndex, long dueAt) {}

@@ -7,7 +7,8 @@ import io.rutile.region.Modify;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Raw pairs as the data engine holds them, for those who write whole files of them. Immutable.
+ * Encodes and decodes RawKV entries in their stored format, for backup, restore and import.
+ * Immutable.
  *
  * @param version the API version of the store
  */
@@ -17,8 +18,8 @@ public record RawEntries(APIVersion version) {
   }
 
   /**
-   * @param ttlSeconds 0 for a pair that does not expire
-   * @param timestamp the version of the pair, where pairs have versions
+   * @param ttlSeconds 0 for an entry that does not expire
+   * @param timestamp the entry's version, in API V2
    */
   public Modify.Put put(
       byte[] userKey, byte[] value, long ttlSeconds, long nowSeconds, long timestamp) {
@@ -28,38 +29,38 @@ public record RawEntries(APIVersion version) {
         format.put(Cf.DEFAULT, userKey, value, expiry, format.versioned() ? timestamp : 0);
   }
 
-  /** The column family that a request's {@code cf} means. */
+  /** The column family that a request's {@code cf} refers to. */
   public Cf family(String name) {
     return RawFormat.of(version).family(name);
   }
 
-  /** The key as regions are bounded by. */
+  /** Encodes a user key in the form of region bounds. */
   public byte[] encodedKey(byte[] userKey) {
     return RawFormat.of(version).encodeKey(userKey);
   }
 
-  /** The user's key out of one as regions are bounded by. */
+  /** Decodes an encoded key into a user key. */
   public byte[] userKey(byte[] encodedKey) {
     return RawFormat.of(version).decodeKey(encodedKey);
   }
 
-  /** The key as regions are bounded by, out of one of the engine. */
+  /** The encoded key inside an engine key. */
   public byte[] encodedKeyOf(byte[] engineKey) {
     return RawFormat.of(version).encodedKeyOf(engineKey);
   }
 
-  /** The user's bytes of a stored value; null when it is deleted or expired. */
+  /** The user's value; null if the entry is deleted or expired. */
   public byte @Nullable [] visible(byte[] stored, long nowSeconds) {
     RawValue value = RawFormat.of(version).visible(stored, nowSeconds);
     return value == null ? null : value.value();
   }
 
-  /** What was put, however long ago it has expired; null for a deletion. */
+  /** The value that was put, even if it has expired; null for a deletion. */
   public @Nullable RawValue written(byte[] stored) {
     return RawFormat.of(version).visible(stored, 0);
   }
 
-  /** The stored value, which is visible, as a store of API V2 keeps it. */
+  /** Converts a visible stored value to the API V2 format. */
   public byte[] valueForV2(byte[] stored, long nowSeconds) {
     RawValue value = RawFormat.of(version).visible(stored, nowSeconds);
     if (value == null) {

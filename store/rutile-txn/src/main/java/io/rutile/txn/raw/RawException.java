@@ -6,8 +6,8 @@ import io.rutile.txn.keymode.ModeViolation;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A raw request was refused; the message is the text that the client gets. Without a stack trace:
- * the request is to blame.
+ * A rejected raw request; the message is the text that the client gets. Has no stack trace, since
+ * the request is at fault.
  */
 public final class RawException extends RutileException {
   private RawException(String name, String text) {

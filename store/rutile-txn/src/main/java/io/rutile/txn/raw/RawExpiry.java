@@ -18,9 +18,9 @@ import org.slf4j.LoggerFactory;
 
 /**
  * Removes expired raw keys in API V2, where a cluster without TiDB has no GC safe point by default.
- * A pass has a {@link RawCollector} apply {@link ExpiredVersionSweep} to the regions that have
- * changed or in which something is due. It keeps every version from the oldest GC barrier on, which
- * is how backups and change feeds say what they need.
+ * A pass runs {@link ExpiredVersionSweep}, through a {@link RawCollector}, on the regions that have
+ * changed or have something due. It keeps every version from the oldest GC barrier on, which is how
+ * backups and change feeds protect what they need.
  *
  * <p>The pause after a pass grows with what it has read, so a small store frees space within
  * minutes, and a large one is not scanned all the time.
@@ -58,14 +58,14 @@ public final class RawExpiry implements GcJob {
 
   @Override
   public void round(SafePoints safePoints, Runnable done) {
-    // Asked in every round, because a write in flight holds it at the answer before.
+    // Requested in every round, because a write in flight holds it at the previous value.
     Async.whenComplete(
         limits.resolved().get(),
         (resolved, failure) ->
             gc.remover().after(0, resolved == null ? done : () -> passIfDue(resolved, done)));
   }
 
-  /** The barriers are read last, so one that is missed was set after every version that may go. */
+  /** The barriers are read last, so one that is missed was set after every removable version. */
   private void passIfDue(long resolved, Runnable done) {
     long pauseNanos =
         Math.min(

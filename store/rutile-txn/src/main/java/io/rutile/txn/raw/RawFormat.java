@@ -25,15 +25,15 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
   /** Whether each write is a new version of its key, stamped with a causal timestamp. */
   boolean versioned();
 
-  /** Whether keys and values are stored as they came, so that a scan can take them as they lie. */
+  /** Whether keys and values are stored unchanged, so that a scan can return them in place. */
   default boolean verbatim() {
     return false;
   }
 
-  /** The column family that a request's {@code cf} means. */
+  /** The column family that a request's {@code cf} refers to. */
   Cf family(String name);
 
-  /** The key as regions are bounded by. */
+  /** Encodes a user key in the form of region bounds. */
   byte[] encodeKey(byte[] userKey);
 
   /** The encoded key inside an engine key. */
@@ -65,7 +65,7 @@ sealed interface RawFormat permits RawFormatV1, RawFormatV1Ttl, RawFormatV2 {
     return expireSeconds != 0 && Long.compareUnsigned(expireSeconds, nowSeconds) <= 0;
   }
 
-  /** The family of an API V1 request: any that holds data, default when none is named. */
+  /** The CF of an API V1 request: any data CF, or the default CF if none is named. */
   static Cf familyV1(String name) {
     return switch (name) {
       case "", "default" -> Cf.DEFAULT;

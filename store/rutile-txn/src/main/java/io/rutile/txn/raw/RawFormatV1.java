@@ -3,7 +3,7 @@ package io.rutile.txn.raw;
 import io.rutile.engine.api.Cf;
 import io.rutile.region.Modify;
 
-/** API V1: keys and values are stored as they come. */
+/** API V1: keys and values are stored unchanged. */
 final class RawFormatV1 implements RawFormat {
   static final RawFormatV1 INSTANCE = new RawFormatV1();
 

@@ -9,9 +9,9 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * API V2: memory-comparable keys followed by a descending causal timestamp, newest version first;
- * values followed by their expiry (when they have one) and a byte of flags. A deletion is a version
- * of its own.
+ * API V2: memcomparable keys followed by a descending causal timestamp, so the newest version comes
+ * first. Values are followed by their expiry, if any, and a flags byte. A deletion is a version of
+ * its own.
  */
 final class RawFormatV2 implements RawFormat {
   static final RawFormatV2 INSTANCE = new RawFormatV2();

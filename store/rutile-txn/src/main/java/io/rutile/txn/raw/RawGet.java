@@ -4,10 +4,10 @@ import io.rutile.proto.kvrpcpb.Context;
 import io.rutile.proto.kvrpcpb.RawGetRequest;
 
 /**
- * A get of one raw key: a {@link RawGetRequest} as the read path needs it.
+ * A get of one raw key: the fields of a {@link RawGetRequest} that the read path needs.
  *
- * @param key the client's key; belongs to the get, nobody changes it
- * @param family the column family by name, empty for the default one
+ * @param key the user key; must not be modified
+ * @param family the CF's name, empty for the default CF
  */
 public record RawGet(Context context, byte[] key, String family) implements RawPoint {
   public static RawGet of(RawGetRequest request) {

@@ -3,8 +3,8 @@ package io.rutile.txn.raw;
 import io.rutile.proto.kvrpcpb.Context;
 
 /**
- * A request for one raw key, as little as the store needs of it. Those of a frame that ask alike
- * share one context object, so that nobody has to compare contexts field by field.
+ * A minimal request for one raw key. Requests of a frame with equal contexts share one context
+ * object, so contexts can be compared by identity.
  */
 public sealed interface RawPoint permits RawGet, RawPut {
   Context context();

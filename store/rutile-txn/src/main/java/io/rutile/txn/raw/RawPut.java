@@ -7,8 +7,8 @@ import io.rutile.proto.kvrpcpb.RawPutRequest;
  * A put of one raw key that need not be atomic with compare-and-swap: a {@link RawPutRequest}
  * without {@code for_cas}.
  *
- * @param key the client's key; belongs to the put, nobody changes it, like the value
- * @param family the column family by name, empty for the default one
+ * @param key the user key; like the value, must not be modified
+ * @param family the CF's name, empty for the default CF
  * @param ttl seconds to live, 0 for no limit
  */
 public record RawPut(Context context, byte[] key, byte[] value, String family, long ttl)

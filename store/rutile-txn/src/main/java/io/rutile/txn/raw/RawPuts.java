@@ -16,14 +16,14 @@ import java.util.function.BiConsumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Puts that arrived together. Those of one region that ask in the same way become one write: one
- * proposal and one answer to wait for, however many keys. Each is answered as if it had come alone:
- * where the region refuses a write for what one of its puts is, they are written one by one.
+ * Batches raw puts that arrived together. Those with the same context and CF become one write, and
+ * so one proposal. Each put is answered as if it had come alone: if one put causes the region to
+ * reject the write, they are retried one by one.
  *
- * <p>Used by the thread that hands the puts over, its writes end on any thread.
+ * <p>Used by the thread that submits the puts; its writes complete on any thread.
  */
 final class RawPuts {
-  /** Bytes of one write; a larger put goes alone. */
+  /** The size limit of one write; a larger put is written alone. */
   private static final int WRITE_BYTES_MAX = Threshold.of(256 << 10);
 
   private record Route(Context context, String family) {}
@@ -122,7 +122,7 @@ final class RawPuts {
     }
   }
 
-  /** Whether the region refused all for what one of them is. Then none was written. */
+  /** Whether a single put may have caused the error. Nothing was written then. */
   private static boolean isForOne(Error error) {
     return error.hasKeyNotInRegion() || error.hasRaftEntryTooLarge();
   }

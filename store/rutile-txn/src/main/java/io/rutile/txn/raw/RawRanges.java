@@ -9,7 +9,7 @@ import java.util.List;
 final class RawRanges {
   private RawRanges() {}
 
-  /** A range without an end, but for the last one, ends where the next one starts. */
+  /** Gives each range without an end, except the last, the start of the next range as its end. */
   static List<KeyRange> resolved(List<KeyRange> ranges) {
     List<KeyRange> resolved = new ArrayList<>(ranges);
     for (int i = 0; i + 1 < resolved.size(); i++) {
@@ -21,7 +21,9 @@ final class RawRanges {
     return resolved;
   }
 
-  /** Requires start before end, or after it for a reverse scan, of ranges that have an end. */
+  /**
+   * Checks that each bounded range has its start before its end, or after it for a reverse scan.
+   */
   static void check(List<KeyRange> ranges, boolean reverse) {
     for (KeyRange range : ranges) {
       byte[] end = range.getEndKey().toByteArray();

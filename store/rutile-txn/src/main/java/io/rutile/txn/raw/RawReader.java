@@ -17,9 +17,12 @@ import java.util.Arrays;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** Reads raw entries of one family in one snapshot at one moment. Owned by one thread. */
+/**
+ * Reads the raw entries of one CF from a snapshot, with a fixed time for expiry. Owned by one
+ * thread.
+ */
 final class RawReader {
-  /** Entries of a scan between two pauses. */
+  /** The number of entries that a scan reads between two pauses. */
   private static final int ENTRIES_HELD = Threshold.of(512);
 
   /** Copying this many bytes costs about as much as a step. */
@@ -47,7 +50,7 @@ final class RawReader {
     return stored == null ? null : format.visible(stored, nowSeconds);
   }
 
-  /** Like {@link #get}; the entry is worth keeping for the next who asks. */
+  /** Like {@link #get}, and offers the entry to the row cache. */
   @Nullable RawValue getCached(byte[] userKey) {
     if (format.versioned() || cf != Cf.DEFAULT) {
       return get(userKey);
@@ -64,8 +67,8 @@ final class RawReader {
   }
 
   /**
-   * The values of the first keys, null for each that is absent: of at least one, and of all unless
-   * they are large.
+   * The values of a prefix of the keys, with null for absent ones. Reads at least one key, and
+   * usually all unless the values are large.
    */
   List<@Nullable RawValue> getAll(List<byte[]> userKeys) {
     List<@Nullable RawValue> values = new ArrayList<>(userKeys.size());
@@ -177,7 +180,7 @@ final class RawReader {
     }
   }
 
-  /** Shows every visible entry of [start, end): user key and value. */
+  /** Visits the user key and value of every visible entry in [start, end). */
   void forEach(byte[] start, byte[] end, PairSink visitor) {
     scanForward(start, end, Long.MAX_VALUE, false, visitor);
   }
@@ -186,7 +189,7 @@ final class RawReader {
     return Arrays.equals(format.encodedKeyOf(cursor.key()), encodedKey);
   }
 
-  /** Hands the entry over unless it is expired or deleted; returns whether it did. */
+  /** Passes the entry to the sink unless it is expired or deleted. Returns whether it did. */
   private boolean show(byte[] encodedKey, byte[] stored, boolean keyOnly, PairSink sink) {
     RawValue value = format.visible(stored, nowSeconds);
     if (value != null) {
@@ -195,7 +198,9 @@ final class RawReader {
     return value != null;
   }
 
-  /** A scan has to begin inside the region or at its end; where it ends is cut to the region. */
+  /**
+   * A scan must start inside the region or at its end. Its other bound is clamped to the region.
+   */
   private void requireSeekable(byte[] encodedKey) {
     byte[] end = snapshot.endKey();
     boolean seekable =

@@ -45,12 +45,12 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
-/** The raw reads, each as a {@link Read}. Immutable; any thread. */
+/** Builds a {@link Read} for each kind of raw read request. Immutable. */
 public final class RawReads {
   private static final RawGetResponse NOT_FOUND =
       RawGetResponse.newBuilder().setNotFound(true).build();
 
-  /** Keys of a batch that are looked up together at most. */
+  /** The most keys of a batch that are looked up together. */
   private static final int KEYS_AT_ONCE = Threshold.of(64);
 
   private final RawSettings settings;
@@ -61,10 +61,7 @@ public final class RawReads {
     this.format = settings.format();
   }
 
-  /**
-   * The answer to a get if its row is at hand; null when it is not, or when the request has to be
-   * refused.
-   */
+  /** Serves a get from the row cache. Returns null on a miss, or if the request would fail. */
   public @Nullable RawGetResponse fromCache(RawGet request, RowCacheReader rows) {
     byte[] key = request.key();
     if (format.versioned()
@@ -102,7 +99,7 @@ public final class RawReads {
         true);
   }
 
-  /** Where a get looks, if that is one key: of versions only a scan finds the newest. */
+  /** The single key that a get looks up. Null for versioned keys, which need a seek. */
   private Read.@Nullable PointKey pointKey(String family, byte[] userKey) {
     return isDefault(family) && !format.versioned()
         ? new Read.PointKey(Cf.DEFAULT, format.encodeKey(userKey))
@@ -137,7 +134,7 @@ public final class RawReads {
         .shortIf(keys.size() <= Dispatcher.SHORT_KEYS_MAX);
   }
 
-  /** Looks up the first keys and returns how many; see {@link RawReader#getAll}. */
+  /** Looks up a prefix of the keys and returns its length; see {@link RawReader#getAll}. */
   private static int getAll(RawReader reader, List<byte[]> keys, Consumer<KvPair> sink) {
     List<@Nullable RawValue> values = reader.getAll(keys);
     for (int i = 0; i < values.size(); i++) {
@@ -153,7 +150,7 @@ public final class RawReads {
     return values.size();
   }
 
-  /** A sink that refuses a pair for which there is no memory. */
+  /** A sink that reserves memory for each pair. */
   private static Consumer<KvPair> gathering(RequestMemory memory, Consumer<KvPair> pairs) {
     return pair -> {
       memory.reserveRow(pair.getKey().size() + (long) pair.getValue().size());
@@ -208,8 +205,8 @@ public final class RawReads {
                     .rawRanges(
                         "raw_batch_scan", context.getApiVersion(), ranges, request.getReverse())),
         (snapshot, memory) -> {
-          // A client that knows old bounds of the region may have cut its ranges wrongly. It hears
-          // of the bounds first, since a snapshot is refused for them.
+          // A client with stale region bounds may have cut its ranges wrongly. Checking after the
+          // snapshot lets it get the epoch error first.
           RawRanges.check(ranges, request.getReverse());
           PairEncoder pairs = new PairEncoder(RawBatchScanResponse.KVS_FIELD_NUMBER, memory);
           RawReader reader = reader(snapshot, request.getCf(), context);
@@ -297,7 +294,7 @@ public final class RawReads {
     return KvPair.newBuilder().setError(KeyError.newBuilder().setAbort(text)).build();
   }
 
-  /** A raw read put together from its steps. Raw reads check no locks and no timestamps. */
+  /** A raw read assembled from its steps. Raw reads check no locks and no timestamps. */
   private record RawRead<R>(
       Context context,
       Runnable checks,
@@ -345,7 +342,9 @@ public final class RawReads {
       return regionErrors.apply(error);
     }
 
-    /** Raw clients ignore the error of a pair, and would take a refused scan for a complete one. */
+    /**
+     * Raw clients ignore the error of a pair, and would mistake a failed scan for a complete one.
+     */
     @Override
     public R refused(RutileException refusal) {
       if (refusal instanceof TxnException e && e.error() instanceof TxnError.RequestTooLarge) {

@@ -40,10 +40,10 @@ import java.util.function.Function;
 import java.util.function.Supplier;
 
 /**
- * The raw writes. A plain write is checked and proposed on the calling thread: it needs no latch,
- * no snapshot and no other hop, and only counts among the scheduler's writes. Writes marked {@code
- * for_cas}, compare-and-swap, and all writes of API V2 run through the scheduler. Safe for use by
- * any thread.
+ * Serves raw writes. A plain write is checked and proposed on the calling thread: it needs no
+ * latch, snapshot or thread handoff, and uses only the scheduler's admission control. Writes marked
+ * {@code for_cas}, compare-and-swap, and all writes in API V2 run through the scheduler.
+ * Thread-safe.
  */
 public final class RawService {
   private final RaftKv raftKv;
@@ -75,13 +75,13 @@ public final class RawService {
   /**
    * A timestamp at or below which this store will write no more versions, at most {@code wanted}.
    *
-   * @param wanted no later than one that the oracle has given out
+   * @param wanted must not be ahead of the TSO
    */
   public long resolve(long wanted) {
     return timestamps.resolve(wanted);
   }
 
-  /** The reads, to be run by whoever owns the read pool. */
+  /** The raw reads, which the caller runs on the read pool. */
   public RawReads reads() {
     return reads;
   }
@@ -106,18 +106,17 @@ public final class RawService {
   }
 
   /**
-   * Writes the puts that arrived together, those for one region in one go. {@code sink} takes the
-   * positions of puts and their responses: each exactly once, in no particular order, from any
-   * thread.
+   * Writes puts that arrived together, batching those for the same region. {@code sink} receives
+   * the positions of puts and their responses: each exactly once, in any order, on any thread.
    */
   public void putAll(List<RawPut> puts, BiConsumer<int[], List<RawPutResponse>> sink) {
     new RawPuts(this, puts, sink).run();
   }
 
   /**
-   * What a put changes.
+   * Validates a put and returns its change.
    *
-   * @throws RawException when it has to be refused
+   * @throws RawException if it is invalid
    */
   RawChange change(RawPut put) {
     settings.checkTtl(put.ttl());
@@ -126,12 +125,12 @@ public final class RawService {
     return new RawChange(put.key(), put.value(), put.ttl());
   }
 
-  /** The family that requests name so. */
+  /** The column family that a request's {@code cf} refers to. */
   Cf family(String name) {
     return format.family(name);
   }
 
-  /** Writes what is checked, with no regard to compare-and-swap. */
+  /** Writes a validated request, without atomicity against compare-and-swap. */
   <R extends Message> CompletionStage<R> write(RawWriteRequest<R> request) {
     return guarded(request.refusals(), () -> write(request, false));
   }
@@ -319,7 +318,7 @@ public final class RawService {
     return reply;
   }
 
-  /** Turns a refusal of the request into its answer. */
+  /** Turns a {@link RawException} into the request's error response. */
   private static <R> CompletionStage<R> guarded(
       Function<String, R> refusals, Supplier<CompletionStage<R>> body) {
     try {

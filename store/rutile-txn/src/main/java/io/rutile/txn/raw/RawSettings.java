@@ -7,9 +7,9 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 
 /**
- * What all raw requests of a store share.
+ * The settings that all raw requests of a store share.
  *
- * @param format of stored entries, that of the gate's API version
+ * @param format the storage format of the gate's API version
  * @param maxKeySize limit of a key as the client sends it, in bytes ({@code storage.max-key-size})
  */
 record RawSettings(ApiVersionGate gate, RawFormat format, int maxKeySize, Clock clock) {

@@ -1,10 +1,10 @@
 package io.rutile.txn.raw;
 
 /**
- * A stored value that is visible.
+ * A visible stored value.
  *
  * @param value the user's bytes
- * @param expireSeconds unix time at which it ceases to exist, 0 for never
+ * @param expireSeconds Unix time at which it expires, 0 for never
  */
 public record RawValue(byte[] value, long expireSeconds) {
   /** Seconds left, 0 for no limit. */

@@ -16,10 +16,9 @@ import java.util.function.Consumer;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Garbage of raw keys in API V2, where each write is a version: of the versions at or below the
- * safe point only the newest stays, and that one only while it is neither deleted nor expired. It
- * goes last, in the write that removes the rest or in a later one, so that nothing older comes to
- * light.
+ * Finds the garbage of API V2 raw keys, where each write is a version. Of the versions at or below
+ * the safe point, only the newest is kept, and only while it is neither deleted nor expired. It is
+ * removed last, with the others or in a later write, so that no older version is exposed.
  */
 public final class RawVersionSweep implements GarbageSweep {
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
@@ -40,7 +39,8 @@ public final class RawVersionSweep implements GarbageSweep {
   }
 
   /**
-   * Hands over a cursor on the region's first raw version from {@code from} on, if there is one.
+   * Passes {@code walk} an iterator on the region's first raw version at or after {@code from}, if
+   * there is one.
    */
   static void scan(RegionSnapshot snapshot, byte[] from, Consumer<EngineIterator> walk) {
     byte[] begin = Bytes.compare(from, FIRST_RAW_KEY) < 0 ? FIRST_RAW_KEY : from;
@@ -85,7 +85,7 @@ public final class RawVersionSweep implements GarbageSweep {
       return keys >= aim.maxKeys() || bytes >= aim.maxBytes() || scanned >= aim.maxScanned();
     }
 
-    /** Goes over the versions of a key; false when the key has to be looked at again. */
+    /** Scans the versions of a key. Returns false if it must be scanned again in the next batch. */
     private boolean walk(EngineIterator versions, byte[] key) {
       long newer = 0;
       boolean newestSeen = false;
@@ -118,7 +118,7 @@ public final class RawVersionSweep implements GarbageSweep {
       return true;
     }
 
-    /** Whether nobody can read the version any more; otherwise notes when that will be so. */
+    /** Whether the version is deleted or expired. Also records when it becomes garbage. */
     private boolean isGone(byte[] stored, long ts) {
       RawValue value = RawFormatV2.INSTANCE.visible(stored, aim.nowSeconds());
       if (value == null) {

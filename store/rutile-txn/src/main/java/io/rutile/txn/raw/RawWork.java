@@ -20,11 +20,11 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A raw write that runs through the scheduler: because it is to be atomic with compare-and-swap, or
- * because each write is a version of its own and needs a timestamp of the region's term.
+ * A raw write that runs through the scheduler, because it must be atomic with compare-and-swap, or
+ * needs a causal timestamp from the region's current term.
  *
- * <p>The timestamp is drawn under the latches, so that versions of a key are stamped in the order
- * in which they are applied.
+ * <p>The timestamp is taken under the latches, so that a key's versions are stamped in the order in
+ * which they are applied.
  */
 abstract class RawWork<R extends Message> implements Work<R> {
   private final RawWriteRequest<R> request;
@@ -91,7 +91,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
     return timestamp;
   }
 
-  /** The changes as stored. {@code nowSeconds} is when their time to live begins. */
+  /** Encodes the changes, with TTLs counted from {@code nowSeconds}. */
   final List<Modify> modifies(long nowSeconds) {
     long stamp = timestamp == null ? 0 : timestamp.join();
     List<Modify> modifies = new ArrayList<>(request.changes().size());
@@ -132,7 +132,7 @@ abstract class RawWork<R extends Message> implements Work<R> {
     return request.refusals().apply(refusal.getMessage());
   }
 
-  /** A write that does not look at what was there before. */
+  /** A write that does not read the previous value. */
   static final class Blind<R extends Message> extends RawWork<R> {
     private final RawSettings settings;
 

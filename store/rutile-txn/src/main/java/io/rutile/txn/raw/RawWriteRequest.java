@@ -8,13 +8,13 @@ import java.util.List;
 import java.util.function.Function;
 
 /**
- * A checked request to write keys.
+ * A validated raw write request.
  *
  * @param tag the name that metrics use
- * @param requests how many requests of clients it carries out
- * @param success the answer once it is applied
- * @param regionErrors the answer to one that the region did not take
- * @param refusals the answer to one that was refused with a text
+ * @param requests the number of client requests in it
+ * @param success the response once it is applied
+ * @param regionErrors builds the response for a region error
+ * @param refusals builds the response for an error message
  */
 record RawWriteRequest<R extends Message>(
     String tag,

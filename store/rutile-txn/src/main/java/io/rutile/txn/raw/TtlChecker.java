@@ -27,11 +27,11 @@ import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
 /**
- * Compacts the regions of an API V1TTL store in which much has expired, so that {@link TtlFilter}
- * frees the space even where nothing is written any more. It scans each local region until it has
- * seen enough, and replicates nothing. (API V2 has {@link RawExpiry} instead.)
+ * Compacts the regions of an API V1TTL store that have much expired data, so that {@link TtlFilter}
+ * frees the space even without new writes. It scans each local region until it has seen enough, and
+ * replicates nothing. (API V2 has {@link RawExpiry} instead.)
  *
- * <p>Threads: each step is a task of the given worker, and hands over to the next.
+ * <p>Threads: each step is a task of the given worker, and queues the next.
  */
 public final class TtlChecker implements AutoCloseable {
   private static final Logger LOG = LoggerFactory.getLogger(TtlChecker.class);
@@ -44,7 +44,7 @@ public final class TtlChecker implements AutoCloseable {
   private static final ReadOptions SCAN = ReadOptions.DEFAULT.withFillCache(false);
 
   /**
-   * What it works with.
+   * The checker's dependencies.
    *
    * @param worker a pool of one thread
    */
@@ -99,7 +99,7 @@ public final class TtlChecker implements AutoCloseable {
     later();
   }
 
-  /** Changes how often the regions are gone through. */
+  /** Changes the interval between checks. */
   public void setInterval(Duration changed) {
     if (!changed.equals(interval)) {
       interval = changed;

@@ -3,8 +3,8 @@ package io.rutile.txn.raw;
 import io.rutile.base.clock.Clock;
 
 /**
- * A clock that knows of others which may disagree with it. Its {@link #wallMillis} is the earliest
- * of their times, and keys expire by that. New TTLs are counted from the latest.
+ * A clock that combines several clocks, which may disagree. Keys expire by {@link #wallMillis}, the
+ * earliest of their times. New TTLs are counted from the latest.
  */
 public interface TtlClock extends Clock {
   long latestWallMillis();

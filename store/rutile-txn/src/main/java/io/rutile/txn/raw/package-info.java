@@ -1,8 +1,7 @@
 /**
- * Raw key-value access without transactions: storage formats of API V1, V1TTL and V2, reads,
- * writes, compare-and-swap. Owns the meaning of raw bytes; runs on the read pool, the scheduler's
- * pool and, for plain writes, on the caller's thread. Invariant: an expired or deleted entry is
- * never seen.
+ * RawKV: the storage formats of API V1, V1TTL and V2, reads, writes and compare-and-swap. Runs on
+ * the read pool, the scheduler's pool and, for plain writes, the caller's thread. Invariant: an
+ * expired or deleted entry is never visible.
  */
 @NullMarked
 package io.rutile.txn.raw;

@@ -5,7 +5,7 @@ import com.google.protobuf.InvalidProtocolBufferException;
 import com.google.protobuf.MessageLite;
 import com.google.protobuf.Parser;
 
-/** A response as it goes over the wire; only who wants to look into it pays for its objects. */
+/** A response in its wire encoding, which is decoded only on demand. */
 public record Encoded<M extends MessageLite>(ByteString bytes, Parser<M> parser) {
   @SuppressWarnings("unchecked") // A message's parser parses that message.
   public static <M extends MessageLite> Encoded<M> of(M message) {

@@ -17,16 +17,16 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Writes the pairs of a scan in protobuf's encoding, straight from where the engine has them. As
- * messages they would be seven objects each, which cost more than reading them does.
+ * Encodes the pairs of a scan as protobuf, directly from the engine's memory. As messages they
+ * would be seven objects each, which would cost more than reading them.
  *
- * <p>The bytes lie in chunks that grow with the scan, so none is copied to make room. Owned by one
- * thread.
+ * <p>The output is a list of chunks of growing size, so nothing is copied to make room. Owned by
+ * one thread.
  */
 public final class PairEncoder implements PairSink {
   private static final int FIRST_CHUNK_BYTES = Threshold.of(2 << 10);
 
-  /** Below what the collector treats as a huge object. */
+  /** Below the size that the JVM's collector treats as a huge object. */
   private static final int CHUNK_BYTES_MAX = Threshold.of(2 << 10, 256 << 10);
 
   private final int field;
@@ -37,15 +37,14 @@ public final class PairEncoder implements PairSink {
   private long count;
 
   /**
-   * @param field the number of the response's pairs, at most 15
-   * @param memory refuses a pair for which there is no room
+   * @param field the field number of the response's pairs, at most 15
+   * @param memory charged for each chunk
    */
   public PairEncoder(int field, RequestMemory memory) {
     this.field = field;
     this.memory = memory;
   }
 
-  /** How many pairs there are so far. */
   public long count() {
     return count;
   }
@@ -70,7 +69,7 @@ public final class PairEncoder implements PairSink {
     put(KvPair.VALUE_FIELD_NUMBER, valueAddress, valueLength);
   }
 
-  /** Adds a pair that has more than key and value, as an error. */
+  /** Adds a pair with other fields, such as an error. */
   public void add(KvPair pair) {
     ByteString encoded = pair.toByteString();
     begin(encoded.size());
@@ -78,7 +77,7 @@ public final class PairEncoder implements PairSink {
     end += encoded.size();
   }
 
-  /** The response that has these pairs and nothing else. */
+  /** Returns a response that contains only these pairs. */
   public <M extends MessageLite> Encoded<M> finish(Parser<M> response) {
     closeChunk();
     return new Encoded<>(ByteString.copyFrom(chunks), response);
@@ -95,7 +94,7 @@ public final class PairEncoder implements PairSink {
     if (needed > chunk.length - end) {
       int grown = Math.clamp(2L * chunk.length, FIRST_CHUNK_BYTES, CHUNK_BYTES_MAX);
       closeChunk();
-      // Whole pairs of this size fill it, so that little is left over.
+      // A multiple of this pair's size, so that little space is wasted.
       int length = Math.max(1, grown / needed) * needed;
       memory.reserve(length);
       chunk = new byte[length];

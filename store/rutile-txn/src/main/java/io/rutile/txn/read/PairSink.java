@@ -2,7 +2,7 @@ package io.rutile.txn.read;
 
 import io.rutile.base.memory.OffHeap;
 
-/** Takes the pairs of a scan. Memory that is given by address is good only during the call. */
+/** Receives the pairs of a scan. Addresses are valid only during the call. */
 public interface PairSink {
   void add(byte[] key, byte[] value);
 

@@ -30,35 +30,32 @@ public interface Read<R> {
   default void awaitRoom() {}
 
   /**
-   * Runs just before the snapshot is taken; may refuse the request by throwing. A read that was
-   * abandoned inline starts again from here.
+   * Runs just before the snapshot is taken; may reject the request by throwing. A read that was
+   * abandoned inline restarts from here.
    */
   void beforeSnapshot();
 
   /**
-   * The one key that the read will get, so that reads of one task can be looked up together; null
-   * when it is not known, as for a scan. Asked after {@link #beforeSnapshot}.
+   * The single key that the read will get, so that the reads of one task can be looked up together.
+   * Null if it is not known, as for a scan. Called after {@link #beforeSnapshot}.
    */
   default @Nullable PointKey pointKey() {
     return null;
   }
 
-  /** An encoded key and its family. */
+  /** An encoded key and its CF. */
   record PointKey(Cf cf, byte[] key) {}
 
   /**
-   * Reads and builds the response. The snapshot is closed by the caller.
+   * Reads and builds the response. The caller closes the snapshot.
    *
-   * @param memory accounts for what the response is going to hold
+   * @param memory charged for the response's contents
    */
   R read(RequestSnapshot snapshot, RequestMemory memory);
 
-  /** The response to a request that the region did not take. */
+  /** The response for a region error. */
   R regionError(Error error);
 
-  /**
-   * The response to a request that was refused by {@code refusal}; may rethrow what is not the
-   * request's fault.
-   */
+  /** The response for a rejected request. May rethrow an error that is not the request's fault. */
   R refused(RutileException refusal);
 }

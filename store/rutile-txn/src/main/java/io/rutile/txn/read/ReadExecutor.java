@@ -38,7 +38,7 @@ public final class ReadExecutor {
   private final MemoryQuota memory;
 
   /**
-   * @param memory limits what all responses hold together
+   * @param memory limits the total size of responses
    */
   public ReadExecutor(RaftKv raftKv, Dispatcher dispatcher, MemoryQuota memory) {
     this.raftKv = raftKv;
@@ -47,17 +47,17 @@ public final class ReadExecutor {
   }
 
   /**
-   * Takes the outcomes of reads that were handed over together. Called by one thread at a time,
-   * which need not be always the same.
+   * Receives the outcomes of reads that were submitted together. Called by one thread at a time,
+   * not always the same one.
    */
   public interface Sink<R> {
-    /** The read of that position is answered. */
+    /** Receives the response of the read at {@code index}. */
     void answered(int index, R response);
 
-    /** The read of that position failed because this store is broken. */
+    /** The read at {@code index} failed with an internal error. */
     void broken(int index, Throwable cause);
 
-    /** No further outcome comes for a while, or at all: what came so far can be handed on. */
+    /** No more outcomes will arrive soon, so the ones so far can be sent. */
     void settled();
   }
 
@@ -78,15 +78,15 @@ public final class ReadExecutor {
 
           @Override
           public void settled() {
-            // There was but one.
+            // Nothing to flush for a single read.
           }
         });
     return reply;
   }
 
   /**
-   * Runs reads that ask the same region in the same way, on one snapshot in one task. {@code sink}
-   * gets the outcome of each read exactly once.
+   * Runs reads with the same region and options on one snapshot, in one task. {@code sink} gets the
+   * outcome of each read exactly once.
    */
   public <R> void executeAll(List<Read<R>> reads, Sink<R> sink) {
     Context context = reads.getFirst().context();

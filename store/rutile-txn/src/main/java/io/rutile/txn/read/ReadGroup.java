@@ -31,7 +31,7 @@ final class ReadGroup<R> {
   private final List<Read<R>> reads;
   private final ReadExecutor.Sink<R> sink;
 
-  /** Positions of the reads that are open, in order. */
+  /** Positions of the unanswered reads, in order. */
   private int[] open;
 
   ReadGroup(RaftKv raftKv, List<Read<R>> reads, ReadExecutor.Sink<R> sink) {
@@ -134,8 +134,8 @@ final class ReadGroup<R> {
   }
 
   /**
-   * Looks the keys of all reads up together when there are several in one family and all in the
-   * region; otherwise, or when that fails, each read finds its own value or its own error.
+   * Looks up the keys of all reads together, if there are several, all in one CF and in the region.
+   * Otherwise, or if that fails, each read finds its own value or error.
    */
   private @Nullable Prefetch prefetch(RegionSnapshot snapshot) {
     if (open.length < 2) {
@@ -160,7 +160,7 @@ final class ReadGroup<R> {
     }
   }
 
-  /** What was answered so far need not wait for the rest. */
+  /** Sends the responses so far without waiting for the rest. */
   void flush() {
     sink.settled();
   }

@@ -12,7 +12,7 @@ import java.util.concurrent.TimeUnit;
  * wait, and skip it for a while. Thread-safe; may block.
  */
 public final class ResponseBackpressure {
-  /** Longer than a transport that goes on needs to pass something on. */
+  /** Longer than a working transport needs to send something. */
   static final long PATIENCE_NANOS = TimeUnit.MILLISECONDS.toNanos(200);
 
   private static final long REST_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -21,7 +21,7 @@ public final class ResponseBackpressure {
   private final MemoryQuota memory;
   private final Clock clock;
 
-  /** Nobody waits before this time. */
+  /** No query waits before this time. */
   private volatile long restsUntilNanos;
 
   public ResponseBackpressure(MemoryQuota memory, Clock clock) {
@@ -35,7 +35,7 @@ public final class ResponseBackpressure {
     return memory.usedBytes() <= memory.limitBytes() / 2;
   }
 
-  /** Waits until there is room for another large answer, or until that is of no use. */
+  /** Waits until there is room for another large response, or usage stops falling. */
   public void await() {
     long least = Long.MAX_VALUE;
     long now = clock.monotonicNanos();

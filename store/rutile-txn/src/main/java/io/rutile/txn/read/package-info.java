@@ -1,7 +1,7 @@
 /**
- * How a read runs: admission, one task on the read pool, a snapshot, the read itself, one response.
- * Owns nothing but the order of these steps; any thread may start a read. Invariant: each read is
- * answered exactly once, and its snapshot is closed.
+ * The read path: admission, one task on the read pool, a snapshot, the read itself, and the
+ * response. Any thread may start a read. Invariant: each read is answered exactly once, and its
+ * snapshot is closed.
  */
 @NullMarked
 package io.rutile.txn.read;

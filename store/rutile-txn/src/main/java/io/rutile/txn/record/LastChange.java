@@ -1,15 +1,16 @@
 package io.rutile.txn.record;
 
 /**
- * Where the newest value below a Lock or Rollback record is, so that readers can jump over a run of
- * such records. Encoded as (timestamp, versions): (0, 0) is unknown, (0, above 0) says there is no
- * value at all, otherwise the commit_ts of the value and how many versions lie between.
+ * A hint in a Lock or Rollback record that points to the newest Put or Delete below it, so that
+ * readers can skip a run of such records. Encoded as (timestamp, versions): (0, 0) is unknown, (0,
+ * above 0) means that there is no value, and otherwise they are its commit_ts and its distance in
+ * versions.
  */
 public sealed interface LastChange {
   LastChange UNKNOWN = new Unknown();
   LastChange NOT_EXIST = new NotExist();
 
-  /** Nobody looked; readers go version by version. */
+  /** No hint; readers step through the versions. */
   record Unknown() implements LastChange {
     @Override
     public long timestampPart() {
@@ -22,7 +23,7 @@ public sealed interface LastChange {
     }
   }
 
-  /** No Put or Delete lies below. */
+  /** There is no Put or Delete below. */
   record NotExist() implements LastChange {
     @Override
     public long timestampPart() {

@@ -6,26 +6,26 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * One transaction's lock on one key, as it stands in the lock family or in memory.
+ * One transaction's lock on one key, in the lock CF or in memory.
  *
  * @param type what it becomes at commit
  * @param primary raw (not encoded) primary key of the transaction
- * @param startTs the transaction's start_ts, its identity
- * @param ttl milliseconds of life counted from the physical part of {@code startTs}
- * @param shortValue the value of a Put of at most {@link #SHORT_VALUE_MAX} bytes, which then has no
- *     row in the default family
- * @param forUpdateTs non-zero when the transaction is pessimistic
+ * @param startTs the transaction's start_ts, which identifies it
+ * @param ttl in milliseconds, counted from the physical part of {@code startTs}
+ * @param shortValue the value of a Put of at most {@link #SHORT_VALUE_MAX} bytes, which is then not
+ *     stored in the default CF
+ * @param forUpdateTs non-zero if the transaction is pessimistic
  * @param txnSize the client's estimate of the transaction's keys, 0 for unknown
  * @param minCommitTs lower bound of the commit_ts, 0 for none
  * @param useAsyncCommit whether the transaction is committed as soon as all its locks are written
  * @param secondaries raw keys of the other locks, on the primary of an async commit only
  * @param rollbackTs start_ts of transactions whose protected rollback this lock must carry to its
  *     commit record
- * @param lastChange where the newest value is, for types that do not change it
- * @param txnSource origin mark for change feeds, 0 for none
- * @param lockedWithConflict the pessimistic lock was taken above a newer version
+ * @param lastChange the last-change hint, for types that do not change the value
+ * @param txnSource the write's origin for CDC, 0 for none
+ * @param lockedWithConflict whether the pessimistic lock was acquired despite a newer version
  * @param generation flush number of a pipelined transaction, 0 for others
- * @param useOnePc memory only: the lock belongs to a one-phase commit under way
+ * @param useOnePc memory only: the lock belongs to a 1PC commit in flight
  */
 public record Lock(
     LockType type,
@@ -46,7 +46,7 @@ public record Lock(
     boolean useOnePc)
     implements LockRecord {
 
-  /** Values up to this many bytes live in the lock and write records themselves. */
+  /** Values up to this size are inlined in lock and write records. */
   public static final int SHORT_VALUE_MAX = 255;
 
   private static final long[] NO_TS = {};
@@ -168,14 +168,14 @@ public record Lock(
       return this;
     }
 
-    /** Marks the lock as one of an async commit; only the primary names secondaries. */
+    /** Marks the lock as part of an async commit. Only the primary lists secondaries. */
     public Builder asyncCommit(List<byte[]> rawSecondaries) {
       useAsyncCommit = true;
       secondaries = rawSecondaries;
       return this;
     }
 
-    /** Makes the lock one of a plain two-phase commit again. */
+    /** Reverts the lock to plain 2PC. */
     public Builder noAsyncCommit() {
       useAsyncCommit = false;
       secondaries = List.of();

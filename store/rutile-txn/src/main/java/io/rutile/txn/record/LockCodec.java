@@ -8,9 +8,9 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Bytes of the lock family. A record is type, primary, start_ts, ttl, and then optional fields,
- * each behind a one-byte mark, in one fixed order; a decoder stops at the first mark that it does
- * not know, so that older programs can read records of newer ones.
+ * Encodes and decodes lock CF records. A record is type, primary, start_ts and ttl, then optional
+ * fields in a fixed order, each prefixed by a one-byte tag. A decoder stops at the first unknown
+ * tag, so that older releases can read the records of newer ones.
  */
 public final class LockCodec {
   static final byte SHORT_VALUE = 'v';
@@ -117,9 +117,9 @@ public final class LockCodec {
   }
 
   /**
-   * Reads a record of the lock family.
+   * Decodes a lock CF record.
    *
-   * @throws CorruptionException when it is not one
+   * @throws CorruptionException if it is malformed
    */
   public static LockRecord decode(byte[] bytes) {
     ByteReader in = new ByteReader(bytes);
@@ -208,7 +208,7 @@ public final class LockCodec {
     return LastChange.ofParts(timestamp, in.readVarint());
   }
 
-  /** A count of elements that take at least {@code elementBytes} each: never trust it further. */
+  /** Reads an element count, and checks that the remaining bytes can hold that many. */
   private static int readCount(ByteReader in, int elementBytes) {
     long count = in.readVarint();
     if (Long.compareUnsigned(count, in.remaining() / elementBytes) > 0) {

@@ -1,6 +1,6 @@
 package io.rutile.txn.record;
 
-/** What the lock family holds under a key: one transaction's lock or a container of shared ones. */
+/** A lock CF record: one transaction's lock, or a container of shared locks. */
 public sealed interface LockRecord permits Lock, SharedLocks {
   byte[] encode();
 }

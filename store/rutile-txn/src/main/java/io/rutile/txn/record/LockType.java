@@ -8,7 +8,7 @@ public enum LockType {
   DELETE('D', WriteType.DELETE),
   /** Protects a key without changing it; never blocks readers. */
   LOCK('L', WriteType.LOCK),
-  /** Taken before the value is known; becomes one of the others at prewrite. */
+  /** Acquired before the value is known; becomes one of the others at prewrite. */
   PESSIMISTIC('S', null);
 
   private final byte code;

@@ -6,10 +6,10 @@ import org.jspecify.annotations.Nullable;
 
 /**
  * The locks of several transactions that share one key. Members are of type LOCK or PESSIMISTIC and
- * have distinct start timestamps; their order in the record has no meaning.
+ * have distinct start timestamps; their order has no meaning.
  *
- * @param shrinkOnly an exclusive request waits, so nobody new may join
- * @param members one lock for each sharer, never empty in a stored record
+ * @param shrinkOnly an exclusive request is waiting, so no transaction may join
+ * @param members one lock per holder, never empty in a stored record
  */
 public record SharedLocks(boolean shrinkOnly, List<Lock> members) implements LockRecord {
 
@@ -26,7 +26,7 @@ public record SharedLocks(boolean shrinkOnly, List<Lock> members) implements Loc
     return null;
   }
 
-  /** The container with {@code lock} added, in place of the same transaction's older lock. */
+  /** A copy with {@code lock} added, replacing any lock of the same transaction. */
   public SharedLocks with(Lock lock) {
     List<Lock> changed = new ArrayList<>(members.size() + 1);
     for (Lock member : members) {
@@ -38,7 +38,7 @@ public record SharedLocks(boolean shrinkOnly, List<Lock> members) implements Loc
     return new SharedLocks(shrinkOnly, changed);
   }
 
-  /** The container without that transaction; it may be empty, and then is to be deleted. */
+  /** A copy without that transaction. If it is empty, the record must be deleted. */
   public SharedLocks without(long startTs) {
     List<Lock> changed = new ArrayList<>(members);
     changed.removeIf(member -> member.startTs() == startTs);

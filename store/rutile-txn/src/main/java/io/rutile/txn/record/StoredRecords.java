@@ -5,7 +5,7 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.proto.kvrpcpb.APIVersion;
 import io.rutile.region.observe.RecordReader;
 
-/** Locks and write records as replication reads them. Owned by one thread. */
+/** The {@link RecordReader} for lock and write records. Owned by one thread. */
 public final class StoredRecords implements RecordReader {
   private final WriteRef write = new WriteRef();
   private final APIVersion api;

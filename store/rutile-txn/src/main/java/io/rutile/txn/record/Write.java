@@ -4,18 +4,16 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a transaction did to a key, stored in the write family under (key, commit_ts), a rollback
- * under (key, start_ts).
+ * A write CF record, stored under (key, commit_ts), or (key, start_ts) for a rollback.
  *
- * @param type what happened
- * @param startTs the transaction's start_ts, under which a long value stands in the default family
- * @param shortValue the value of a Put when it is short; {@code p} marks a protected rollback
+ * @param startTs the transaction's start_ts, under which a long value is stored in the default CF
+ * @param shortValue the value of a Put if it is short; {@code p} marks a protected rollback
  * @param hasOverlappedRollback another transaction whose start_ts is this record's timestamp was
  *     rolled back on this key
- * @param gcFence null for none; 0 when the record was rewritten while it was the newest value, else
+ * @param gcFence null for none; 0 if the record was rewritten while it was the newest value, else
  *     the commit_ts of the next newer one. A reader at or above a non-zero fence must not use it
- * @param lastChange where the newest value is, for types that do not change it
- * @param txnSource origin mark for change feeds, 0 for none
+ * @param lastChange the last-change hint, for types that do not change the value
+ * @param txnSource the write's origin for CDC, 0 for none
  */
 public record Write(
     WriteType type,
@@ -42,7 +40,7 @@ public record Write(
     return type == WriteType.ROLLBACK && Arrays.equals(shortValue, PROTECTED);
   }
 
-  /** This record with a rollback at its timestamp noted on it. */
+  /** A copy with the overlapped rollback flag and the given GC fence. */
   public Write withOverlappedRollback(@Nullable Long fence) {
     return new Write(type, startTs, shortValue, true, fence, lastChange, txnSource);
   }

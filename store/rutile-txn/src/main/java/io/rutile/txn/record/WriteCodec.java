@@ -6,8 +6,8 @@ import io.rutile.base.error.CorruptionException;
 import io.rutile.base.error.ErrorCodes;
 
 /**
- * Bytes of the write family: type, start_ts, and then optional fields, each behind a one-byte mark,
- * in one fixed order; a decoder stops at the first mark that it does not know.
+ * Encodes and decodes write CF records: type and start_ts, then optional fields in a fixed order,
+ * each prefixed by a one-byte tag. A decoder stops at the first unknown tag.
  */
 public final class WriteCodec {
   private static final byte OVERLAPPED_ROLLBACK = 'R';
@@ -41,9 +41,9 @@ public final class WriteCodec {
   }
 
   /**
-   * Reads a record of the write family.
+   * Decodes a write CF record.
    *
-   * @throws io.rutile.base.error.CorruptionException when it is not one
+   * @throws io.rutile.base.error.CorruptionException if it is malformed
    */
   public static Write decode(byte[] bytes) {
     return new WriteRef().parse(bytes).toWrite();

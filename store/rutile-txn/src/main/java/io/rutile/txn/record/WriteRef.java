@@ -6,9 +6,8 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A write record parsed in place: readers look at type, timestamps and short value of many records
- * and keep few, so nothing is copied until it is asked for. One instance serves any number of
- * records, one after the other; owned by one thread.
+ * A write record parsed in place. Readers examine many records and keep few, so nothing is copied
+ * until it is needed. One instance is reused for successive records; owned by one thread.
  */
 public final class WriteRef {
   private byte[] bytes = Bytes.EMPTY;
@@ -65,7 +64,7 @@ public final class WriteRef {
     return shortValueOffset;
   }
 
-  /** A copy of the short value, null when the value stands in the default family. */
+  /** A copy of the short value; null if there is none. */
   public byte @Nullable [] shortValue() {
     return shortValueLength < 0
         ? null
@@ -103,7 +102,7 @@ public final class WriteRef {
     return LastChange.ofParts(lastChangeTs, lastChangeVersions);
   }
 
-  /** The record on its own. */
+  /** Copies the record into a {@link Write}. */
   public Write toWrite() {
     return new Write(
         type,

@@ -2,7 +2,7 @@ package io.rutile.txn.record;
 
 import org.jspecify.annotations.Nullable;
 
-/** What a write record says happened to its key; its code is the first byte of the record. */
+/** The type of a write record; its code is the record's first byte. */
 public enum WriteType {
   PUT('P'),
   DELETE('D'),

@@ -34,7 +34,7 @@ public final class Dispatcher {
   /** The most keys, rows or ranges that a short request asks for. */
   public static final int SHORT_KEYS_MAX = Threshold.of(128);
 
-  /** A step of a request, which is told where it runs. */
+  /** A step of a request; {@code inline} says whether it runs on an event loop. */
   @FunctionalInterface
   public interface Step {
     void run(boolean inline);
@@ -153,7 +153,10 @@ public final class Dispatcher {
     return groups.quota().isPaced() && !priority.background() && priority.queue() != Priority.HIGH;
   }
 
-  /** Why a read should end at once: its deadline, its client or the store's stop; else null. */
+  /**
+   * The error for a read that should stop because of its deadline, its client or a shutdown;
+   * otherwise null.
+   */
   public @Nullable RegionErrorException cancellation(RequestContext request) {
     if (pool.closed()) {
       return RegionErrors.closing();

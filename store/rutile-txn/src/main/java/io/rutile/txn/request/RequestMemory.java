@@ -19,13 +19,13 @@ import io.rutile.txn.error.TxnError;
  * Owned by one thread at a time.
  */
 public final class RequestMemory implements MemoryAccount, AutoCloseable {
-  /** Reads are as few as the threads that run them, so each may hold this much for free. */
+  /** Reads are as few as the threads that run them, so each may hold this much without a charge. */
   private static final long READ_STEP_BYTES = 256 << 10;
 
   /** Tens of thousands of commands may be waiting for their proposals. */
   private static final long COMMAND_STEP_BYTES = 1 << 10;
 
-  /** The objects around a row. */
+  /** The heap overhead of a row. */
   private static final int ROW_OVERHEAD_BYTES = 128;
 
   private final MemoryQuota quota;

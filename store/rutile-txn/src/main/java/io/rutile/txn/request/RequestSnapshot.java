@@ -33,7 +33,7 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
 
   private static final int BUDGET_STEPS = Threshold.of(4096);
 
-  /** What it costs to open a cursor over a range. */
+  /** The cost of opening a cursor over a range, in steps. */
   private static final int OPEN_STEPS = 8;
 
   /** What only a write command needs. */
@@ -93,7 +93,10 @@ public final class RequestSnapshot extends ForwardingReader implements RegionSna
     prefetched = new Prefetched(cf, key, value);
   }
 
-  /** If so, the request's outcome is void, even if it has caught the exception. */
+  /**
+   * Whether the work budget is exceeded. If so, the request's outcome is void, even if it caught
+   * the exception.
+   */
   public boolean isOverBudget() {
     return budgeted && checkedSteps > BUDGET_STEPS;
   }

@@ -12,8 +12,8 @@ import java.util.TreeMap;
 /**
  * The locks of a region by key and by transaction. Not thread-safe.
  *
- * <p>A transaction with too many keys is <i>summarized</i>: of its further locks only the latest is
- * remembered, as a witness that the transaction is still open. It then counts as an owner for good.
+ * <p>A transaction with too many keys is <i>summarized</i>: only the latest of its further locks is
+ * kept, as a witness that the transaction is still open. It then counts as an owner permanently.
  * Once the witness is released, only a new scan can tell whether other locks remain.
  */
 final class OpenLocks {
@@ -92,7 +92,7 @@ final class OpenLocks {
     keysOfOwner.computeIfPresent(startTs, (ts, count) -> count == 1 ? null : count - 1);
   }
 
-  /** The least start_ts of all locks. */
+  /** The minimum start_ts of all locks. */
   OptionalLong oldest() {
     return keysOfOwner.isEmpty() ? OptionalLong.empty() : OptionalLong.of(keysOfOwner.firstKey());
   }
@@ -104,7 +104,7 @@ final class OpenLocks {
     return locks;
   }
 
-  /** The start_ts of every owner, the least first. */
+  /** The start_ts of every owner, ascending. */
   Iterable<Long> owners() {
     return keysOfOwner.keySet();
   }

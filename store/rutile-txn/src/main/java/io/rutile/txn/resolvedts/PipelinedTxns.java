@@ -7,15 +7,15 @@ import java.util.LinkedHashMap;
 import java.util.Map;
 
 /**
- * What clients tell of their pipelined transactions. Such a one may run for hours; so that its
- * locks do not hold safe timestamps back all that time, its client raises the lowest commit_ts of
- * the primary again and again and then tells every store. Of more than {@value #TXNS_MAX} the ones
- * that were told of last are remembered. Safe for use by any thread.
+ * The status that clients broadcast for their pipelined transactions. Such a transaction may run
+ * for hours. So that its locks do not hold back the resolved ts all that time, its client keeps
+ * raising the primary's min_commit_ts and notifying every store. The {@value #TXNS_MAX} most
+ * recently updated transactions are kept. Thread-safe.
  */
 public final class PipelinedTxns {
   static final int TXNS_MAX = 4096;
 
-  /** By start_ts, in the order in which they were told of. */
+  /** By start_ts, least recently updated first. */
   private final Map<Long, Long> floors = new LinkedHashMap<>();
 
   public synchronized void tell(TxnStatus status) {
@@ -35,7 +35,9 @@ public final class PipelinedTxns {
     }
   }
 
-  /** Below every commit_ts that the transaction can have; 0 when nothing is said of that. */
+  /**
+   * A timestamp below any possible commit_ts of the transaction; 0 if the status gives no bound.
+   */
   private static long floorOf(TxnStatus status) {
     if (status.getRolledBack()) {
       return TimeStamp.MAX;

@@ -95,7 +95,7 @@ public final class RegionResolver {
     return new RegionResolver(pipelinedFloor, quota);
   }
 
-  /** Changes were applied at {@code index}. Called in the order of the log; never throws. */
+  /** Tracks the changes applied at {@code index}. Called in log order; never throws. */
   public synchronized void onApplied(long index, List<Modify> modifies) {
     for (Modify modify : modifies) {
       if (cf(modify) != Cf.LOCK) {
@@ -150,7 +150,9 @@ public final class RegionResolver {
     reset();
   }
 
-  /** Reads the locks of a snapshot that was asked for after {@link #begin} gave the number. */
+  /**
+   * Reads the locks of a snapshot that was requested after {@link #begin} returned {@code number}.
+   */
   public void read(long number, RegionSnapshot snapshot) {
     try (EngineIterator rows =
         snapshot.iterator(Cf.LOCK, snapshot.startKey(), snapshot.endKey(), NO_CACHE)) {
@@ -223,11 +225,11 @@ public final class RegionResolver {
   }
 
   /**
-   * The resolved timestamp: the largest one up to {@code timestamp} at which no open lock can
+   * The resolved ts: the largest timestamp up to {@code timestamp} at which no open lock can
    * commit; 0 while the locks are not known.
    *
-   * @param timestamp every commit that is not applied yet, and has no lock applied either, lies
-   *     above it
+   * @param timestamp must be below every commit that has neither been applied nor had its lock
+   *     applied
    */
   public synchronized long resolve(long timestamp) {
     if (locks == null) {

@@ -1,8 +1,8 @@
 /**
- * Up to which timestamp a region is resolved: nothing with a lower or equal commit timestamp can
- * still become visible in it. Owns the lists of open locks, one for each region that this store
- * leads, guarded by a monitor each. Invariant: a lock that stands in the lock family and was
- * reported is in the list, so the resolved timestamp stays at or below its start_ts.
+ * Resolved ts: the timestamp at or below which no more commits can become visible in a region.
+ * Tracks the open locks of each region that this store leads, under one monitor per region.
+ * Invariant: every reported lock that is in the lock CF is tracked, so the resolved ts stays at or
+ * below its start_ts.
  */
 @NullMarked
 package io.rutile.txn.resolvedts;

@@ -12,12 +12,11 @@ import io.rutile.txn.mvcc.RowSink;
 import io.rutile.txn.mvcc.RowsInPlace;
 
 /**
- * Rows in key order: a merge of the lock and the write family by key, of which the write side is
- * almost always the only one with anything in it. The write cursor stays on the version that is
- * shown, and leaves its key when the next row is asked for.
+ * A forward MVCC scan. It merges the lock and write CFs by key, though there are rarely any locks.
+ * The write cursor stays on the current row's version until the next row is requested.
  */
 final class AscendingRows extends NewestRows {
-  /** Whether the write cursor is on a key that is dealt with. */
+  /** Whether the write cursor is on a key that has already been handled. */
   private boolean done;
 
   private boolean started;
@@ -63,8 +62,8 @@ final class AscendingRows extends NewestRows {
   }
 
   /**
-   * Takes rows as long as the newest version of each is visible and plain, up to the next lock. The
-   * write cursor moves to the last one, whose key counts as dealt with.
+   * Takes rows as long as the newest version of each is a visible plain Put, up to the next lock.
+   * The write cursor moves to the last one, whose key then counts as handled.
    */
   @Override
   void addAhead(RowBuffer earlier, RowSink sink, int rows) {
@@ -89,7 +88,7 @@ final class AscendingRows extends NewestRows {
     }
   }
 
-  /** Finds the rows among the entries; gives the number of entries that are dealt with. */
+  /** Finds the rows among the entries, and returns the number of entries consumed. */
   private int choose(EntriesAhead entries, RowsInPlace found) {
     long[] keys = entries.keys();
     int[] keyLengths = entries.keyLengths();
@@ -104,7 +103,7 @@ final class AscendingRows extends NewestRows {
       if (keyLength <= 0) {
         return i;
       }
-      // No encoded key begins another, so this is an older version of the key before.
+      // No encoded key is a prefix of another, so this is an older version of the previous key.
       if (shared[i] >= keyLength) {
         continue;
       }
@@ -128,7 +127,7 @@ final class AscendingRows extends NewestRows {
     return count;
   }
 
-  /** Counts as if each entry had been stepped to. */
+  /** Updates the statistics as if the cursor had stepped to each entry. */
   private void count(EntriesAhead entries, int taken) {
     int[] keyLengths = entries.keyLengths();
     int[] valueLengths = entries.valueLengths();
@@ -186,7 +185,7 @@ final class AscendingRows extends NewestRows {
     return showHeld(changed);
   }
 
-  /** The held key is deleted; seeks over the rows after it that are known to be so too. */
+  /** The held key is deleted; skips any following rows that are known to be deleted too. */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.add(heldKeyBytes(), deletedTs);
     if (skipTo != null) {
@@ -196,7 +195,7 @@ final class AscendingRows extends NewestRows {
     }
   }
 
-  /** Passes the versions that are too new: steps a few, then seeks. */
+  /** Skips the versions above the read timestamp: a few steps, then a seek. */
   private void descendToReadTs() {
     int steps = 0;
     while (isOnHeldKey() && Long.compareUnsigned(cursorTimestamp(), spec.readTs()) > 0) {
@@ -214,7 +213,7 @@ final class AscendingRows extends NewestRows {
     }
   }
 
-  /** Moves the write cursor behind the versions of the key that it is on. */
+  /** Moves the write cursor past the versions of its current key. */
   private void leaveKey() {
     done = false;
     holdKey();

@@ -7,7 +7,7 @@ import io.rutile.engine.api.DeadRanges;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The deleted rows that a scan has passed since its last other row. It tells the scan what it can
+ * The run of consecutive deleted rows that a scan is passing. It finds ranges that the scan can
  * skip, and reports long runs to {@link DeadRanges}. Owned by the scan's thread.
  */
 final class DeadRun {

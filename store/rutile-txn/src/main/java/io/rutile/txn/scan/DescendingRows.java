@@ -10,9 +10,9 @@ import io.rutile.txn.mvcc.ReadSpec;
 import io.rutile.txn.mvcc.ReadStatistics;
 
 /**
- * Rows against key order. Going down, a key's oldest version comes first, so this walks up the
- * versions with a copy of the last change at or below its timestamp; after {@link #VERSION_BOUND}
- * versions it gives up and seeks the one it wants.
+ * A reverse MVCC scan. It reaches a key's oldest version first, so it steps toward newer versions,
+ * keeping a copy of the last change at or below the read timestamp. After {@link #VERSION_BOUND}
+ * versions, it seeks to the right one instead.
  */
 final class DescendingRows extends NewestRows {
   /** Versions of one key to walk over before seeking. */
@@ -79,7 +79,7 @@ final class DescendingRows extends NewestRows {
     return isOnHeldKey() && readVersions();
   }
 
-  /** Reads the held key, on whose oldest version the write cursor is, and moves on. */
+  /** Reads the held key, starting at its oldest version, and moves to the previous key. */
   private boolean readVersions() {
     long changeTs = 0;
     int changeLength = 0;
@@ -125,7 +125,7 @@ final class DescendingRows extends NewestRows {
     return showHeld(changeTs);
   }
 
-  /** Finds the version from above, for keys with very many. */
+  /** Seeks to the visible version, for a key with many versions. */
   private boolean seekVersion() {
     byte[] key = heldKeyBytes();
     seekTo(key, TimeStamp.MAX);
@@ -157,7 +157,7 @@ final class DescendingRows extends NewestRows {
     moved(writes.seek(KeyCodec.appendTimestamp(key, timestamp)));
   }
 
-  /** The held key is deleted; seeks over the rows before it that are known to be so too. */
+  /** The held key is deleted; skips any preceding rows that are known to be deleted too. */
   private void skipDeadRows(long deletedTs) {
     byte[] skipTo = deadRun.addBefore(heldKeyBytes(), deletedTs);
     if (skipTo != null && valid) {

@@ -10,8 +10,8 @@ import io.rutile.txn.mvcc.CfStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The next lock in the way of a scan. Most ranges have none, and then a scan asks but a field.
- * Owned by the scan.
+ * A scan's cursor over the lock CF, positioned at the next lock. Most ranges have none, and then a
+ * check costs one field read. Owned by the scan.
  */
 final class LocksAhead implements AutoCloseable {
   private final boolean descends;
@@ -51,7 +51,7 @@ final class LocksAhead implements AutoCloseable {
     return locks == null;
   }
 
-  /** The order of the lock's key and the encoded key at an address. */
+  /** Compares the lock's key with the encoded key at an address. */
   int compareTo(long address, int length) {
     return OffHeap.compare(held.address(), keyLength, address, length);
   }
@@ -60,7 +60,7 @@ final class LocksAhead implements AutoCloseable {
     return OffHeap.toArray(held.address(), keyLength);
   }
 
-  /** The lock's record; afterwards this is at the next lock. */
+  /** Returns the lock's record, and advances to the next lock. */
   byte[] take() {
     EngineIterator at = locks;
     if (at == null) {

@@ -12,9 +12,8 @@ import io.rutile.txn.mvcc.CfStatistics;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Values of the default family in the order in which a scan comes upon them. The first is looked
- * up; from then on a cursor goes along, since the next value is nearly always its next entry. Owned
- * by the scan.
+ * Loads a scan's long values from the default CF. The first is a point lookup. Later ones use a
+ * cursor, since the next value is nearly always its next entry. Owned by the scan.
  */
 final class LongValues implements AutoCloseable {
   private final EngineReader reader;
@@ -57,9 +56,9 @@ final class LongValues implements AutoCloseable {
   }
 
   /**
-   * Finds the value that a transaction gave to the encoded key at an address.
+   * Finds the value that a transaction wrote for the encoded key at an address.
    *
-   * @throws io.rutile.txn.error.TxnException DefaultNotFound when it is missing
+   * @throws io.rutile.txn.error.TxnException DefaultNotFound if it is missing
    */
   void find(long key, int keyLength, long startTs) {
     boolean found = first ? lookUp(key, keyLength, startTs) : walk(key, keyLength, startTs);
@@ -109,7 +108,7 @@ final class LongValues implements AutoCloseable {
     return true;
   }
 
-  /** Up to a few steps towards the wanted key, in whichever direction it lies. */
+  /** Takes a few steps toward the wanted key, in either direction. */
   private boolean step(InPlaceCursor at, long wanted, int wantedLength) {
     int first = OffHeap.compare(at.keyAddress(), at.keyLength(), wanted, wantedLength);
     int order = first;

@@ -22,8 +22,8 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 
 /**
- * The rows of a range at a timestamp, in key order or against it, without an object or a copy for a
- * row: key and value are shown by address, good until the next call of {@link #next}.
+ * An MVCC scan of a range at a timestamp, forward or reverse, that neither allocates nor copies per
+ * row. The key and value are exposed by address, and are valid until the next {@link #next}.
  *
  * <pre>{@code
  * rows.hold();
@@ -36,19 +36,19 @@ import io.rutile.txn.record.WriteType;
  * }
  * }</pre>
  *
- * <p>The engine cannot close between hold and release, so users hold rows for a batch; within a
- * long one this lets go by itself now and then.
+ * <p>The engine cannot close between hold and release, so callers hold it for one batch at a time.
+ * Within a long batch, the scan briefly releases it every few hundred entries.
  *
- * <p>Nearly every write record is a Put with a short value and nothing else. Those are read in
- * place; any other is copied and parsed as commands do it, so the fast way knows little of the
- * format. Owned by one thread; closed before its snapshot.
+ * <p>Nearly every write record is a plain Put with a short value, which is read in place. Any other
+ * is copied and fully parsed, so the fast path needs little knowledge of the format. Owned by one
+ * thread; closed before its snapshot.
  */
 public abstract sealed class NewestRows implements AutoCloseable
     permits AscendingRows, DescendingRows {
   /** Steps to try before a seek. */
   static final int SEEK_BOUND = Threshold.of(8);
 
-  /** Entries after which the engine may close, at the latest. */
+  /** The most entries to read before briefly releasing the engine. */
   private static final int ENTRIES_HELD = Threshold.of(512);
 
   final ReadSpec spec;
@@ -57,10 +57,10 @@ public abstract sealed class NewestRows implements AutoCloseable
   final InPlaceCursor writes;
   final LocksAhead locks;
 
-  /** The encoded key that is being dealt with, when the cursor may leave it. */
+  /** A copy of the current encoded key, which stays valid when the cursor moves. */
   final OffHeapBuffer heldKey = new OffHeapBuffer();
 
-  /** A write record that the cursor may leave. */
+  /** A copy of a write record, which stays valid when the cursor moves. */
   final OffHeapBuffer heldRecord = new OffHeapBuffer();
 
   final PlainPut plain = new PlainPut();
@@ -102,13 +102,13 @@ public abstract sealed class NewestRows implements AutoCloseable
     this.longValues = new LongValues(reader, range, options, statistics.data());
   }
 
-  /** Rows in key order. */
+  /** A forward scan. */
   public static NewestRows ascending(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     return new AscendingRows(reader, spec, range, statistics);
   }
 
-  /** Rows against key order. */
+  /** A reverse scan. */
   public static NewestRows descending(
       EngineReader reader, ReadSpec spec, ScanRange range, ReadStatistics statistics) {
     return new DescendingRows(reader, spec, range, statistics);
@@ -117,14 +117,14 @@ public abstract sealed class NewestRows implements AutoCloseable
   /**
    * Moves to the next row; false at the end.
    *
-   * @throws io.rutile.txn.error.TxnException when the next key is locked or, for reads that check
-   *     it, has a newer version. The scan is past that key then and can go on
+   * @throws io.rutile.txn.error.TxnException if the next key is locked or, under RCCheckTS, has a
+   *     newer version. The scan is then past that key, and can continue
    */
   public abstract boolean next();
 
   /**
-   * Adds rows that follow and can be read many at once, as most can, until the sink has {@code
-   * rows} rows or is full. What is shown stays undefined until the next {@link #next}.
+   * Adds following rows that can be read in bulk, as most can, until the sink has {@code rows} rows
+   * or is full. The current row is undefined until the next {@link #next}.
    *
    * @param earlier rows that the sink must get first
    */
@@ -133,14 +133,14 @@ public abstract sealed class NewestRows implements AutoCloseable
   abstract boolean descends();
 
   /**
-   * Whether there was a lock or a version above the timestamp, so that a read of the same data at a
-   * later timestamp may give something else.
+   * Whether the scan encountered a lock or a version above its timestamp, so that a read of the
+   * same data at a later timestamp may differ.
    */
   public final boolean sawUnsettled() {
     return unsettled;
   }
 
-  /** Begins a stretch of use: rows may be moved and read until {@link #release}. */
+  /** Pins the engine. The scan may be used until {@link #release}. */
   public final void hold() {
     writes.hold();
     try {
@@ -169,12 +169,12 @@ public abstract sealed class NewestRows implements AutoCloseable
     return valueAddress;
   }
 
-  /** 0 when only keys were asked for. */
+  /** 0 for a key-only scan. */
   public final int valueLength() {
     return valueLength;
   }
 
-  /** When the row was committed; 0 when its value was taken from a lock. */
+  /** The row's commit_ts; 0 if its value was read from a lock. */
   public final long commitTs() {
     return commitTs;
   }
@@ -189,7 +189,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     lockValue.close();
   }
 
-  /** After each move of the write cursor. */
+  /** Must be called after each move of the write cursor. */
   final void moved(boolean isValid) {
     valid = isValid;
     if (isValid) {
@@ -222,7 +222,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return ~OffHeap.getBigEndianLong(writes.keyAddress() + cursorKeyLength());
   }
 
-  /** Remembers the key that the write cursor is on. */
+  /** Copies the key that the write cursor is on into {@link #heldKey}. */
   final void holdKey() {
     int length = cursorKeyLength();
     OffHeap.copy(writes.keyAddress(), heldKey.reserve(length), length);
@@ -249,7 +249,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return OffHeap.toArray(heldKey.address(), heldKeyLength);
   }
 
-  /** Shows the Put in {@link #plain}; always true. */
+  /** Makes the Put in {@link #plain} the current row. Always returns true. */
   final boolean showPlain(long key, int length, long timestamp) {
     keyAddress = key;
     keyLength = length;
@@ -267,10 +267,10 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /**
-   * From the version that the write cursor is on down to the held key's newest Put or Delete; over
-   * long runs of other records it jumps as they tell.
+   * Walks from the write cursor's version to the held key's newest Put or Delete. Last-change hints
+   * skip long runs of other records.
    *
-   * @return the commit_ts of the record that is now held, or 0 when there is none
+   * @return the commit_ts of the record that is now held, or 0 if there is none
    */
   final long walkToChange() {
     while (isOnHeldKey()) {
@@ -317,7 +317,7 @@ public abstract sealed class NewestRows implements AutoCloseable
     return parsed.type() == WriteType.DELETE;
   }
 
-  /** Shows the held record's value, if readers may see it at this timestamp and there is one. */
+  /** Makes the held record the current row, if it is a visible Put. */
   final boolean showHeld(long timestamp) {
     if (timestamp == 0 || parsed.type() != WriteType.PUT || !parsed.isUsableAt(spec.readTs())) {
       return false;
@@ -344,15 +344,15 @@ public abstract sealed class NewestRows implements AutoCloseable
   }
 
   /**
-   * Whether the value of a key is to be taken from its lock.
+   * Whether to read the key's value from its lock.
    *
-   * @throws io.rutile.txn.error.TxnException when the lock is in the way
+   * @throws io.rutile.txn.error.TxnException if the lock blocks the read
    */
   final boolean readsThrough(byte[] key, byte[] lock) {
     return LockCheck.check(key, LockCodec.decode(lock), spec) == LockCheck.Verdict.READ_THROUGH;
   }
 
-  /** Shows the value that the lock of the held key will commit; false for a deletion. */
+  /** Makes the value in the held key's lock the current row; false for a deletion. */
   final boolean showLocked(byte[] record) {
     if (!(LockCodec.decode(record) instanceof Lock lock) || lock.type() != LockType.PUT) {
       return false;

@@ -3,9 +3,8 @@ package io.rutile.txn.scan;
 import io.rutile.base.memory.OffHeap;
 
 /**
- * A write record of the kind that nearly all are, read where it lies: a Put of a short or long
- * value with no further field but its source, which imported and replicated rows have. Owned by one
- * thread.
+ * Parses the most common kind of write record in place: a Put of a short or long value with no
+ * other field except txn_source, which imported and replicated rows have. Owned by one thread.
  */
 final class PlainPut {
   private static final long CONTINUES = 0x8080808080808080L;
@@ -14,7 +13,7 @@ final class PlainPut {
   private long valueAddress;
   private int valueLength;
 
-  /** Whether the record is such a one; then this shows it. */
+  /** Parses a record, and returns whether it is a plain Put. */
   boolean read(long address, int length) {
     if (length < 2 || OffHeap.getByte(address) != 'P') {
       return false;
@@ -58,7 +57,7 @@ final class PlainPut {
     return at == end ? end : at + 1;
   }
 
-  /** Whether the value stands in the record, not in the default family. */
+  /** Whether the value is inlined, rather than in the default CF. */
   boolean isShort() {
     return valueAddress != 0;
   }

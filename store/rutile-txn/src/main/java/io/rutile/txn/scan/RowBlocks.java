@@ -81,7 +81,7 @@ public final class RowBlocks implements BlockScanner {
   @Override
   public boolean get(byte[] key, RowSink sink) {
     byte[] encodedKey = KeyCodec.encode(key);
-    unsettled = true; // A lookup does not tell what lies above its timestamp.
+    unsettled = true; // A point lookup does not detect newer versions.
     KvRow row = pointsFrom(encodedKey).get(encodedKey);
     if (row == null) {
       return false;
@@ -90,7 +90,7 @@ public final class RowBlocks implements BlockScanner {
     return true;
   }
 
-  /** One getter serves keys in ascending order; any other key begins with a new one. */
+  /** One getter serves keys in ascending order; any other key needs a new one. */
   private PointGetter pointsFrom(byte[] encodedKey) {
     PointGetter open = points;
     if (open == null || Bytes.compare(lastPoint, encodedKey) > 0) {

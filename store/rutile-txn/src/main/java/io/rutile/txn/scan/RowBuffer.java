@@ -7,7 +7,7 @@ import io.rutile.txn.mvcc.RowSink;
 import io.rutile.txn.mvcc.RowsInPlace;
 
 /**
- * Batches the rows of a cursor that shows one at a time. A sink checks keys, matches the row layout
+ * Batches the rows of a scan that yields one at a time. A sink checks keys, matches the row layout
  * and grows its columns once per call, which costs more than copying a short row. Owned by one
  * thread.
  */

@@ -1,12 +1,12 @@
 package io.rutile.txn.scan;
 
 /**
- * What to scan.
+ * The bounds and options of a scan.
  *
- * @param lower first encoded key, inclusive; empty for no bound
- * @param upper encoded key, exclusive; empty for no bound
- * @param keyOnly whether values are left out
- * @param rows how many rows are wanted, as far as that is known; 0 when it is not
+ * @param lower encoded key, inclusive; empty for unbounded
+ * @param upper encoded key, exclusive; empty for unbounded
+ * @param keyOnly whether values are omitted
+ * @param rows the expected number of rows; 0 if unknown
  */
 public record ScanRange(byte[] lower, byte[] upper, boolean keyOnly, long rows) {
   public ScanRange(byte[] lower, byte[] upper, boolean keyOnly) {

@@ -1,6 +1,6 @@
 /**
- * Scans for many rows: of each key in a range the newest value at a timestamp, as {@code
- * io.rutile.txn.mvcc} finds it for one key, but shown where the engine has it instead of copied.
+ * MVCC range scans. They find the same versions as the point reads in {@code io.rutile.txn.mvcc},
+ * but return rows in place instead of copying them.
  */
 @NullMarked
 package io.rutile.txn.scan;

@@ -3,12 +3,12 @@ package io.rutile.txn.scheduler;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * Accounts of the writes under way. Ordinary work is refused while too many bytes wait to be
- * written, while too much memory is held by requests, or when flow control says so; system and
- * high-priority work only adds to the accounts. Safe for use by any thread.
+ * Admission control for writes. Ordinary work is rejected while the pending write bytes or the
+ * requests' memory exceed their limits, or when flow control rejects it. System and high-priority
+ * work is counted but always admitted. Thread-safe.
  */
 final class AdmissionControl {
-  /** Rough memory of a running command beside its request's bytes. */
+  /** The approximate memory of a running command, beyond its request's bytes. */
   private static final long COMMAND_OVERHEAD_BYTES = 1024;
 
   private final AtomicLong pendingWriteBytes = new AtomicLong();
@@ -52,7 +52,7 @@ final class AdmissionControl {
     memoryBytes.addAndGet(-(bytes + COMMAND_OVERHEAD_BYTES));
   }
 
-  /** How much work is under way, as its overhead tells. */
+  /** The number of commands in flight, derived from their overhead. */
   long running() {
     return Math.max(0, memoryBytes.get() - pendingWriteBytes.get()) / COMMAND_OVERHEAD_BYTES;
   }

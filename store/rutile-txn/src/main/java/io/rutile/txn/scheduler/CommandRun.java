@@ -63,7 +63,7 @@ final class CommandRun<R extends Message> {
   private final Tracker tracker;
   private final RequestMemory memory;
 
-  /** Whether the command is being processed, or was refused before it could be. */
+  /** Whether the command is being processed, or was rejected before it could be. */
   private final AtomicBoolean begun = new AtomicBoolean();
 
   private volatile Timers.Timeout deadline = () -> false;
@@ -96,7 +96,7 @@ final class CommandRun<R extends Message> {
     }
   }
 
-  /** The latches are others' now: refuses the command when there is no use in waiting for them. */
+  /** While the command waits for latches, fails it early at its deadline or on a region error. */
   private void watchWait() {
     long left = context.deadlineNanos() - scheduler.parts().clock().monotonicNanos();
     Timers.Timeout timeout =
@@ -105,7 +105,7 @@ final class CommandRun<R extends Message> {
     if (begun.get()) {
       timeout.cancel();
     } else if (scheduler.parts().raftKv().rowCacheReader(context) == null) {
-      // The region cannot be read at once. Perhaps it cannot be written either.
+      // The region has no valid lease, so it may not accept writes either.
       dispatcher.resume(request, this::checkRegion);
     }
   }
@@ -130,7 +130,7 @@ final class CommandRun<R extends Message> {
         });
   }
 
-  /** Answers a command that still waits for its latches. */
+  /** Fails a command that is still waiting for its latches. */
   private void refuse(RegionErrorException error) {
     if (begun.compareAndSet(false, true)) {
       deadline.cancel();
@@ -146,7 +146,7 @@ final class CommandRun<R extends Message> {
         : RegionErrors.flashbackInProgress(snapshot.regionId(), startTs);
   }
 
-  /** Runs on the thread that gave the last latch. */
+  /** Runs on the thread that released the last latch needed. */
   private void latched() {
     // The event loop is about to wake up for the response of the command that held the latch.
     dispatcher.resume(request, work.isShort(), this::begin);
@@ -218,7 +218,7 @@ final class CommandRun<R extends Message> {
     process(snapshot, false);
   }
 
-  /** Goes on at once when the stage is complete, else as a task of its own once it is. */
+  /** Runs the step immediately if the stage is complete, or else on the pool once it is. */
   private void onPool(CompletableFuture<?> stage, Runnable step) {
     if (stage.isDone()) {
       step.run();
@@ -323,9 +323,9 @@ final class CommandRun<R extends Message> {
   }
 
   /**
-   * The RaftKv tells of a region error only when the write will not be applied, or when this store
-   * serves nothing of the region until the write has been settled. Of any other failure nothing is
-   * known: the locks stay in memory, so that no reader passes them by.
+   * RaftKv reports a region error only if the write will not be applied, or this store will not
+   * serve the region until its outcome is decided. After any other failure the outcome is unknown,
+   * so the memory locks are kept, and no reader can miss them.
    */
   private void lost(WriteResult<R> result, Throwable failure) {
     if (failure instanceof RegionErrorException) {
@@ -372,7 +372,7 @@ final class CommandRun<R extends Message> {
     }
   }
 
-  /** Ends the run, and answers unless that was done once the write was proposed. */
+  /** Ends the run, and responds unless a pipelined response was already sent. */
   private void answer(@Nullable R response, @Nullable Throwable broken) {
     leave();
     metrics.finished(scheduler.parts().clock().monotonicNanos() - tracker.arrivedNanos());

@@ -21,11 +21,11 @@ import java.util.function.LongPredicate;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A transactional command as {@link Work}.
+ * Adapts a transactional command to {@link Work}.
  *
- * @param noteBefore tells of a region whether somebody wants to know what its keys had before
- * @param waits where a request that meets a lock goes; {@link LockWaits#never} for commands that
- *     step over locks or refuse them
+ * @param noteBefore whether to record old values, by region ID
+ * @param waits handles a request that must wait for a lock; {@link LockWaits#never} for commands
+ *     that never do
  */
 public record CommandWork<R extends Message>(
     Command<R> command,

@@ -8,14 +8,14 @@ import java.util.concurrent.CompletionStage;
 import java.util.concurrent.ConcurrentHashMap;
 
 /**
- * Writes whose requests were answered once they were proposed, until they are applied or lost.
- * Commands meet them by their latches; whoever looks at locks without latches waits for them here,
- * or it would miss a lock that its client has been told of. Safe for use by any thread.
+ * Tracks pipelined writes, which are answered at proposal, until they are applied or lost. Commands
+ * wait for them on their latches. Readers that list locks without latches must wait here, or they
+ * could miss a lock that its client already holds. Thread-safe.
  */
 final class EarlyAnswers {
   private final Map<Long, Set<CompletableFuture<Void>>> byRegion = new ConcurrentHashMap<>();
 
-  /** Notes a write of a region before its request is answered. */
+  /** Registers a write before its request is answered. */
   void add(long regionId, CompletableFuture<Void> settled) {
     byRegion.compute(
         regionId,
@@ -36,7 +36,7 @@ final class EarlyAnswers {
         });
   }
 
-  /** Completes when the writes of a region that were answered so far are settled. */
+  /** Completes when the region's writes answered so far are applied or lost. */
   CompletionStage<Void> settled(long regionId) {
     Set<CompletableFuture<Void>> open = byRegion.get(regionId);
     return open == null

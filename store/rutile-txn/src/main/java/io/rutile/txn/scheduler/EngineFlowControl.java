@@ -13,17 +13,17 @@ import java.util.concurrent.TimeUnit;
 import java.util.concurrent.atomic.LongAdder;
 
 /**
- * Holds writes back before the engine has to: what the engine stalls, it stalls for everybody, log
- * application of followers included, while a refused client backs off alone.
+ * Throttles writes before the engine has to stall. An engine stall blocks everything, including
+ * apply on followers, while a rejected client backs off alone.
  *
- * <p>Two signs of pressure, looked at once a second. Too many files at level 0: flushes come faster
- * than compactions, so writes are let in at a rate, at first somewhat below what came in before,
- * less with every look at which the files have not become fewer; once they are few enough the rate
- * grows until nobody needs it. A large debt of compaction: of all writes a share is refused that
- * rises from none at the soft limit to all at the hard one.
+ * <p>Two signals are sampled once a second. Too many L0 files mean that flushes outpace
+ * compactions, so writes are rate-limited. The limit starts somewhat below the previous throughput,
+ * and drops with each sample in which the file count has not fallen. Once the count is low enough,
+ * the limit grows until it is no longer needed. Pending compaction bytes make a fraction of writes
+ * fail, rising from none at the soft limit to all at the hard limit.
  *
- * <p>While there is no pressure, a write passes at the cost of one counter. Safe for use by any
- * thread; {@link #observe} is called by one at a time.
+ * <p>Without pressure, a write costs one counter update. Thread-safe; {@link #observe} is called by
+ * one thread at a time.
  */
 public final class EngineFlowControl implements FlowControl {
   private static final long NO_LIMIT = Long.MAX_VALUE;
@@ -32,10 +32,10 @@ public final class EngineFlowControl implements FlowControl {
   private static final double CUT = 0.9;
   private static final double GROWTH = 1.25;
 
-  /** Of the newest look at level 0 in its average. */
+  /** The weight of the latest sample in the L0 moving average. */
   private static final double AVERAGE_WEIGHT = 0.1;
 
-  /** When writes are held back. */
+  /** The thresholds of flow control. */
   @Section("storage.flow-control")
   public record Settings(
       @Setting(
@@ -135,7 +135,7 @@ public final class EngineFlowControl implements FlowControl {
         metrics.gauge("tikv_scheduler_pending_compaction_bytes", "Pending compaction bytes", "cf");
   }
 
-  /** Changes the settings; what follows from them is seen at the next look. */
+  /** Changes the settings, which take effect at the next sample. */
   public void setSettings(Settings changed) {
     settings = changed;
   }
@@ -166,11 +166,11 @@ public final class EngineFlowControl implements FlowControl {
     if (tokens <= 0) {
       return false;
     }
-    tokens -= bytes; // one write may go into debt, so that a large one passes at all
+    tokens -= bytes; // one write may go into debt, so that a large one can pass
     return true;
   }
 
-  /** Looks at the engine. */
+  /** Samples the engine's statistics, and adjusts the limits. */
   public synchronized void observe(EngineStatistics engine) {
     long now = clock.monotonicNanos();
     double seconds = Math.max(1, now - observedNanos) / (double) TimeUnit.SECONDS.toNanos(1);

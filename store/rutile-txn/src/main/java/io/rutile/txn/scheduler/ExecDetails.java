@@ -13,11 +13,11 @@ import io.rutile.proto.kvrpcpb.PrewriteResponse;
 import io.rutile.proto.kvrpcpb.ResolveLockResponse;
 import io.rutile.proto.kvrpcpb.TxnHeartBeatResponse;
 
-/** Puts the execution details into the response to a write. Stateless. */
+/** Attaches execution details to the response of a write. */
 final class ExecDetails {
   private ExecDetails() {}
 
-  /** The response with its details; as it is when it has no place for them. */
+  /** Returns the response with the details, or unchanged if it has no field for them. */
   @SuppressWarnings("unchecked") // A message is rebuilt as the same kind of message.
   static <R extends Message> R in(R response, ExecDetailsV2 details) {
     return (R)

@@ -1,11 +1,11 @@
 package io.rutile.txn.scheduler;
 
-/** Decides under engine pressure whether ordinary writes are taken in. Safe for any thread. */
+/** Decides whether ordinary writes are admitted while the engine is under pressure. Thread-safe. */
 @FunctionalInterface
 public interface FlowControl {
-  /** Takes everything. */
+  /** Admits everything. */
   FlowControl OPEN = bytes -> true;
 
-  /** Whether a write of about {@code bytes} may come in now. */
+  /** Whether a write of about {@code bytes} is admitted now. */
   boolean admits(long bytes);
 }

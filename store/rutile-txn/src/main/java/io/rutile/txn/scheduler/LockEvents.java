@@ -5,7 +5,7 @@ import io.rutile.txn.command.action.ReleasedLock;
 import java.util.List;
 
 /**
- * Hears of locks that came and went, while the latches of their keys are still held. Must not block
+ * Notified of acquired and released locks, while their keys' latches are still held. Must not block
  * or throw.
  */
 public interface LockEvents {

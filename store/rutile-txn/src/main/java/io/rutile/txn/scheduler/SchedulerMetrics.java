@@ -12,7 +12,7 @@ import java.util.Map;
 import java.util.Objects;
 import java.util.concurrent.ConcurrentHashMap;
 
-/** What the scheduler counts, by kind of command. Names and labels are TiKV's. */
+/** The scheduler's metrics by command type, with TiKV's names and labels. */
 public final class SchedulerMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 26);
   private static final double[] KEYS = Histogram.exponentialBuckets(1.0, 2.0, 21);
@@ -83,17 +83,17 @@ public final class SchedulerMetrics {
             "tikv_scheduler_kv_command_key_write", "Keys written by a command", KEYS, "type");
   }
 
-  /** Counts a request that was taken in. */
+  /** Counts a received request. */
   public void request(String tag) {
     kind(tag).requests.increment();
   }
 
-  /** Counts requests that were taken in together. */
+  /** Counts requests that were received together. */
   public void requests(String tag, int count) {
     kind(tag).requests.add(count);
   }
 
-  /** Counts a command that begins. */
+  /** Counts a started command. */
   void began(Priority priority) {
     Objects.requireNonNull(priorities.get(priority)).increment();
   }
@@ -156,12 +156,12 @@ public final class SchedulerMetrics {
       data.add(statistics.data());
     }
 
-    /** The region could not be read. */
+    /** Counts a failure to get a snapshot. */
     void unread() {
       unread.increment();
     }
 
-    /** What was read did not allow the command, or could not be worked with. */
+    /** Counts a command that failed during processing. */
     void refused() {
       refused.increment();
     }

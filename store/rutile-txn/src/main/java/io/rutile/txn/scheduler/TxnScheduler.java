@@ -22,27 +22,27 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Runs {@link Work}: one after the other where keys are shared, at the same time where not.
+ * The transaction scheduler. Runs {@link Work} serially where keys overlap, and concurrently
+ * otherwise.
  *
- * <p>The way of a command: admission and latches on the calling thread; snapshot and {@code
- * process} in one task on the pool, or {@linkplain Dispatcher on the calling thread}; the proposal;
- * then, on the thread that completes it, memory locks are taken back, waiters for released locks
- * are found, latches are given back (which passes the next commands to their event loops or the
- * pool) and the reply completes. The snapshot's term is fixed in the proposal, so that a change of
- * leader in between fails it.
+ * <p>A command is admitted and acquires its latches on the calling thread. It takes its snapshot
+ * and is processed in one task on the pool, or {@linkplain Dispatcher on the calling thread}, and
+ * is then proposed. The thread that completes the proposal releases the memory locks, wakes lock
+ * waiters, releases the latches (which dispatches the next commands) and responds. The proposal
+ * carries the snapshot's term, so a leader change in between fails it.
  *
- * <p>All runs that one request needs, because it goes on in batches or had to wait for a lock, have
- * its one deadline. Who waits for latches when it comes is answered then, and so is who waits in a
- * region that takes no writes.
+ * <p>A request may need several runs, because it works in batches or waits for a lock, and they
+ * share one deadline. A command that is waiting for latches fails at its deadline, or as soon as
+ * its region is found not to accept writes.
  *
- * <p>Threads: any may schedule; nothing blocks.
+ * <p>Thread-safe and non-blocking.
  */
 public final class TxnScheduler {
   /**
-   * What a scheduler works with.
+   * The scheduler's dependencies.
    *
-   * @param locks hears of locks that come and go
-   * @param statuses is told which transactions were committed
+   * @param locks notified of acquired and released locks
+   * @param statuses records committed transactions
    * @param memory limits what commands read
    */
   public record Parts(
@@ -84,8 +84,8 @@ public final class TxnScheduler {
   }
 
   /**
-   * Says whether commands whose writes are {@link WriteResult#amendable} are answered once they are
-   * proposed. Their latches are held until the write is applied or lost all the same.
+   * Sets whether commands whose writes are {@link WriteResult#amendable} are answered at proposal.
+   * Their latches are still held until the write is applied or lost.
    */
   public void setPipelined(boolean answersEarly) {
     pipelined = answersEarly;
@@ -100,29 +100,29 @@ public final class TxnScheduler {
   }
 
   /**
-   * Completes when every write of the region that was answered so far can be read: for those who
-   * look at locks without latches.
+   * Completes when the region's writes answered so far are readable. For readers that list locks
+   * without latches.
    */
   public CompletionStage<Void> answeredWrites(long regionId) {
     return early.settled(regionId);
   }
 
-  /** Bytes of writes that are under way. */
+  /** The size of the writes in flight. */
   public long pendingWriteBytes() {
     return admission.pendingWriteBytes();
   }
 
-  /** Memory that writes under way take. */
+  /** The memory held by writes in flight. */
   public long memoryBytes() {
     return admission.memoryBytes();
   }
 
-  /** What they may take. */
+  /** The limit of {@link #memoryBytes}. */
   public long memoryQuota() {
     return admission.memoryQuota();
   }
 
-  /** Commands that are under way. */
+  /** The number of commands in flight. */
   public long runningCommands() {
     return admission.running();
   }
@@ -152,9 +152,10 @@ public final class TxnScheduler {
   }
 
   /**
-   * Counts a write that needs nothing else of the scheduler among its own.
+   * Applies admission control to a write that bypasses the rest of the scheduler.
    *
-   * @return why it has to be refused, or null: then {@link #leave} must follow with the same bytes
+   * @return the error if it is rejected; otherwise null, and {@link #leave} must follow with the
+   *     same bytes
    */
   public @Nullable RegionErrorException enter(String tag, Context context, long bytes) {
     return enter(tag, context, bytes, false);
@@ -177,7 +178,7 @@ public final class TxnScheduler {
     return RegionErrors.serverIsBusy("scheduler is busy");
   }
 
-  /** Runs work that follows from work admitted before; it is not refused for lack of room. */
+  /** Runs the continuation of admitted work, which is never rejected as busy. */
   <R extends Message> void resume(
       Work<R> work, CompletableFuture<R> reply, RequestContext request) {
     admission.enter(work.writeBytes(), true);

@@ -3,9 +3,8 @@ package io.rutile.txn.scheduler;
 import io.rutile.txn.command.TxnStatusView;
 
 /**
- * Commit timestamps of recently committed transactions, in a table of fixed size: each start_ts has
- * {@link #WAYS} possible places, and a new entry drives out the oldest transaction there. Safe for
- * use by any thread.
+ * A fixed-size cache of the commit_ts of recently committed transactions. It is {@link #WAYS}-way
+ * set associative, and a new entry evicts the oldest transaction of its set. Thread-safe.
  */
 public final class TxnStatusCache implements TxnStatusView {
   private static final int WAYS = 4;

@@ -37,7 +37,10 @@ public interface Work<R extends Message> {
     return false;
   }
 
-  /** System work finishes other work: high priority, never refused for pressure. */
+  /**
+   * Whether this is system work, which finishes other work. It runs at high priority and is never
+   * rejected as busy.
+   */
   boolean isSystem();
 
   /** Whether it settles or maintains a transaction's locks, and returns no values. */
@@ -45,37 +48,37 @@ public interface Work<R extends Message> {
     return false;
   }
 
-  /** Whether an almost full disk must take the write. */
+  /** Whether the write is allowed on an almost full disk. */
   boolean allowedOnAlmostFullDisk();
 
-  /** Whether this is a step of a flashback, the only work that its region does meanwhile. */
+  /** Whether this is a flashback step, the only work that a region in flashback accepts. */
   boolean isFlashback();
 
   /**
-   * What {@link #process} has to wait for, once the latches are held and the snapshot is taken;
-   * null for nothing. A failed stage refuses the work.
+   * A stage that {@link #process} must wait for, once the latches are held and the snapshot is
+   * taken; null for none. A failed stage fails the work.
    */
   @Nullable CompletionStage<?> ready(RegionSnapshot snapshot);
 
   /**
-   * Computes what to write; under the latches. Refuses by throwing. Short work may be abandoned at
-   * any read, and is then processed again.
+   * Computes what to write, under the latches, and throws to fail the request. Short work may be
+   * abandoned at any read, and is then processed again.
    *
-   * @param statistics counts of what was read, added to
-   * @param memory is released when the work ends
+   * @param statistics read statistics, which it adds to
+   * @param memory released when the work ends
    */
   WriteResult<R> process(RegionSnapshot snapshot, ReadStatistics statistics, MemoryAccount memory);
 
   /**
-   * Takes over a request that has to wait for a lock: it must complete {@code reply} in the end, or
-   * run {@code again}, which processes the work anew. Called under the latches, so no release of
-   * that lock can be missed.
+   * Takes over a request that has to wait for a lock. It must eventually complete {@code reply}, or
+   * run {@code again} to process the work again. Called under the latches, so no release of that
+   * lock can be missed.
    */
   void waitForLock(LockWait wait, CompletableFuture<R> reply, Runnable again);
 
-  /** The response to a request that the region did not take. */
+  /** The response for a region error. */
   R regionError(Error error);
 
-  /** The response to a request that was refused; may rethrow what is not the request's fault. */
+  /** The response for a rejected request. May rethrow an error that is not the request's fault. */
   R refused(RutileException refusal);
 }

@@ -2,14 +2,14 @@ package io.rutile.txn.storage;
 
 import java.util.List;
 
-/** Takes the responses of requests that were handed over together, those of a group at a time. */
+/** Receives the responses to requests that were submitted together, one group at a time. */
 @FunctionalInterface
 public interface BatchSink<R> {
   /**
-   * Takes the responses of some of the requests.
+   * Receives some of the responses.
    *
-   * @param indexes for each response the position of its request in the list that was handed over;
-   *     belongs to the callee
+   * @param indexes for each response, the position of its request in the submitted list; the callee
+   *     may keep the array
    */
   void accept(int[] indexes, List<R> responses);
 }

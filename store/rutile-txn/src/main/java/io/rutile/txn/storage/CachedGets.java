@@ -18,7 +18,7 @@ import org.jspecify.annotations.Nullable;
  * Answers point gets from the row cache, on the calling thread and without a snapshot. A miss, or
  * any unusual request or region state, takes the general read path, which also reports errors.
  *
- * <p>One instance serves one frame; owned by the thread that hands it over.
+ * <p>One instance serves one frame; owned by the thread that submits it.
  */
 final class CachedGets<Q, R> {
   /** Responses are not reserved here, so the read pool serves the rest of a huge frame. */
@@ -32,13 +32,11 @@ final class CachedGets<Q, R> {
   private final int[] left;
   private int leftCount;
 
-  /** Where the answers of the current run of one region begin: they are not confirmed yet. */
+  /** The start of the unconfirmed responses, which are all for one region. */
   private int runStart;
 
   /**
-   * Prepares for a frame.
-   *
-   * @param answer the response from rows at hand, or null
+   * @param answer serves a request from the row cache, or returns null
    */
   CachedGets(
       RaftKv raftKv,
@@ -53,7 +51,7 @@ final class CachedGets<Q, R> {
     this.left = new int[requests];
   }
 
-  /** The answer to a get that came alone, or null when it is left to the read pool. */
+  /** Serves a single get, or returns null to leave it to the read pool. */
   static <Q, R> @Nullable R one(
       RaftKv raftKv,
       Q request,

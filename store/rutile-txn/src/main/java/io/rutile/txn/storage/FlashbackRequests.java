@@ -25,12 +25,12 @@ import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The two requests of a flashback. Preparing it puts the region into a state of its own, which
- * keeps everybody else out, before locks are rolled back; finishing it leaves that state when the
- * old values stand and are committed. Both may be repeated. A caller prepares all its ranges of a
- * region before it finishes any.
+ * Serves the two flashback requests. Prepare puts the region into the flashback state, which blocks
+ * other requests, and then rolls back its locks. Finish leaves that state once the old values are
+ * restored and committed. Both are idempotent. A caller must prepare all its ranges of a region
+ * before it finishes any.
  *
- * <p>Safe for use by any thread.
+ * <p>Thread-safe.
  */
 final class FlashbackRequests {
   private final RaftKv raftKv;
@@ -124,7 +124,9 @@ final class FlashbackRequests {
     return !response.hasRegionError() && response.getError().isEmpty();
   }
 
-  /** Checks the range, and that GC has not passed the version. The caller has to keep it so. */
+  /**
+   * Checks the range, and that GC has not passed the version. The caller must keep holding GC back.
+   */
   private <R extends Message> @Nullable R refusal(
       Command<R> command, ByteString start, ByteString end, long version) {
     TxnError error = checks.range(command.tag(), command.context(), start, end);

@@ -18,9 +18,9 @@ import java.util.concurrent.CompletionException;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Regions that a query needs beside its own, as when an index names rows. Only what can be read at
- * once is given: the query holds a thread and a snapshot, and its client can ask for the rest
- * itself. Any thread may ask.
+ * Opens other regions that a query needs, as in an index lookup. Only regions that can be read
+ * immediately are opened, since the query holds a thread and a snapshot, and its client can fetch
+ * the rest itself. Thread-safe.
  */
 public final class FurtherRegions {
   private final RaftKv raftKv;
@@ -32,19 +32,19 @@ public final class FurtherRegions {
   }
 
   /**
-   * What a query is given.
+   * The result of opening a region.
    *
-   * @param snapshot which the caller closes; null when this store does not lead the region, when it
-   *     would have to ask its peers, and when a lock or a flashback is in the way
-   * @param keys for which the answer is the same, so that nobody asks for each of them
+   * @param snapshot closed by the caller; null if this store does not lead the region, has no valid
+   *     lease, or a lock or flashback blocks the read
+   * @param keys the range with the same result, so that its keys need not be tried one by one
    */
   public record Answer(@Nullable RegionSnapshot snapshot, KeyRange keys) {}
 
   /**
-   * Opens the region that has a key.
+   * Opens the region that contains a key.
    *
-   * @param context of the query
-   * @param keys all that may ever be read in the snapshot: locks in memory are looked for once,
+   * @param context the query's context
+   * @param keys all keys that may be read from the snapshot, since memory locks are checked once,
    *     before it is taken
    */
   public Answer open(Context context, ReadSpec spec, byte[] encodedKey, KeyRange keys) {

@@ -14,9 +14,9 @@ import java.util.Map;
 import java.util.function.Function;
 
 /**
- * Runs point gets that arrived together: those of one region that ask in the same way become one
- * task with one snapshot. A read that may have to wait for its snapshot (another replica's, a stale
- * one) runs alone, so that it holds up no other.
+ * Runs point gets that arrived together. Those with the same region and options share one task and
+ * one snapshot. A replica or stale read may have to wait for its snapshot, so it runs alone and
+ * delays no other.
  */
 final class GetGroups {
   private static final int INITIAL_READS = Threshold.of(32);
@@ -48,10 +48,10 @@ final class GetGroups {
   private GetGroups() {}
 
   /**
-   * Runs the reads and answers them a group at a time.
+   * Runs the reads and responds one group at a time.
    *
-   * @param indexes under which position the sink is told of each read
-   * @param broken the response to a read that failed because the store is broken
+   * @param indexes the position to report to the sink for each read
+   * @param broken builds the response for an internal error
    */
   static <R> void run(
       ReadExecutor executor,
@@ -95,8 +95,8 @@ final class GetGroups {
   }
 
   /**
-   * Reads of one task and the responses that are not handed on yet. Used by the thread that hands
-   * the reads over, then by whichever thread runs the task.
+   * The reads of one task, and their unsent responses. Used by the submitting thread, then by the
+   * thread that runs the task.
    */
   private static final class Group<R> implements ReadExecutor.Sink<R> {
     private final Context context;

@@ -12,9 +12,7 @@ import java.util.List;
 import java.util.Map;
 import java.util.concurrent.ConcurrentHashMap;
 
-/**
- * What pushed-down queries cost, by kind of query, under TiKV's names. Safe for use by any thread.
- */
+/** Coprocessor metrics by request type, under TiKV's names. Thread-safe. */
 final class QueryMetrics {
   private static final double[] SECONDS = Histogram.exponentialBuckets(0.00001, 2.0, 26);
   private static final double[] KEYS = Histogram.exponentialBuckets(1.0, 2.0, 20);
@@ -90,11 +88,11 @@ final class QueryMetrics {
             "req",
             "priority");
     List.of("coprocessor_select", "coprocessor_index")
-        .forEach(this::kind); // there from the start, as alerts need it
+        .forEach(this::kind); // alerts need these series from startup
   }
 
   /**
-   * @param tag the kind's name among all requests; that among queries is its end
+   * @param tag the command's tag; the label omits its {@code coprocessor_} prefix
    */
   Kind kind(String tag) {
     Kind kind = kinds.get(tag);
@@ -103,7 +101,7 @@ final class QueryMetrics {
         : kind;
   }
 
-  /** The region did not take a query. */
+  /** Counts a query that failed with a region error. */
   void regionError(Error error) {
     String reason =
         error.getAllFields().keySet().stream()
@@ -114,13 +112,13 @@ final class QueryMetrics {
     errors.labels(reason).increment();
   }
 
-  /** A query was refused, or found a lock. */
+  /** Counts a query that was rejected or found a lock. */
   void refused(RutileException refusal) {
     String code = refusal.code();
     errors.labels(code.substring(code.lastIndexOf(':') + 1)).increment();
   }
 
-  /** The series of one kind of query. */
+  /** The series of one request type. */
   final class Kind {
     private final Histogram.Child duration;
     private final Histogram.Child wait;
@@ -151,7 +149,7 @@ final class QueryMetrics {
       duration.observeNanos(nanos);
     }
 
-    /** It has read what it wanted. */
+    /** Records a completed read. */
     void read(long waitedNanos, long handledNanos, int bytes, ReadStatistics statistics) {
       wait.observeNanos(waitedNanos);
       handle.observeNanos(handledNanos);

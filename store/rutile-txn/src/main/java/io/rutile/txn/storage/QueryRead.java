@@ -12,8 +12,8 @@ import io.rutile.txn.request.RequestSnapshot;
 import io.rutile.txn.usage.Tracker;
 
 /**
- * A read that is measured by itself: of a query it is known what it cost, unlike of a get. It waits
- * until there is room for its answer.
+ * Wraps a coprocessor read: records per-request metrics, which gets do not have, and waits for
+ * response memory before it runs.
  */
 record QueryRead<R extends Message>(
     TxnRead<R> read,

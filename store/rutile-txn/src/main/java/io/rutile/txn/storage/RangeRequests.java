@@ -25,7 +25,7 @@ import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 import org.jspecify.annotations.Nullable;
 
-/** Requests that remove whole ranges, below transactions. Any thread. */
+/** DeleteRange and UnsafeDestroyRange, which bypass transactions. Thread-safe. */
 final class RangeRequests {
   private static final String UNBOUNDED = "the range needs a start key and an end key";
 
@@ -41,7 +41,7 @@ final class RangeRequests {
     this.clock = clock;
   }
 
-  /** Removes a range of all data families through replication, whatever transactions hold it. */
+  /** Deletes a range from all data CFs through Raft, regardless of locks. */
   CompletionStage<DeleteRangeResponse> deleteRange(DeleteRangeRequest request) {
     Context context = request.getContext();
     TxnError refusal = checks.version("delete_range", context);

@@ -30,14 +30,14 @@ import io.rutile.txn.read.Encoded;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The raw RPCs. Any thread may call; see the package for how refusals are reported. */
+/** The raw RPCs. Thread-safe; the package comment describes how errors are reported. */
 public interface RawKv {
   CompletionStage<RawGetResponse> get(RawGetRequest request);
 
   /**
-   * Serves the point gets that arrived together. Those that ask the same region in the same way
-   * share one snapshot and one task. {@code sink} is called exactly once for each request, in no
-   * particular order, from one or several threads.
+   * Serves a batch of point gets. Those with the same region and read options share one snapshot
+   * and one task. {@code sink} is called exactly once for each request, in no particular order,
+   * possibly from several threads.
    */
   void getAll(List<RawGet> requests, BatchSink<RawGetResponse> sink);
 
@@ -46,8 +46,8 @@ public interface RawKv {
   CompletionStage<RawPutResponse> put(RawPutRequest request);
 
   /**
-   * Serves the puts that arrived together, those of one region as one write. {@code sink} is called
-   * as by {@link #getAll}.
+   * Serves a batch of puts, with one write per region. {@code sink} is called as in {@link
+   * #getAll}.
    */
   void putAll(List<RawPut> requests, BatchSink<RawPutResponse> sink);
 

@@ -38,7 +38,7 @@ import java.util.List;
 import java.util.concurrent.CompletableFuture;
 import java.util.concurrent.CompletionStage;
 
-/** {@link RawKv}: reads go to the read pool, writes to {@link RawService}. */
+/** Implements {@link RawKv}: reads run on the read pools, and writes go to {@link RawService}. */
 final class RawKvFacade implements RawKv {
   private final RaftKv raftKv;
   private final ReadPools pools;

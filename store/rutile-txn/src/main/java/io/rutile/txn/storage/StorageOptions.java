@@ -16,13 +16,13 @@ import java.time.Duration;
 import java.util.Map;
 
 /**
- * Everything the transaction layer of one store is given. All of it belongs to the caller, who
- * closes it after the layer.
+ * The dependencies of one store's transaction layer. The caller owns them and closes them after the
+ * layer.
  *
- * @param deadlocks the way to the store that finds deadlocks while this one does not
- * @param engine for work on this store only that bypasses replication
- * @param pools where the work is done
- * @param memory limits what the responses to reads hold together
+ * @param deadlocks the connection to the deadlock detector's leader, if that is another store
+ * @param engine for local work that bypasses replication
+ * @param pools creates the thread pools
+ * @param memory limits the total size of read responses
  */
 public record StorageOptions(
     Settings settings,
@@ -38,7 +38,7 @@ public record StorageOptions(
   private static final String READERS = "readpool.unified.max-thread-count";
   private static final String WRITERS = "storage.scheduler-worker-pool-size";
 
-  /** Options without a limit of memory. */
+  /** Options without a memory limit. */
   public StorageOptions(
       Settings settings,
       RaftKv raftKv,
@@ -62,10 +62,10 @@ public record StorageOptions(
         MemoryQuota.unlimited());
   }
 
-  /** Settings, and the format of what is stored. */
+  /** The settings and the storage API version. */
   public record Settings(
       APIVersion apiVersion, Reads reads, Writes writes, Locks locks, MaxTs maxTs) {
-    /** All at their defaults for a machine with so many processors. */
+    /** The defaults for a machine with {@code cores} processors. */
     public static Settings defaults(APIVersion apiVersion, int cores) {
       Map<String, String> threads = derived(cores);
       return new Settings(
@@ -79,7 +79,7 @@ public record StorageOptions(
     }
   }
 
-  /** What follows from the number of processors, by key. */
+  /** The defaults that depend on the number of processors, by config key. */
   public static Map<String, String> derived(int cores) {
     int writers = cores >= 16 ? 8 : Math.clamp(cores / 2, 1, 4);
     return Map.of(READERS, Math.max(4, cores * 4 / 5) + "", WRITERS, writers + "");
@@ -207,7 +207,7 @@ public record StorageOptions(
               online = true)
           long storeLimitBytes) {}
 
-  /** The limit of the greatest timestamp of a reader. */
+  /** The upper bound on max_ts. */
   @Section("storage.max-ts")
   public record MaxTs(
       @Setting(
@@ -221,7 +221,7 @@ public record StorageOptions(
               min = "1s")
           Duration syncInterval) {}
 
-  /** How much of a small machine the writes of clients may use. */
+  /** The foreground write quota, meant for small machines. */
   @Section("quota")
   public record Quota(
       @Setting(

@@ -10,7 +10,7 @@ import io.rutile.txn.keymode.ModeViolation;
 import java.util.List;
 import org.jspecify.annotations.Nullable;
 
-/** The checks of transactional requests that come before any work. Immutable. */
+/** Validates transactional requests before they are scheduled. Immutable. */
 final class TxnGate {
   private final ApiVersionGate apiVersion;
   private final int maxKeySize;
@@ -20,7 +20,7 @@ final class TxnGate {
     this.maxKeySize = maxKeySize;
   }
 
-  /** Why the request is refused; null when it may pass. */
+  /** Returns the error to reject the request with, or null if it is valid. */
   @Nullable TxnError version(String command, Context context) {
     return error(apiVersion.txnVersion(command, context.getApiVersion()));
   }
@@ -36,7 +36,7 @@ final class TxnGate {
             command, context.getApiVersion(), start.toByteArray(), end.toByteArray()));
   }
 
-  /** Keys of mutations: their mode, and their size as encoded. */
+  /** Checks the key mode and the encoded key size of each mutation. */
   @Nullable TxnError mutations(String command, Context context, List<Mutation> mutations) {
     for (Mutation mutation : mutations) {
       int size = MemComparable.encodedLength(mutation.getKey().size());

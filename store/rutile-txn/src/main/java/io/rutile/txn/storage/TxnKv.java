@@ -52,14 +52,14 @@ import io.rutile.txn.read.Encoded;
 import java.util.List;
 import java.util.concurrent.CompletionStage;
 
-/** The transactional RPCs. Any thread may call; see the package for how refusals are reported. */
+/** The transactional RPCs. Thread-safe; the package comment describes how errors are reported. */
 public interface TxnKv {
   CompletionStage<GetResponse> get(GetRequest request);
 
   /**
-   * Serves the point gets that arrived together. Those that ask the same region in the same way
-   * share one snapshot and one task. {@code sink} is called exactly once for each request, in no
-   * particular order, from one or several threads.
+   * Serves a batch of point gets. Those with the same region and read options share one snapshot
+   * and one task. {@code sink} is called exactly once for each request, in no particular order,
+   * possibly from several threads.
    */
   void getAll(List<GetRequest> requests, BatchSink<GetResponse> sink);
 
@@ -100,11 +100,11 @@ public interface TxnKv {
   /** Destroys a key range on this store only, without replication. */
   CompletionStage<UnsafeDestroyRangeResponse> unsafeDestroyRange(UnsafeDestroyRangeRequest request);
 
-  /** Shuts everybody else out of a region whose keys are to go back to a version. */
+  /** First phase of a flashback: closes the region to other requests. */
   CompletionStage<PrepareFlashbackToVersionResponse> prepareFlashbackToVersion(
       PrepareFlashbackToVersionRequest request);
 
-  /** Takes the keys of a prepared region back, and opens it again. */
+  /** Second phase of a flashback: restores the keys of a prepared region and reopens it. */
   CompletionStage<FlashbackToVersionResponse> flashbackToVersion(FlashbackToVersionRequest request);
 
   CompletionStage<FlushResponse> flush(FlushRequest request);

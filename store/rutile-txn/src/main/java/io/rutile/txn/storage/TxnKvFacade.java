@@ -101,14 +101,14 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * {@link TxnKv}: each request is checked, made into a command, and run by the read pool or the
- * scheduler.
+ * Implements {@link TxnKv}: validates each request, converts it to a command, and runs that on a
+ * read pool or the scheduler.
  */
 final class TxnKvFacade implements TxnKv {
   /**
-   * What the facade works with.
+   * The facade's dependencies.
    *
-   * @param ranges requests below transactions
+   * @param ranges serves the range deletions, which bypass transactions
    */
   record Parts(
       RaftKv raftKv,
@@ -124,7 +124,7 @@ final class TxnKvFacade implements TxnKv {
       Clock clock,
       SchedulerMetrics metrics) {}
 
-  /** Size of one Raft entry of a hand-over of in-memory locks. */
+  /** Size of each Raft entry when in-memory locks are replicated. */
   private static final int REPLICATED_LOCK_BYTES = Threshold.of(256 << 10);
 
   private final Parts parts;
@@ -155,7 +155,7 @@ final class TxnKvFacade implements TxnKv {
     return parts.checks().keys(command.tag(), command.context(), List.of(request.getKey()));
   }
 
-  /** The answer to a get if its row is at hand; see {@link CachedGets}. */
+  /** Serves a get from the row cache, or returns null; see {@link CachedGets}. */
   private @Nullable GetResponse cachedGet(GetRequest request, RowCacheReader rows) {
     if (services.retention().mayRefuse(request.getVersion())) {
       return null;
@@ -267,7 +267,7 @@ final class TxnKvFacade implements TxnKv {
         () -> run(command, parts.checks().version(command.tag(), command.context())));
   }
 
-  /** Runs what looks at locks without latches: it has to see those that were answered before. */
+  /** Delays a command that reads locks without latches until it can see all acknowledged locks. */
   private <R> CompletionStage<R> afterAnswered(Context context, Supplier<CompletionStage<R>> run) {
     CompletableFuture<Void> settled =
         parts.scheduler().answeredWrites(context.getRegionId()).toCompletableFuture();
@@ -341,8 +341,8 @@ final class TxnKvFacade implements TxnKv {
   @Override
   public CompletionStage<PessimisticRollbackResponse> pessimisticRollback(
       PessimisticRollbackRequest request) {
-    // Before, so that no release resumes a waiter behind the rollback; after, for a request that
-    // was still queued for its latch.
+    // Cancel before the rollback, so that no release resumes a waiter behind it, and again
+    // afterwards, for a request that was still queued for its latch.
     parts.locks().cancel(request);
     CompletionStage<PessimisticRollbackResponse> done =
         request.getKeysCount() == 0

@@ -24,9 +24,9 @@ import io.rutile.txn.usage.Trackers;
 import java.util.function.Function;
 import org.jspecify.annotations.Nullable;
 
-/** A transactional read as the read pool runs it. Owned by one thread at a time. */
+/** Adapts a transactional read command to the read pool. Owned by one thread at a time. */
 final class TxnRead<R> implements Read<R> {
-  /** What all reads of a store share. */
+  /** Services shared by all reads of a store. */
   record Services(
       ConcurrencyView concurrency,
       LockTables lockTables,
@@ -40,7 +40,7 @@ final class TxnRead<R> implements Read<R> {
   private @Nullable Function<RegionSnapshot, SortedTree<byte[]>> inMemoryLocks;
 
   /**
-   * @param refusal why the request is to be refused, null when it is not
+   * @param refusal the error to reject the request with, or null
    */
   TxnRead(ReadCommand<R> command, Services services, @Nullable TxnError refusal) {
     this.command = command;

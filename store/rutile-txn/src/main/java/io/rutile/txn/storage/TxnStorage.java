@@ -58,11 +58,12 @@ import java.util.function.Supplier;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The transaction layer of one store, put together: pools, scheduler, concurrency manager, and the
- * facades {@link RawKv} and {@link TxnKv} in front of them.
+ * Assembles one store's transaction layer: the pools, the scheduler, the concurrency manager, and
+ * the {@link RawKv} and {@link TxnKv} facades.
  *
  * <p>Owns the threads {@code read-i}, {@code scheduler-i}, {@code gc-worker-0} and {@code
- * gc-task-i}. Close it before the RaftKv and the engine: it answers what it has taken in first.
+ * gc-task-i}. Close it before the RaftKv and the engine, because closing completes the requests it
+ * has accepted.
  */
 public final class TxnStorage implements AutoCloseable {
   private static final long LOOK_NANOS = TimeUnit.SECONDS.toNanos(1);
@@ -210,7 +211,7 @@ public final class TxnStorage implements AutoCloseable {
     return new Dispatcher(name, pool, groups, options.clock(), options.metrics());
   }
 
-  /** Starts the layer: its threads, and the watch over the oracle's timestamps. */
+  /** Starts the layer's threads and the periodic refresh of the max_ts limit. */
   public static TxnStorage start(StorageOptions options) {
     TxnStorage storage = new TxnStorage(options);
     storage.concurrency.onDoubtfulTimestamp(storage::lookAtOracle);
@@ -245,7 +246,9 @@ public final class TxnStorage implements AutoCloseable {
         new PoolMetrics(readPool, queryPool, schedulerPool, List.of(gcWorker, gcPool)));
   }
 
-  /** Looks at the oracle again and again: what it has given out limits what clients may send. */
+  /**
+   * Samples the TSO periodically. The latest sample bounds the timestamps that clients may send.
+   */
   private void syncMaxTsLimit() {
     Async.whenComplete(
         lookAtOracle(),
@@ -263,13 +266,13 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /**
-   * Begins to collect garbage; once.
+   * Starts GC. Call at most once.
    *
    * @param led the regions that this store leads
-   * @param local those of which it has a peer
-   * @param filter which the engine was opened with
+   * @param local the regions that have a peer on this store
+   * @param filter the compaction filter that the engine was opened with
    * @param restoring whether a restore is running, which pauses GC
-   * @return the collector, for changes of its settings; it ends with this layer
+   * @return the worker, for changing its settings; it is closed with this layer
    */
   public GcWorker startGc(
       RawCollector.LedRegions led,
@@ -303,7 +306,7 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /**
-   * Begins to remove expired raw keys of API V2 without waiting for a safe point; once.
+   * Starts removing expired API V2 raw keys, without waiting for a safe point. Call at most once.
    *
    * @param barriers see {@link RawExpiry.Limits}
    */
@@ -332,8 +335,8 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /**
-   * Runs a read that is defined elsewhere, such as a query. It may take long, so it has threads of
-   * its own, and gets do not wait for it.
+   * Runs a read command from another module, such as a coprocessor query. These can be slow, so
+   * they have their own pool and do not delay gets.
    */
   public <R extends Message> CompletionStage<R> query(ReadCommand<R> command) {
     metrics.request(command.tag());
@@ -354,12 +357,12 @@ public final class TxnStorage implements AutoCloseable {
     return options.memory();
   }
 
-  /** Regions of this store that such a read needs beside its own. */
+  /** Gives a query access to other regions on this store. */
   public FurtherRegions furtherRegions() {
     return new FurtherRegions(options.raftKv(), concurrency);
   }
 
-  /** Memory locks and max_ts, for replication's hooks and for coprocessor reads. */
+  /** Memory locks and max_ts, for the replication hooks and coprocessor reads. */
   public ConcurrencyManager concurrency() {
     return concurrency;
   }
@@ -368,17 +371,17 @@ public final class TxnStorage implements AutoCloseable {
     return retention;
   }
 
-  /** What is known of pipelined transactions, for safe timestamps. */
+  /** The status of pipelined transactions, for resolved timestamps. */
   public PipelinedTxns pipelined() {
     return pipelined;
   }
 
-  /** Who hears of the encoded ranges that are destroyed on this store without replication. */
+  /** Sets the listener for encoded ranges that are destroyed on this store without replication. */
   public void onRangeDestroyed(BiConsumer<byte[], byte[]> listener) {
     destroyer.onDestroyed(listener);
   }
 
-  /** Whose requests run first; for who hears of changes of the groups. */
+  /** The resource groups, which set request priorities. The caller keeps them up to date. */
   public ResourceGroups resourceGroups() {
     return groups;
   }
@@ -388,31 +391,28 @@ public final class TxnStorage implements AutoCloseable {
     return topSql;
   }
 
-  /** The threads on which this store reads. */
   public TaskPool readPool() {
     return readPool;
   }
 
-  /** The threads on which queries run. */
   public TaskPool queryPool() {
     return queryPool;
   }
 
-  /** Finds deadlocks: the service for other stores hands their requests to it. */
+  /** The deadlock detector, which also serves requests from other stores. */
   public DeadlockDetector deadlockDetector() {
     return detector;
   }
 
-  /** Requests that wait for locks, for the service that lists them. */
+  /** The lock manager, for listing lock waits. */
   public LockManager lockManager() {
     return lockManager;
   }
 
   /**
-   * Begins to delete expired raw keys where values may expire and have no versions (API V1 with
-   * TTL); once.
+   * Starts deleting expired raw keys if the API version is V1TTL. Call at most once.
    *
-   * @return the checker, for changes of its interval; it ends with this layer
+   * @return the checker, for changing its interval; it is closed with this layer
    */
   public Optional<TtlChecker> startTtlChecker(
       LocalRegions regions, CompactionScheduler compactions, Duration interval) {
@@ -436,10 +436,10 @@ public final class TxnStorage implements AutoCloseable {
   }
 
   /**
-   * Begins to look at the engine every second, so that writes are held back while it is behind;
+   * Starts polling the engine every second, to throttle writes while compaction lags. Call at most
    * once.
    *
-   * @return the control, for changes of its settings
+   * @return the controller, for changing its settings
    */
   public EngineFlowControl startFlowControl(EngineFlowControl.Settings settings) {
     flow.setSettings(settings);
@@ -481,7 +481,9 @@ public final class TxnStorage implements AutoCloseable {
     return lockTables.handOver(regionId, txn::replicate);
   }
 
-  /** This store no longer leads a region: drops its in-memory locks and answers its waiters. */
+  /**
+   * Called when this store stops leading a region: drops its in-memory locks and fails its waiters.
+   */
   public void onRegionLost(long regionId) {
     lockTables.discard(regionId);
     lockManager.cancelRegion(regionId, RegionErrors.notLeader(regionId, null));
@@ -492,24 +494,19 @@ public final class TxnStorage implements AutoCloseable {
     scheduler.setLimits(pendingWriteThreshold, memoryQuota);
   }
 
-  /**
-   * Delays clients that write faster.
-   *
-   * @param bytesPerSecond 0 for no limit
-   * @param longest delay of one write
-   */
+  /** Sets the write bandwidth above which clients are delayed. */
   public void setWriteQuota(StorageOptions.Quota quota) {
     clientWrites.setLimit(quota.writeBytesPerSecond(), quota.maxDelay().toNanos());
   }
 
-  /** Changes the pools' threads. */
+  /** Resizes the pools. */
   public void setThreads(StorageOptions.Reads reads, int writers) {
     readPool.resize(reads.threads(), reads.maxTasksPerThread());
     queryPool.resize(reads.threads(), reads.maxTasksPerThread());
     schedulerPool.resize(writers, Integer.MAX_VALUE / writers);
   }
 
-  /** Changes how requests wait for locks, and when they are told that they have them. */
+  /** Applies changed pessimistic lock settings. */
   public void setLocks(StorageOptions.Locks changed) {
     scheduler.setPipelined(changed.pipelined());
     lockTables.setLimits(

@@ -1,9 +1,9 @@
 /**
- * The front of this module: one method for each data RPC, request message in, response message out.
- * Owns the composition of the pools, the scheduler and the tables below it. Methods may be called
- * by any thread, event loops included, and never block; stages complete on the thread that finished
- * the work. Invariant: every refusal is in the response; a failed stage means that the store is
- * broken.
+ * This module's API: one method for each data RPC, from request message to response message.
+ * Assembles the pools, the scheduler and the lock tables. Methods may be called from any thread,
+ * including event loops, and never block; stages complete on the thread that finished the work.
+ * Invariant: every rejection is reported in the response, and a failed stage means that the store
+ * is broken.
  */
 @NullMarked
 package io.rutile.txn.storage;

@@ -71,7 +71,7 @@ final class OrphanScan {
   private final List<Modify> deletions = new ArrayList<>();
   private long orphanBytes;
 
-  /** The current row's values that no reference was found to yet: size by start_ts. */
+  /** The current row's values for which no reference has been found yet: size by start_ts. */
   private final TreeMap<Long, Integer> candidates = new TreeMap<>();
 
   private byte[] row = Bytes.EMPTY;

@@ -199,7 +199,7 @@ public final class OrphanSweep {
         batch.writtenBytes(), () -> remover.after(pause, () -> run(() -> step(current))));
   }
 
-  /** A batch that makes no progress if a bulk load may account for its orphans. */
+  /** Scans one batch. The batch makes no progress if a bulk load could explain its orphans. */
   private OrphanScan.Batch scan(
       EngineReader snapshot, byte[] from, Checkpoint checkpoint, SafePoints current) {
     OrphanScan.Batch batch =

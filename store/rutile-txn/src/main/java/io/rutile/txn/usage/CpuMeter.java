@@ -24,7 +24,7 @@ final class CpuMeter {
     read(clock.monotonicNanos());
   }
 
-  /** A task starts; returns its mark for {@link #stop}. */
+  /** Starts a task and returns the mark to pass to {@link #stop}. */
   long start(long nowNanos) {
     if (nowNanos - readAtNanos >= READING_NANOS) {
       read(nowNanos);

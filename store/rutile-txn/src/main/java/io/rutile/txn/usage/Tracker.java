@@ -60,7 +60,7 @@ public final class Tracker {
     return statistics;
   }
 
-  /** The request has a thread and asks for its snapshot. */
+  /** Called when the request gets a thread and is about to take its snapshot. */
   public void onDequeued() {
     dequeuedNanos = clock.monotonicNanos();
   }

@@ -21,7 +21,7 @@ public final class Trackers {
     this.cpu = ThreadLocal.withInitial(() -> new CpuMeter(clock));
   }
 
-  /** A request has arrived. */
+  /** Starts tracking a request that has just arrived. */
   public Tracker track(Context context) {
     return new Tracker(context, clock, engine, cpu, topSql);
   }

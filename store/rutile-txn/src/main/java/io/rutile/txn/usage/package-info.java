@@ -1,7 +1,8 @@
 /**
- * What requests cost: the execution details in each response, from which TiDB builds {@code EXPLAIN
- * ANALYZE}, its slow log and request units, and the totals by statement for Top SQL. Owns no
- * thread. Invariant: time that a request spends off the CPU is never reported as processing time.
+ * Resource usage of requests: the execution details in each response, from which TiDB builds {@code
+ * EXPLAIN ANALYZE}, its slow log and request units, and the totals by statement for Top SQL. Owns
+ * no thread. Invariant: time that a request spends off the CPU is never reported as processing
+ * time.
  */
 @NullMarked
 package io.rutile.txn.usage;

@@ -39,7 +39,7 @@ class ConcurrencyManagerTest {
     manager.updateMaxTs(20, false);
     manager.updateMaxTs(15, false);
     manager.updateMaxTs(TimeStamp.MAX, false);
-    manager.updateMaxTs(Long.MAX_VALUE, false); // so says TiDB 8 when it adds an index
+    manager.updateMaxTs(Long.MAX_VALUE, false); // TiDB 8 sends this when it adds an index
     assertThat(manager.maxTs()).isEqualTo(20);
   }
 
@@ -130,8 +130,8 @@ class ConcurrencyManagerTest {
   }
 
   /**
-   * The promise of async commit: a reader that finds no lock has raised max_ts before the writer
-   * computed its commit timestamp, so a commit at or below its read timestamp is impossible.
+   * The async commit invariant: a reader that finds no lock has raised max_ts before the writer
+   * computed its commit timestamp, so the commit cannot be at or below the read timestamp.
    */
   @Test
   void readersSeeTheLockOrTheWriterSeesTheRead() throws InterruptedException {
@@ -171,7 +171,7 @@ class ConcurrencyManagerTest {
     assertThat(violations).hasValue(0);
   }
 
-  /** Spins for a moment; where the other thread has no core of its own, it gets this one. */
+  /** Spins briefly, then yields in case the other thread has no core of its own. */
   private static void awaitRound(AtomicLong round, long at) {
     for (int spins = 0; round.get() < at; spins++) {
       if (spins < 1_000) {

@@ -25,7 +25,7 @@ import java.util.concurrent.Executor;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** A store that collects by itself, with the compaction filter and without. */
+/** Tests store-local GC, with and without the compaction filter. */
 class LocalCollectionTest {
   private static final Duration POLL = Duration.ofSeconds(10);
   private static final GcSettings.CompactAt SOON = new GcSettings.CompactAt(20, 10, 1 << 20);
@@ -223,7 +223,7 @@ class LocalCollectionTest {
     worker.close();
   }
 
-  /** Whatever the survey says of later: before, there is not enough, and then it looks again. */
+  /** The garbage never reaches the threshold before the forecast safe point. */
   @Seeds(30)
   void theForecastOfASurveyIsNeverLate(long seed) {
     Random random = new Random(seed);
@@ -341,7 +341,7 @@ class LocalCollectionTest {
     answers.getLast().complete(SafePoints.ofCluster(50));
     assertThat(worker.collectedUpTo()).hasValue(50);
     timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());
-    worker.onForeignData(); // it may lack more than the answer that is on its way says
+    worker.onForeignData(); // the new data may be collected beyond the safe point in flight
     answers.getLast().complete(SafePoints.ofCluster(60));
     assertThat(worker.collectedUpTo()).isEmpty();
     timers.advanceNanos(GcSettings.defaults().pollInterval().toNanos());

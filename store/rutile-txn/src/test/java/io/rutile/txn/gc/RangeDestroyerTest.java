@@ -15,7 +15,7 @@ import org.junit.jupiter.api.Test;
 class RangeDestroyerTest {
   private final List<String> steps = new ArrayList<>();
 
-  /** A file of that family may hold the deletion of a lock that lies in another one. */
+  /** An SST of the lock CF may hold the tombstone of a lock that is in another SST. */
   @Test
   void locksLeaveWithTheWriteAndNeverByFiles() {
     MemoryKvEngine data = new MemoryKvEngine();

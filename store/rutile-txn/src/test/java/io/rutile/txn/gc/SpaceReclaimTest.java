@@ -34,7 +34,7 @@ import org.junit.jupiter.api.Tag;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** GC on RocksDB with real threads, judged by the size of the SST files. */
+/** Tests GC on RocksDB with real threads by measuring the size of the SST files. */
 class SpaceReclaimTest {
   private final VersionFilter filter = new VersionFilter();
   private final Random random = new Random(1);

@@ -35,7 +35,7 @@ import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Compactions of any files, in any order, with reports that come late, twice, or never. */
+/** Compacts arbitrary files in any order, with reports that are delayed, duplicated or lost. */
 class VersionFilterTest {
   private final MetricRegistry metrics = new MetricRegistry();
   private final ManualTimers timers = new ManualTimers(1_700_000_000_000L);
@@ -43,7 +43,7 @@ class VersionFilterTest {
 
   @TempDir private Path directory;
 
-  /** Reports wait here until the test has them worked off. */
+  /** Queues reports until the test processes them. */
   private final class Reports implements VersionFilter.Leftovers {
     final List<Runnable> waiting = Collections.synchronizedList(new ArrayList<>());
     private final ReportedRows collector;
@@ -116,7 +116,7 @@ class VersionFilterTest {
     }
   }
 
-  /** Some files: each record is in one of several, and some of those are compacted. */
+  /** Compacts a random subset of the records, as if they were spread over several files. */
   private static void compactSome(CompactingEngine engine, Random random) {
     int salt = random.nextInt();
     int share = 1 + random.nextInt(4);
@@ -131,8 +131,8 @@ class VersionFilterTest {
   }
 
   /**
-   * A replica that was brought to a later state by a snapshot while a report was waiting: the
-   * report must not take away the Delete that hides what came with the snapshot.
+   * A replica installs a snapshot while a report is queued. The report must not remove the Delete
+   * that hides a version from the snapshot.
    */
   @Test
   void aReportIsDecidedOnWhatIsThereWhenItIsWorkedOff() {

@@ -27,7 +27,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Committed records of a few keys in one region, made up from a seed, and what readers see. */
+/** A random history of committed versions for a few keys in one region. */
 final class VersionHistory implements AutoCloseable {
   static final long END_TS = 250;
 
@@ -46,7 +46,7 @@ final class VersionHistory implements AutoCloseable {
     this.raftKv = raftKv;
   }
 
-  /** A key, encoded, that has no records yet. */
+  /** Returns a new encoded key without records. */
   byte[] newKey() {
     byte[] key = KeyCodec.encode(("key" + keys.size()).getBytes());
     keys.add(key);
@@ -87,7 +87,7 @@ final class VersionHistory implements AutoCloseable {
     return TestStorage.await(raftKv.snapshot(context(), ReadGuard.LEADER));
   }
 
-  /** Counts the writes that went by replication. */
+  /** Changes with every replicated write. */
   long dataVersion() {
     try (RegionSnapshot snapshot = snapshot()) {
       return snapshot.dataVersion();
@@ -98,7 +98,7 @@ final class VersionHistory implements AutoCloseable {
     return RegionContext.of(Context.getDefaultInstance());
   }
 
-  /** What a reader at {@code readTs} finds, by key. */
+  /** The values visible at {@code readTs}, by key. */
   TreeMap<String, String> readAt(long readTs) {
     TreeMap<String, String> rows = new TreeMap<>();
     try (RegionSnapshot snapshot = snapshot()) {
@@ -135,7 +135,7 @@ final class VersionHistory implements AutoCloseable {
     }
   }
 
-  /** Rows of the default family that no write record refers to must not be left behind. */
+  /** Asserts that the default CF holds exactly as many values as write records refer to. */
   void checkNoOrphans() {
     int puts = 0;
     int values = 0;

@@ -9,7 +9,7 @@ import java.util.List;
 import java.util.Random;
 import java.util.TreeMap;
 
-/** Random histories: what readers see stays, nothing else does, and the forecast is exact. */
+/** Sweeps random histories: visible versions stay, all others go, and the forecast is exact. */
 class VersionSweepTest {
   @Seeds(40)
   void readersAtOrAboveTheSafePointSeeWhatTheySawAndNoGarbageStays(long seed) {
@@ -46,7 +46,7 @@ class VersionSweepTest {
     }
   }
 
-  /** Collects in small batches; how many records went. */
+  /** Collects in small batches and returns the number of records removed. */
   private long collect(VersionHistory history, long safePoint, int maxKeys, long maxBytes) {
     long removed = 0;
     byte[] from = null;

@@ -83,8 +83,8 @@ import java.util.Set;
 import java.util.TreeSet;
 
 /**
- * Runs requests one after the other as pure commands on one region in memory. There is no scheduler
- * and no waiting: a request that would wait for a lock is refused with it.
+ * Runs requests sequentially as pure commands on one in-memory region. There is no scheduler, and a
+ * request that would wait for a lock fails with KeyIsLocked instead.
  */
 public final class CommandExecutor implements ScriptExecutor {
   private final KvEngine engine = IndexedEngine.over(new MemoryKvEngine(), IndexOptions.SMALL);

@@ -8,7 +8,7 @@ import java.util.ArrayList;
 import java.util.List;
 import java.util.function.Supplier;
 
-/** The scripts, and what comes of running them. */
+/** Loads and runs the golden scripts. */
 public final class GoldenScripts {
   /** Every script under {@code src/test/resources/golden}. */
   public static final List<String> NAMES =
@@ -37,8 +37,8 @@ public final class GoldenScripts {
   }
 
   /**
-   * The script with every answer replaced by that of an executor. A line {@code ##} begins afresh
-   * with another one.
+   * Returns the script with each response replaced by the executor's. A {@code ##} line starts a
+   * scenario with a new executor.
    */
   public static List<String> answer(
       List<String> script, Supplier<? extends ScriptExecutor> executors) {
@@ -74,8 +74,8 @@ public final class GoldenScripts {
   }
 
   /**
-   * The first answer of the pure commands that is not as written in the scripts, with the scenario
-   * that it belongs to; empty when there is none.
+   * Returns the script and scenario of the first response from the pure commands that differs from
+   * the expected one, or an empty string.
    */
   public static String firstDifference() {
     for (String name : NAMES) {

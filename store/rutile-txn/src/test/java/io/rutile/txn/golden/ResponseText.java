@@ -7,7 +7,7 @@ import io.rutile.base.codec.TimeStamp;
 import java.util.regex.MatchResult;
 import java.util.regex.Pattern;
 
-/** A response as a script shows it: every field that is set, except for how long it took. */
+/** Formats a response for a script: every field that is set, except the execution details. */
 final class ResponseText {
   private static final Pattern BIG_NUMBER = Pattern.compile("(?<![\\w\"])\\d{6,20}(?!\\w)");
   private static final Pattern LONG_VALUE = Pattern.compile("x{16,}");

@@ -2,11 +2,11 @@ package io.rutile.txn.golden;
 
 import com.google.protobuf.Message;
 
-/** Answers the requests of a script, in process or over a network. */
+/** Executes a script's requests, in process or over the network. */
 public interface ScriptExecutor extends AutoCloseable {
   Message execute(Message request);
 
-  /** Does something that is no request, such as holding writes back; false when it cannot. */
+  /** Runs a control command, such as holding writes; returns false if it is not supported. */
   boolean control(String verb);
 
   @Override

@@ -13,9 +13,9 @@ import java.util.Map;
 import java.util.Set;
 
 /**
- * One line of a script in parts: a verb, options {@code name=value}, flags, and items such as keys
- * or {@code put:k=v}. A value {@code *300} means 300 bytes. A timestamp is a number, {@code p100}
- * for the one at millisecond 100, {@code p100+3}, or {@code max}.
+ * A parsed script line: a command, options {@code name=value}, flags, and items such as keys or
+ * {@code put:k=v}. A value {@code *300} means 300 bytes. A timestamp is a number, {@code p100} for
+ * physical time 100 ms, {@code p100+3}, or {@code max}.
  */
 final class ScriptLine {
   private final String verb;
@@ -100,7 +100,7 @@ final class ScriptLine {
         .build();
   }
 
-  /** Refuses options that no verb has asked for: they are spelled wrong. */
+  /** Rejects options that the command did not read, which catches typos. */
   void checkUsed() {
     for (String option : options.keySet()) {
       if (!used.contains(option)) {

@@ -32,7 +32,7 @@ import io.rutile.proto.kvrpcpb.TxnHeartBeatRequest;
 import io.rutile.proto.kvrpcpb.TxnInfo;
 import java.util.Map;
 
-/** The requests that the lines of a script stand for. */
+/** Builds a request from a script line. */
 final class ScriptVerbs {
   private static final Map<String, Op> OPS =
       Map.of(
@@ -232,8 +232,8 @@ final class ScriptVerbs {
   }
 
   /**
-   * {@code put:k=v} and behind it {@code !} or {@code ?} for the action, {@code @10}, {@code
-   * +Exist}.
+   * Parses {@code put:k=v}, with optional {@code +Exist}, action ({@code !} or {@code ?}) and
+   * {@code @10}.
    */
   private static void addMutation(PrewriteRequest.Builder request, String item) {
     String rest = item;

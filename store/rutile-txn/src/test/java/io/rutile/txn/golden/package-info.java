@@ -1,7 +1,7 @@
 /**
- * Golden scripts: one request a line, the response below it. The verbs know requests only, so that
- * the same scripts can run against anything that answers them. Run with {@code -Drewrite=true} to
- * write the answers into the scripts.
+ * Golden scripts: one request per line, with the expected response below it. The scripts contain
+ * only requests, so they can run against any implementation. Run with {@code -Drewrite=true} to
+ * update the responses.
  */
 @NullMarked
 package io.rutile.txn.golden;

@@ -61,7 +61,7 @@ class ResourceGroupsTest {
     return context.build();
   }
 
-  /** A query that is to cool down has the priority 1, whatever its group's is. */
+  /** A cooled-down query has override priority 1, regardless of its group. */
   @ParameterizedTest
   @CsvSource({
     "'',      0,  Normal, NORMAL",
@@ -93,7 +93,9 @@ class ResourceGroupsTest {
         .isEqualTo(new TaskPriority(Priority.LOW, false));
   }
 
-  /** The last part of the source counts; a group without a list of its own has the default one. */
+  /**
+   * The last part of the request source decides. A group without a list uses the default group's.
+   */
   @ParameterizedTest
   @CsvSource({
     "default, external_Select_ddl,   true",
@@ -129,7 +131,7 @@ class ResourceGroupsTest {
     assertThat(groups.limit()).isCloseTo(CORES * 0.7, offset(1e-9));
   }
 
-  /** A background write that waits has no latch, so that others never wait for it. */
+  /** A throttled background write holds no latch, so other writes never wait for it. */
   @Test
   void whoTookTooMuchTimeWaitsAndHoldsNobodyUp() {
     Context background = context("default", 0, CommandPri.Normal, "internal_br");

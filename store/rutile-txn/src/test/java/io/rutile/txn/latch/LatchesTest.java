@@ -93,8 +93,8 @@ class LatchesTest {
   }
 
   /**
-   * Commands of random keys on few slots: never two at a time on one key, every command runs
-   * exactly once, and all slots are free at the end.
+   * Runs commands with random keys on a few slots. No two may hold the same key, each must run
+   * exactly once, and all slots must be free at the end.
    */
   @Test
   void randomCommandsExcludeEachOtherAndNoWakeUpIsLost() throws InterruptedException {

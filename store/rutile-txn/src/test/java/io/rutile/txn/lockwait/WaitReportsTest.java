@@ -23,7 +23,7 @@ import java.util.List;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** What the store that finds deadlocks hears of the queue for a hot key. */
+/** Tests the reports that the deadlock detector receives for a hot key's wait queue. */
 class WaitReportsTest {
   private static final byte[] RAW_KEY = "hot".getBytes(UTF_8);
   private static final byte[] KEY = KeyCodec.encode(RAW_KEY);
@@ -135,7 +135,7 @@ class WaitReportsTest {
     }
   }
 
-  /** The key changes hands every few milliseconds; who queues for it stays. */
+  /** Changes the lock holder every 10 ms while the waiters stay queued. */
   private void passOn() {
     for (int i = 1; i <= CHANGES; i++) {
       timers.advanceNanos(TimeUnit.MILLISECONDS.toNanos(10));

@@ -26,7 +26,7 @@ import java.util.stream.Stream;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Rows in blocks: where a fill stops, in which order they come, and what a lock does. */
+/** Tests block scans: where a fill stops, the row order, and the effect of locks. */
 class BlockScannerTest {
   private static final Context CONTEXT =
       Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
@@ -75,7 +75,7 @@ class BlockScannerTest {
     return commitTs;
   }
 
-  /** The keys that one fill after the other gives, a list a fill. */
+  /** Returns the keys of each successive fill. */
   private List<List<String>> fills(boolean backward, String start, String end, int rows) {
     List<List<String>> fills = new ArrayList<>();
     try (RegionSnapshot snapshot =

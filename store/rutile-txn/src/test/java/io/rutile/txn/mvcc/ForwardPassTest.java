@@ -34,7 +34,7 @@ import org.junit.jupiter.api.io.TempDir;
 import org.junit.jupiter.params.ParameterizedTest;
 import org.junit.jupiter.params.provider.CsvSource;
 
-/** A reader that steps through the keys of a large command finds what one reader per key does. */
+/** A reader that steps through the keys of a large command must match one reader per key. */
 class ForwardPassTest {
   private static final int KEYS = 3_000;
   private static final int LAST_TS = 200;
@@ -55,7 +55,7 @@ class ForwardPassTest {
     }
   }
 
-  /** The engine's cursor gives up among the tombstones, in a row that it has only stepped into. */
+  /** The engine's cursor hits its tombstone limit in a row that it reached by stepping. */
   @ParameterizedTest
   @CsvSource({"false, false", "false, true", "true, false", "true, true"})
   void findsAValueBehindTombstones(boolean flushed, boolean lastRow, @TempDir Path directory) {
@@ -197,7 +197,7 @@ class ForwardPassTest {
             RequestSnapshot.forCommand(snapshot, false, RequestMemory.unlimited());
         MvccReader pass = new MvccReader(stepping, statistics, random.nextBoolean() ? KEYS : 1)) {
       for (int key = 0; key < KEYS; key += 1 + random.nextInt(gapMax)) {
-        // Now and then a command goes back to an earlier key.
+        // Occasionally a command goes back to an earlier key.
         byte[] encoded = key(random.nextInt(100) == 0 ? random.nextInt(key + 1) : key);
         long timestamp = random.nextLong(LAST_TS);
         try (MvccReader single = new MvccReader(snapshot, new ReadStatistics())) {

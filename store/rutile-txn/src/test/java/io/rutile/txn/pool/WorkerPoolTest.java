@@ -157,7 +157,7 @@ class WorkerPoolTest {
     }
   }
 
-  /** Workers that look at the queues in different orders take each other's tasks. */
+  /** Workers poll the queues in different orders, so they can take each other's tasks. */
   @Test
   void noWorkerEndsWhileTasksOfAllPrioritiesComeAndGo() {
     List<Thread> workers = new CopyOnWriteArrayList<>();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Expired keys of API V2, in a cluster that has no safe point. */
+/** Tests the removal of expired API V2 keys in a cluster without a safe point. */
 class RawExpiryTest {
   private static final Context CONTEXT =
       Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
@@ -96,7 +96,7 @@ class RawExpiryTest {
     assertThat(versionsAfterMinutes(2)).isZero();
   }
 
-  /** The alert on a safe point that does not advance watches that count. */
+  /** The alert for a stuck safe point uses this counter. */
   @Test
   void aPassDoesNotCountAsGarbageCollection() {
     put("k", 5);

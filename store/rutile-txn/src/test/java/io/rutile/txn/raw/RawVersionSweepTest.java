@@ -27,7 +27,7 @@ import java.util.Random;
 import java.util.Set;
 import java.util.TreeMap;
 
-/** Random versions of raw keys: the newest of each key stays what it was, and little else stays. */
+/** Sweeps random versions of raw keys: old versions go, and the newest of each key is unchanged. */
 class RawVersionSweepTest {
   private static final RegionContext CONTEXT = RegionContext.of(Context.getDefaultInstance());
   private static final long NOW_SECONDS = 1000;
@@ -102,7 +102,7 @@ class RawVersionSweepTest {
             });
       }
     }
-    // Transactions live in the same family and are none of the sweep's business.
+    // Transactional values share the CF, and the sweep must ignore them.
     modifies.add(
         new Modify.Put(Cf.DEFAULT, KeyCodec.encode("x\0\0\1txn".getBytes(), 5), new byte[] {1}));
     return modifies;

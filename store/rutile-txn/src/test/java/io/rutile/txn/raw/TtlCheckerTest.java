@@ -25,7 +25,7 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Expired raw keys leave the engine in compactions. */
+/** Tests that compactions remove expired raw keys. */
 class TtlCheckerTest {
   private static final long START_SECONDS = 1_700_000_000;
   private static final Duration INTERVAL = Duration.ofHours(12);

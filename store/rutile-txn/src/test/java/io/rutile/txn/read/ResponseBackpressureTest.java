@@ -10,12 +10,12 @@ import org.junit.jupiter.api.Test;
 class ResponseBackpressureTest {
   private final MemoryQuota memory = new MemoryQuota(100);
 
-  /** How much clients take of their answers each time that somebody waits. */
+  /** Bytes of responses that clients consume during each wait. */
   private long taken;
 
   private long nanos;
 
-  /** Time moves when somebody waits, and only then. */
+  /** Advances only during waits. */
   private final Clock clock =
       new Clock() {
         @Override

@@ -11,7 +11,7 @@ import java.util.List;
 import java.util.function.Function;
 import org.junit.jupiter.api.Test;
 
-/** Records byte by byte, as they stand on TiKV's disks. */
+/** Checks record encodings byte by byte against TiKV's on-disk format. */
 class RecordBytesTest {
   private static final String LOCK_WITH_ALL =
       "50 04706b 0a ac02"

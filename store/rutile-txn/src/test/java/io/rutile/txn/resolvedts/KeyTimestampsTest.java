@@ -55,7 +55,7 @@ class KeyTimestampsTest {
     assertThat(map.bytes()).isZero();
   }
 
-  /** Among them an empty key, and one that is larger than a page. */
+  /** The keys include an empty one and one larger than a page. */
   private static byte[] key(int number) {
     int length = number == 0 ? 0 : number == 1_000 ? 70_000 : Long.BYTES + number % 90;
     return Arrays.copyOf(Numbers.longBytes(number), length);

@@ -129,7 +129,7 @@ class RegionResolverTest {
     assertThat(resolver.openLocks()).isZero();
   }
 
-  /** Whatever happens between beginning and reading, the oldest open lock is known afterwards. */
+  /** The oldest open lock is known after the scan, whatever is applied while it runs. */
   @Seeds(60)
   void knowsTheOldestOpenLockWhereverTheSnapshotFalls(long seed) {
     Random random = new Random(seed);

@@ -48,7 +48,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** A scan must show what gets of all its keys show, refusals included. */
+/** A scan must return the same rows and errors as gets of all its keys. */
 class NewestRowsTest {
   private static final int KEYS = 60;
   private static final long END_TS = 1000;
@@ -85,7 +85,7 @@ class NewestRowsTest {
     }
   }
 
-  /** So many rows that the engine goes over to reading its files without an iterator. */
+  /** Uses enough rows for the engine to switch to reading its files directly. */
   @Seeds(2)
   void longScansShowWhatGetsShow(long seed) {
     SplittableRandom random = new SplittableRandom(seed);
@@ -304,7 +304,7 @@ class NewestRowsTest {
     return found;
   }
 
-  /** Of several versions that are too new, each reader names the one that it meets first. */
+  /** If several versions are too new, each reader reports the first one that it finds. */
   private static String text(TxnException refusal) {
     return refusal.getMessage().replaceAll("conflict_commit_ts: [1-9][0-9]*", "newer version");
   }

@@ -62,7 +62,10 @@ class EngineFlowControlTest {
         .isInstanceOf(IllegalArgumentException.class);
   }
 
-  /** Offers {@code bytes} in the course of a second; then the engine is looked at. */
+  /**
+   * Offers {@code bytes} over one second, then reports the engine state. Returns the bytes
+   * admitted.
+   */
   private long second(long bytes, int level0Files, long pendingBytes) {
     long taken = 0;
     for (long i = 0; i < bytes / MIB; i++) {

@@ -39,8 +39,8 @@ import org.junit.jupiter.params.provider.Arguments;
 import org.junit.jupiter.params.provider.MethodSource;
 
 /**
- * Requests that no correct client sends: each gets its typed error, and nothing of it is written.
- * The region holds the keys from "c" to "x".
+ * Sends invalid requests. Each must get its typed error and write nothing. The region covers the
+ * keys from "c" to "x".
  */
 class BadTxnRequestTest {
   private static final Context CONTEXT =

@@ -28,7 +28,7 @@ import java.util.concurrent.CopyOnWriteArrayList;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Writes that a region does not take in the state that it is in, and those that it takes still. */
+/** Tests which writes a region rejects in special states, such as a flashback or a full disk. */
 class CommandRefusalTest {
   private static final Context CONTEXT =
       Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
@@ -238,7 +238,7 @@ class CommandRefusalTest {
     assertThat(prewrite(store.tso()).getRegionError().hasDiskFull()).isTrue();
   }
 
-  /** A command that breaks off must not keep its latches: all later ones of the key would wait. */
+  /** A command that throws must release its latches, or later commands on the key would hang. */
   @Test
   void aCommandThatBreaksOffIsAnsweredAndTheNextOneGoesOn() {
     store.raftKv().breakNextSnapshot(new StackOverflowError("expected by the test"));

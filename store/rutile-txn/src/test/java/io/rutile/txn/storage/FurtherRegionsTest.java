@@ -23,7 +23,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** What a query is given of regions beside its own, and when it has to do without. */
+/** Tests a query's access to regions other than its own. */
 class FurtherRegionsTest {
   private static final byte[] START = encoded("b");
   private static final byte[] END = encoded("p");
@@ -51,7 +51,7 @@ class FurtherRegionsTest {
         .open(context, ReadSpec.at(store.tso()), encoded(key), keys);
   }
 
-  /** The first and the end of the keys for which a refusal holds. */
+  /** Returns the start and end of the key range that the rejection covers. */
   private List<byte[]> refused(String key) {
     FurtherRegions.Answer answer = open(key, Context.getDefaultInstance());
     assertThat(answer.snapshot()).isNull();

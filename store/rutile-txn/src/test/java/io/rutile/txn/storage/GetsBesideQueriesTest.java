@@ -36,7 +36,7 @@ class GetsBesideQueriesTest {
     store.close();
   }
 
-  /** Reads until it is told to end. */
+  /** A query that runs until {@code end} completes. */
   private record LongQuery(CompletableFuture<GetResponse> end) implements ReadCommand<GetResponse> {
     @Override
     public String tag() {

@@ -49,7 +49,9 @@ import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.io.TempDir;
 
-/** Which reads finish on the calling thread, on RocksDB, and that the others lose nothing. */
+/**
+ * Tests which reads finish on the calling thread with RocksDB, and that the others stay correct.
+ */
 class InlineReadTest {
   private static final long READ_TS = 100;
   private static final Context CONTEXT =
@@ -242,7 +244,7 @@ class InlineReadTest {
 
     CompletableFuture<PrewriteResponse> response = submit(() -> storage.txn().prewrite(request));
     assertThat(response).isNotDone();
-    // A read checks the memory locks first, so one that is still there would be its answer.
+    // A read checks the memory locks first, so it would report one that was left behind.
     CompletableFuture<GetResponse> read = submit(() -> get(CONTEXT, 0));
     pool.runAll();
     assertThat(await(read).hasError()).isFalse();
@@ -357,7 +359,7 @@ class InlineReadTest {
         .toList();
   }
 
-  /** Runs tasks only when told to. */
+  /** Runs tasks only in {@link #runAll}. */
   private static final class HeldPool implements TaskPool {
     private final Queue<Runnable> tasks = new ArrayDeque<>();
 

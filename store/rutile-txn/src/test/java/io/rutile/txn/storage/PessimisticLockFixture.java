@@ -25,7 +25,7 @@ import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.BeforeEach;
 
-/** A transaction layer over one region, and requests for pessimistic locks. */
+/** A transaction layer over one region, with helpers for pessimistic lock requests. */
 abstract class PessimisticLockFixture {
   static final Context CONTEXT = Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
   static final long NO_WAIT = -1;
@@ -67,7 +67,7 @@ abstract class PessimisticLockFixture {
     assertThat(response.getErrorsList()).isEmpty();
   }
 
-  /** Sends a request that is going to wait, and returns once it does. */
+  /** Sends a request that will wait for a lock, and returns once it is queued. */
   CompletableFuture<PessimisticLockResponse> sendWaiting(PessimisticLockRequest.Builder request) {
     int before = waits().size();
     CompletableFuture<PessimisticLockResponse> reply = send(request);

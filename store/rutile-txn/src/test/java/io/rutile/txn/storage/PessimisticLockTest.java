@@ -20,7 +20,7 @@ import io.rutile.txn.testing.SingleEngineKv;
 import java.util.concurrent.TimeUnit;
 import org.junit.jupiter.api.Test;
 
-/** Waiting for pessimistic locks: who is woken when, and with what. */
+/** Tests pessimistic lock waits: the wake-up order and the responses. */
 class PessimisticLockTest extends PessimisticLockFixture {
   @Test
   void p2LockedKeysAreRefusedAtOnceOrAfterTheTimeAskedFor() {

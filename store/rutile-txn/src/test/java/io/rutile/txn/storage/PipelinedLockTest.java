@@ -11,7 +11,7 @@ import io.rutile.proto.kvrpcpb.ScanLockRequest;
 import org.junit.jupiter.api.BeforeEach;
 import org.junit.jupiter.api.Test;
 
-/** Pessimistic locks that are replicated, but answered before they are applied. */
+/** Tests pessimistic locks that are replicated, but acknowledged before they are applied. */
 class PipelinedLockTest extends PessimisticLockFixture {
   @BeforeEach
   void keepNoneInMemory() {

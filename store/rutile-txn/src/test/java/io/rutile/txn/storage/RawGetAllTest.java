@@ -21,7 +21,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Raw gets that share a frame, and those answered from rows at hand. */
+/** Tests batched raw gets and gets served from the row cache. */
 class RawGetAllTest {
   private static final Context CONTEXT =
       Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
@@ -119,7 +119,7 @@ class RawGetAllTest {
     assertThat(getNow("a")).isEqualTo(RawGetResponse.newBuilder().setNotFound(true).build());
   }
 
-  /** The answer if it is there before the call returns. */
+  /** Returns the response if it is produced on the calling thread, otherwise null. */
   private @Nullable RawGetResponse getNow(String key) {
     Thread caller = Thread.currentThread();
     AtomicReference<@Nullable RawGetResponse> now = new AtomicReference<>();

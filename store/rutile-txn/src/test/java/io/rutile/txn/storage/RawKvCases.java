@@ -23,7 +23,7 @@ import java.util.ArrayList;
 import java.util.List;
 import org.junit.jupiter.api.AfterEach;
 
-/** A store for each test, and the calls that the cases of raw keys make through its facade. */
+/** Base class for raw KV tests: a store per test, and helpers that call its facade. */
 abstract class RawKvCases {
   TestStorage store = new TestStorage(APIVersion.V1);
   APIVersion version = APIVersion.V1;
@@ -50,7 +50,7 @@ abstract class RawKvCases {
         .build();
   }
 
-  /** The key as a client of the version sends it. */
+  /** The key as a client of the current API version sends it. */
   ByteString key(String name) {
     return ByteString.copyFromUtf8(version == APIVersion.V2 ? "r\0\0\0" + name : name);
   }

@@ -142,7 +142,7 @@ class RawKvTest extends RawKvCases {
     return new RawPut(context, key(name).toByteArray(), bytes(value).toByteArray(), "", 0);
   }
 
-  /** The responses in the order of the puts, each of which came once. */
+  /** Returns the responses in request order, and asserts that each arrives once. */
   private List<RawPutResponse> putAll(List<RawPut> puts) {
     Map<Integer, RawPutResponse> answers = new ConcurrentHashMap<>();
     CountDownLatch open = new CountDownLatch(puts.size());
@@ -174,7 +174,7 @@ class RawKvTest extends RawKvCases {
   }
 
   /**
-   * Clients ask so for everything from a key on; they stop at the borders of regions themselves.
+   * Clients send an empty end key for an open range, and split it at region boundaries themselves.
    */
   @ParameterizedTest
   @EnumSource(names = {"V1", "V1TTL"})

@@ -71,7 +71,7 @@ class RawScanTest extends RawKvCases {
     assertThat(refused.getFirst().getError().getAbort()).contains("Invalid KeyRanges");
   }
 
-  /** Clients that want everything twice, or that know an old end of the region, send such. */
+  /** Clients send these if they repeat a range or have a stale end key for the region. */
   @Test
   void r6BatchScanOfRangesWithoutEnds() {
     put("a", "1");

@@ -47,7 +47,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads that would take more memory than there is are refused whole, never shortened. */
+/** Tests that reads which exceed the memory quota are rejected, never truncated. */
 @Timeout(60)
 class RequestMemoryTest {
   private static final int ROWS = 32;
@@ -63,7 +63,7 @@ class RequestMemoryTest {
   private final MemoryQuota memory = new MemoryQuota(1 << 20);
   private final TestStorage store = new TestStorage(APIVersion.V1, memory);
 
-  /** Whatever was answered or refused, nothing is held at the end. */
+  /** All memory must be released, whether requests succeeded or not. */
   @AfterEach
   void everythingIsGivenBack() {
     store.close();

@@ -40,7 +40,7 @@ import org.jspecify.annotations.Nullable;
 import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 
-/** Transactions through the facade: what depends on how commands run, not on what they decide. */
+/** Tests how transactional commands are scheduled. The golden scripts test their logic. */
 class TxnKvTest {
   private static final Context CONTEXT =
       Context.newBuilder().setRegionId(SingleEngineKv.REGION_ID).build();
@@ -111,7 +111,7 @@ class TxnKvTest {
     return response.getNotFound() ? null : response.getValue().toStringUtf8();
   }
 
-  /** As the Rust client sends them, which divides the mutations among regions, not the actions. */
+  /** The Rust client splits the mutations by region, but sends all the actions. */
   @Test
   void aPrewriteMayHaveMoreActionsThanMutations() {
     long startTs = store.tso();
@@ -167,7 +167,7 @@ class TxnKvTest {
     assertThat(over.getExecDetailsV2().getScanDetailV2().getTotalVersions()).isPositive();
   }
 
-  /** Clients that increment one counter and retry on conflict: none of their commits is lost. */
+  /** Clients increment one counter and retry on conflict. No commit may be lost. */
   @Test
   void t10ConcurrentIncrementsAreIsolated() throws InterruptedException {
     int clients = 100;
@@ -440,7 +440,7 @@ class TxnKvTest {
         .build();
   }
 
-  /** The answer if it is there before the call returns. */
+  /** Returns the response if it is produced on the calling thread, otherwise null. */
   private @Nullable GetResponse getNow(String key, long version) {
     Thread caller = Thread.currentThread();
     AtomicReference<@Nullable GetResponse> now = new AtomicReference<>();

@@ -27,7 +27,7 @@ import org.junit.jupiter.api.AfterEach;
 import org.junit.jupiter.api.Test;
 import org.junit.jupiter.api.Timeout;
 
-/** Reads end in the midst of their loops when nobody has any use for their answer. */
+/** Tests that reads stop early once their response is no longer needed. */
 @Timeout(60)
 class UselessReadTest {
   private static final List<ByteString> KEYS =

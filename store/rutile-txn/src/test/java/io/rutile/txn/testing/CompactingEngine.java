@@ -14,7 +14,7 @@ import io.rutile.txn.record.WriteRef;
 import io.rutile.txn.record.WriteType;
 import java.util.function.Predicate;
 
-/** An engine whose compactions ask a filter, as RocksDB's do; of any part of the records. */
+/** An engine whose compactions apply a filter as RocksDB's do, to any subset of the records. */
 public final class CompactingEngine extends ForwardingEngine {
   private final KvEngine engine;
   private final CompactionFilter filter;
@@ -27,7 +27,7 @@ public final class CompactingEngine extends ForwardingEngine {
     this.filter = filter;
   }
 
-  /** From now on every range shares its files with so many bytes of others. */
+  /** Makes every range share its files with {@code bytes} of other data. */
   public void setNeighborBytes(long bytes) {
     neighborBytes = bytes;
   }
@@ -38,7 +38,7 @@ public final class CompactingEngine extends ForwardingEngine {
     return new CompactionCost(own.rangeBytes(), own.fileBytes() + neighborBytes);
   }
 
-  /** Ranges of the write CF that were compacted on demand. */
+  /** The number of manual compactions of the write CF. */
   public int compactions() {
     return compactions;
   }
@@ -51,7 +51,9 @@ public final class CompactingEngine extends ForwardingEngine {
     }
   }
 
-  /** Compacts the write records of a range that lie in some files; returns how many it dropped. */
+  /**
+   * Compacts the write records in a range that match {@code inFiles}; returns how many it dropped.
+   */
   public long compact(byte[] start, byte[] end, Predicate<byte[]> inFiles) {
     CompactionFilter.Run run = filter.begin();
     if (run == null) {

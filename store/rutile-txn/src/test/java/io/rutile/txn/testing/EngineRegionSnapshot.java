@@ -14,7 +14,9 @@ import io.rutile.region.RegionErrors;
 import io.rutile.region.RegionSnapshot;
 import org.jspecify.annotations.Nullable;
 
-/** A region's view of an engine snapshot: keys without the data prefix, cut to the region. */
+/**
+ * A region's view of an engine snapshot: keys have no data prefix and are limited to the region.
+ */
 public record EngineRegionSnapshot(
     EngineSnapshot engine,
     long regionId,
@@ -27,7 +29,7 @@ public record EngineRegionSnapshot(
     Keeper keeper)
     implements RegionSnapshot {
 
-  /** Takes what reads say about the newest state of rows. */
+  /** Receives the rows that reads offer to the row cache. */
   public interface Keeper {
     void keep(Cf cf, byte[] encodedKey, CachedRow row);
   }

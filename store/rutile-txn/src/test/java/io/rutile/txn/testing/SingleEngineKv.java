@@ -31,10 +31,10 @@ import java.util.concurrent.atomic.AtomicInteger;
 import org.jspecify.annotations.Nullable;
 
 /**
- * A gate to one region on one engine, without replication: a write is applied by the thread that
- * proposes it. Without a row cache in the engine, rows stay cached until the next write. Requests
- * name the region by {@link #REGION_ID} or not at all. Proposals can be held back, to look at what
- * is visible before they are applied.
+ * A {@link RaftKv} for one region on one engine, without replication: the proposing thread applies
+ * the write. If the engine has no row cache, rows stay cached until the next write. Requests use
+ * {@link #REGION_ID} or no region ID. Proposals can be held, to test what is visible before they
+ * are applied.
  */
 public final class SingleEngineKv implements RaftKv {
   public static final long REGION_ID = 1;
@@ -88,7 +88,7 @@ public final class SingleEngineKv implements RaftKv {
     return held.size();
   }
 
-  /** Loses the proposals that wait, as a change of leader may. */
+  /** Drops the held proposals, as a leader change may. */
   public void loseProposals() {
     List<Held> lost;
     synchronized (this) {
@@ -109,7 +109,6 @@ public final class SingleEngineKv implements RaftKv {
     due.forEach(write -> apply(write.data(), write.reply()));
   }
 
-  /** From now on the disk is almost full, or is not. */
   public void setAlmostFull(boolean full) {
     almostFull = full;
   }
@@ -143,7 +142,7 @@ public final class SingleEngineKv implements RaftKv {
     if (region != 0 && region != regionId) {
       return CompletableFuture.failedFuture(RegionErrors.regionNotFound(region));
     }
-    // The index first: the snapshot may hold more than it says, never less.
+    // Read the index first: the snapshot may be newer than its index, but never older.
     long held = index;
     EngineSnapshot taken = engineSnapshot();
     return CompletableFuture.completedFuture(
@@ -225,12 +224,12 @@ public final class SingleEngineKv implements RaftKv {
     return CompletableFuture.completedFuture(null);
   }
 
-  /** How many rows were found without a snapshot. */
+  /** The number of row cache hits. */
   public int hits() {
     return hits.get();
   }
 
-  /** Whether rows found without a snapshot may be told. */
+  /** Sets whether the leader lease is valid, which row cache reads require. */
   public void setLeased(boolean valid) {
     leased = valid;
   }
@@ -276,14 +275,14 @@ public final class SingleEngineKv implements RaftKv {
     reply.complete(where);
   }
 
-  /** Applies a write, whatever its proposer's term. */
+  /** Applies a write without checking the term. */
   public Applied apply(WriteBatchData data) {
     try (WriteBatch batch = engine.newWriteBatch()) {
       for (Modify modify : data.modifies()) {
         add(batch, modify);
       }
       synchronized (this) {
-        // Once before the write can be seen and once after: what is kept now is kept for nobody.
+        // Increment before and after the write, so that a row cached meanwhile is never served.
         index++;
         engine.write(batch, false);
         index++;
@@ -313,7 +312,7 @@ public final class SingleEngineKv implements RaftKv {
     }
   }
 
-  /** An exclusive bound; an empty one is behind every key. */
+  /** Checks an exclusive end key; an empty one is unbounded. */
   private void requireNotBehind(byte[] bound) {
     if (end.length > 0 && (bound.length == 0 || Bytes.compare(bound, end) > 0)) {
       throw RegionErrors.keyNotInRegion(bound, regionId, start, end);

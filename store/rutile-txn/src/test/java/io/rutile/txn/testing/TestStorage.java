@@ -19,8 +19,8 @@ import java.util.concurrent.TimeoutException;
 import java.util.concurrent.atomic.AtomicLong;
 
 /**
- * A transaction layer over one region on a {@link MemoryKvEngine}, with a clock that stands still
- * until it is moved and an oracle that counts.
+ * A transaction layer over one region on a {@link MemoryKvEngine}, with a manual clock and a
+ * counter as its TSO.
  */
 public final class TestStorage implements AutoCloseable {
   private static final long START_MILLIS = 1_700_000_000_000L;
@@ -35,12 +35,12 @@ public final class TestStorage implements AutoCloseable {
     this(version, Bytes.EMPTY, Bytes.EMPTY);
   }
 
-  /** With a region of the encoded keys [start, end). */
+  /** Uses a region of the encoded keys [start, end). */
   public TestStorage(APIVersion version, byte[] start, byte[] end) {
     this(version, start, end, MemoryQuota.unlimited());
   }
 
-  /** With a limit to what responses hold. */
+  /** Limits the memory for responses. */
   public TestStorage(APIVersion version, MemoryQuota memory) {
     this(version, Bytes.EMPTY, Bytes.EMPTY, memory);
   }
@@ -78,12 +78,12 @@ public final class TestStorage implements AutoCloseable {
     return engine;
   }
 
-  /** A timestamp larger than all before. */
+  /** Returns the next timestamp. */
   public long tso() {
     return oracle.incrementAndGet();
   }
 
-  /** The response, awaited; fails the test when there is none in time. */
+  /** Waits for the response, and fails the test on a timeout. */
   public static <R> R await(CompletionStage<R> stage) {
     try {
       return stage.toCompletableFuture().get(20, TimeUnit.SECONDS);

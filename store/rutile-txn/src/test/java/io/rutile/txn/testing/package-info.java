@@ -1,4 +1,4 @@
-/** Fakes for tests of transactions, also for the modules above. */
+/** Test fakes for the transaction layer, also used by other modules. */
 @NullMarked
 package io.rutile.txn.testing;
 

@@ -18,7 +18,7 @@ class TopSqlTest {
   private final ManualTimers time = new ManualTimers(100_000);
   private final TopSql topSql = new TopSql(time, time);
 
-  /** Each as "tag second cpu-ms read-keys written-keys". */
+  /** The reported items, each as "tag second cpu-ms read-keys written-keys". */
   private final List<String> items = new ArrayList<>();
 
   private final Consumer<List<ResourceUsageRecord>> collector =

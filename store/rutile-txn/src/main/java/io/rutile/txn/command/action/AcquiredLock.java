@@ -5,6 +5,6 @@ import io.rutile.txn.record.LockRecord;
 /**
  * A new or refreshed lock.
  *
- * @param record what stands on the key now: the lock, or all that share the key
+ * @param record the key's new lock CF record: the lock, or the shared lock that contains it
  */
 public record AcquiredLock(byte[] encodedKey, LockRecord record) {}

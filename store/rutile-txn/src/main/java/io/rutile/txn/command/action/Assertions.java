@@ -10,8 +10,8 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * What a client claims about the existence of a key, to find its own bugs. At level Fast only what
- * has been read anyway is checked; at level Strict the key is read if need be.
+ * Checks a client's assertions about whether a key exists, which it uses to detect its own bugs.
+ * Level Fast checks only what has been read anyway; level Strict reads the key if necessary.
  */
 final class Assertions {
   private Assertions() {}

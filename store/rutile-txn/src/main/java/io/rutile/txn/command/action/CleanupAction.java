@@ -10,22 +10,22 @@ import io.rutile.txn.record.Lock;
 import io.rutile.txn.record.LockRecord;
 import org.jspecify.annotations.Nullable;
 
-/** Rolls a transaction back on a key, whether its lock is there or not. */
+/** Rolls back a transaction on one key, whether or not its lock is present. */
 public final class CleanupAction {
   private CleanupAction() {}
 
-  /** Whether the lock has outlived its time; a current timestamp of 0 never tells so. */
+  /** Whether the lock's TTL has expired. Always false for a {@code currentTs} of 0. */
   public static boolean isExpired(Lock lock, long currentTs) {
     return TimeStamp.physicalMillis(lock.startTs()) + lock.ttl()
         < TimeStamp.physicalMillis(currentTs);
   }
 
   /**
-   * Rolls back.
+   * Rolls back the key.
    *
-   * @param record what stands in the lock family, or null
-   * @param currentTs refuses with the lock unless it has expired by then; 0 for whatever its age
-   * @param protect whether the rollback must stay on record
+   * @param record the key's lock CF record, or null
+   * @param currentTs fail with KeyIsLocked unless the lock has expired by then; 0 to ignore the TTL
+   * @param protect whether to write a protected rollback
    * @throws io.rutile.txn.error.TxnException KeyIsLocked, Committed
    */
   public static void cleanUp(

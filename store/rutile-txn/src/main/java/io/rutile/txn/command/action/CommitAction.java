@@ -10,16 +10,16 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Commits one transaction on one key. In the common case, the lock is there, this reads nothing but
- * the lock.
+ * Commits a transaction on one key. In the common case, where the lock is present, only the lock is
+ * read.
  */
 public final class CommitAction {
   private CommitAction() {}
 
   /**
-   * Turns the lock into a commit record; succeeds without a change when that was done before.
+   * Turns the lock into a commit record. Does nothing if the key is already committed.
    *
-   * @param record what stands in the lock family, or null
+   * @param record the key's lock CF record, or null
    * @throws io.rutile.txn.error.TxnException CommitTsExpired, TxnLockNotFound
    */
   public static void commit(
@@ -44,7 +44,7 @@ public final class CommitAction {
     }
     WriteType type = own.type().writeType();
     if (type == null) {
-      // A pessimistic lock that came late or was forgotten protects nothing any more.
+      // A pessimistic lock that was never prewritten is stale, and is just removed.
       changes.unlock(encodedKey, record, own, 0);
       return;
     }

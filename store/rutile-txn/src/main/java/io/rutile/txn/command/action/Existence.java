@@ -7,18 +7,18 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Whether a key has a value now. Unlike a read at a timestamp this takes any fence on a record to
- * mean that the value is gone: the fence tells of a newer version.
+ * Checks whether a key currently has a value. Unlike a read at a timestamp, this treats any GC
+ * fence as meaning that the value is gone, since a fence implies a newer version.
  */
 final class Existence {
   private Existence() {}
 
-  /** Whether the key has a value, given its newest record that counts, or null. */
+  /** Whether the key has a value, given its newest relevant record or null. */
   static boolean at(MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
     return value(reader, encodedKey, newest) != null;
   }
 
-  /** The Put that gives the key its value, given its newest record that counts, or null. */
+  /** The Put that holds the key's value, or null, given its newest relevant record. */
   static @Nullable VersionedWrite value(
       MvccReader reader, byte[] encodedKey, @Nullable VersionedWrite newest) {
     if (newest == null || newest.write().type() == WriteType.DELETE) {

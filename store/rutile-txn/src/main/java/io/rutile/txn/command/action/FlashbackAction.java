@@ -18,8 +18,8 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes keys back to what they were at a version, as a transaction of its own. The first key of the
- * range is locked while that goes on, and committed last.
+ * The per-key steps of a flashback, which restores keys to a version in a transaction of its own.
+ * The first key of the range stays locked throughout, and is committed last.
  */
 public final class FlashbackAction {
   /** Keeps a batch far below the size limit of a Raft entry. A larger value is written alone. */
@@ -36,7 +36,7 @@ public final class FlashbackAction {
 
   /**
    * The first key that a flashback has locked, or null. GC may since have removed its last record.
-   * A range that was prepared in parts has one such key for each.
+   * A range that was prepared by several requests has one such key for each.
    */
   public static byte @Nullable [] lockedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long startTs) {
@@ -52,7 +52,7 @@ public final class FlashbackAction {
 
   /**
    * The first key with a record above the version, or null. Unlike the first key with any record,
-   * it is the same on every replica, however far GC has come there.
+   * it is the same on every replica, regardless of GC progress.
    */
   public static byte @Nullable [] firstChangedKey(
       RegionSnapshot snapshot, byte[] start, byte[] end, long version) {
@@ -67,12 +67,12 @@ public final class FlashbackAction {
     return null;
   }
 
-  /** Where the keys behind {@code encodedKey} begin. */
+  /** The seek key just past all versions of {@code encodedKey}. */
   public static byte[] after(byte[] encodedKey) {
     return Bytes.next(KeyCodec.appendTimestamp(encodedKey, 0));
   }
 
-  /** Locks the first key with what it is to become. */
+  /** Prewrites the first key with its value at the version. */
   public static void lockFirst(
       TxnChanges changes, MvccReader reader, byte[] encodedKey, long startTs, long version) {
     VersionedWrite old = valueAt(reader, encodedKey, version);
@@ -90,7 +90,7 @@ public final class FlashbackAction {
   }
 
   /**
-   * Writes the old value, or a deletion, above whatever came after the version.
+   * Writes the key's value at the version, or a Delete, if it has changed since.
    *
    * @return false, with nothing written, if the key has to wait for the next batch
    */

@@ -13,11 +13,11 @@ import io.rutile.txn.record.WriteType;
  */
 public final class GcAction {
   /**
-   * How far a collection got.
+   * The result of collecting one key.
    *
    * @param scanned records read
    * @param deleted records removed
-   * @param complete false when it stopped because of its size and is to be repeated
+   * @param complete false if it stopped at the size limit and must be repeated
    */
   public record Progress(long scanned, long deleted, boolean complete) {}
 

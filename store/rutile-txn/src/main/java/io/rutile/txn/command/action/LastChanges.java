@@ -7,11 +7,14 @@ import io.rutile.txn.record.LastChange;
 import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
-/** What a record that changes no value says about the value below it. */
+/**
+ * Computes last-change hints, which point from a record that changes no value to the latest Put or
+ * Delete below it.
+ */
 final class LastChanges {
   private LastChanges() {}
 
-  /** The hint for a record right above {@code newest}, the newest record of the key or null. */
+  /** The hint for a record directly above {@code newest}, the key's newest record or null. */
   static LastChange above(@Nullable VersionedWrite newest) {
     if (newest == null) {
       return LastChange.NOT_EXIST;
@@ -25,10 +28,10 @@ final class LastChanges {
   }
 
   /**
-   * What a key has that is about to be locked for a change.
+   * The old value of a key that is about to be prewritten.
    *
-   * @param newest its newest record, null when nobody looked or there is none
-   * @param last the hint for a record right above it
+   * @param newest its newest record; null if there is none or it was not read
+   * @param last the hint for a record directly above it
    */
   static ValueBefore valueBefore(byte[] key, @Nullable VersionedWrite newest, LastChange last) {
     if (newest != null && newest.write().gcFence() == null) {

@@ -5,7 +5,7 @@ import io.rutile.txn.record.LockRecord;
 import io.rutile.txn.record.SharedLocks;
 import org.jspecify.annotations.Nullable;
 
-/** Whose lock is it. */
+/** Finds a transaction's lock in a lock CF record. */
 public final class Locks {
   private Locks() {}
 

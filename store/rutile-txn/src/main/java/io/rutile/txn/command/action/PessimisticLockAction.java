@@ -19,16 +19,17 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Takes the pessimistic lock of one key. The statement that asks has read at for_update_ts; a newer
- * version makes it read anew, unless it allows to be locked with the conflict, in which case the
- * lock's for_update_ts is that of the newer version and its value is given back.
+ * Acquires the pessimistic lock on one key. The statement has read at for_update_ts, so a newer
+ * version is a write conflict that makes it retry. If it allows locking with conflict, the key is
+ * locked instead with the newer version's commit_ts as for_update_ts, and that version's value is
+ * returned.
  */
 public final class PessimisticLockAction {
   /**
-   * What all keys of one request have in common.
+   * The parameters shared by all keys of a request.
    *
    * @param primary raw primary key
-   * @param allowConflict whether a newer version is locked rather than refused
+   * @param allowConflict whether to lock despite a newer version
    */
   public record Spec(
       long startTs,
@@ -44,22 +45,22 @@ public final class PessimisticLockAction {
   /**
    * One key.
    *
-   * @param mustNotExist whether a value under the key refuses the request
-   * @param shared whether the lock may stand beside those of other transactions
+   * @param mustNotExist whether to fail if the key has a value
+   * @param shared whether to take a shared lock
    */
   public record Key(byte[] rawKey, byte[] encodedKey, boolean mustNotExist, boolean shared) {}
 
-  /** How one key came out. */
+  /** The result for one key. */
   public sealed interface Result {}
 
   /**
-   * The key is locked, or was not to be.
+   * The key is locked, or was skipped by lock_only_if_exists.
    *
-   * @param value the value when it was loaded, empty when only its existence was; null for none
+   * @param value the value if it was loaded, empty if only its existence was; null for none
    * @param conflictTs commit_ts of the newer version that it was locked with, 0 for none
-   * @param changedRecord what the lock family is to hold, null when it stays as it is
-   * @param amendable whether the prewrite makes the lock good should it get lost: not where the key
-   *     is shared, or was
+   * @param changedRecord the new lock CF record, or null if it is unchanged
+   * @param amendable whether the prewrite can amend the lock if it is lost; false if the key is or
+   *     was shared
    */
   public record Acquired(
       byte @Nullable [] value,
@@ -68,13 +69,13 @@ public final class PessimisticLockAction {
       boolean amendable)
       implements Result {}
 
-  /** Somebody else holds the key. */
+  /** Another transaction holds the key. */
   public record Held(LockRecord record) implements Result {}
 
   /**
-   * Sharers hold the key, and from now on nobody may join them.
+   * The key has a shared lock, which must become shrink-only.
    *
-   * @param closed the container as it is to be written
+   * @param closed the record to write
    */
   public record Closing(SharedLocks closed) implements Result {}
 
@@ -93,7 +94,7 @@ public final class PessimisticLockAction {
       throw new TxnError.LockIfExistsFailed(spec.startTs(), key.rawKey()).exception();
     }
     if (key.mustNotExist() || spec.returnValues() || spec.checkExistence()) {
-      // What is read here must not be overtaken by a commit at or below for_update_ts.
+      // Prevents a later commit at or below for_update_ts from changing what is read here.
       concurrency.updateMaxTs(spec.forUpdateTs(), false);
     }
     LockRecord record = reader.loadLock(key.encodedKey());
@@ -119,7 +120,7 @@ public final class PessimisticLockAction {
     return shared.shrinkOnly() ? new Held(shared) : new Closing(shared.withShrinkOnly());
   }
 
-  /** The transaction has the lock: answer as if it were new, and refresh it. */
+  /** Refreshes a lock that the transaction already holds, and responds as for a new one. */
   private Result reacquire(Key key, Lock lock, @Nullable SharedLocks container) {
     if (!lock.isPessimistic()) {
       throw new TxnError.LockTypeNotMatch(spec.startTs(), key.rawKey(), false).exception();
@@ -144,16 +145,16 @@ public final class PessimisticLockAction {
       return new Acquired(value, conflictTs, null, true);
     }
     Lock refreshed = newLock(spec.forUpdateTs(), lock.lastChange(), lock.lockedWithConflict());
-    // Who holds the key alone keeps it so, also when it asks to share.
+    // An exclusive lock stays exclusive, even if the request is for a shared one.
     LockRecord record = container == null ? refreshed : container.with(refreshed);
     return new Acquired(value, conflictTs, record, container == null);
   }
 
   /**
-   * Locks the key anew.
+   * Acquires a new lock.
    *
-   * @param container the sharers to join, null to have the key alone or to be the first of them
-   * @param wasShared whether sharers hold the key now
+   * @param container the shared lock to join; null for an exclusive lock or the first shared one
+   * @param wasShared whether the key currently has a shared lock
    */
   private Result acquireNew(Key key, @Nullable SharedLocks container, boolean wasShared) {
     VersionedWrite newest = reader.newestWrite(key.encodedKey(), TimeStamp.MAX);
@@ -187,7 +188,7 @@ public final class PessimisticLockAction {
     return new Acquired(value, conflictTs, record, !wasShared && !key.shared());
   }
 
-  /** A transaction that was rolled back on the key must not come back to it. */
+  /** A transaction that was rolled back on the key must not lock it again. */
   private void checkRolledBack(Key key, @Nullable VersionedWrite newest) {
     VersionedWrite atStart = newest;
     if (newest != null && Long.compareUnsigned(newest.commitTs(), spec.startTs()) > 0) {
@@ -233,7 +234,7 @@ public final class PessimisticLockAction {
         .exception();
   }
 
-  /** The refusal for a key that somebody else holds. */
+  /** The error for a key that another transaction holds. */
   public static TxnException heldError(Key key, LockRecord record) {
     return new TxnError.KeyIsLocked(LockInfos.of(key.rawKey(), record)).exception();
   }

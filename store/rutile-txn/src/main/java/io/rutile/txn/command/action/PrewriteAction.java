@@ -19,9 +19,9 @@ import io.rutile.txn.record.WriteType;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Prewrites one key: judges the lock that stands there, looks for versions that the transaction
- * does not know of, and lays its own lock. One seek in the write CF, and usually none where the
- * transaction holds the key by a pessimistic lock.
+ * Prewrites one key: checks any existing lock, checks for write conflicts, and writes the new lock.
+ * This costs one seek in the write CF, and usually none if the transaction holds a pessimistic lock
+ * on the key.
  *
  * <p>The order of the checks is part of the protocol, since it decides which error a client gets.
  * Owned by the thread that processes the command.
@@ -43,12 +43,12 @@ public final class PrewriteAction {
   /**
    * Prewrites {@code mutation}.
    *
-   * @return the lock's min_commit_ts when the commit kind needs one; 0 says that the key cannot be
-   *     committed that way
+   * @return the lock's min_commit_ts for async commit and 1PC; 0 if the key cannot be committed
+   *     that way
    */
   public long prewrite(PrewriteMutation mutation) {
     if (mutation.mustNotExist()) {
-      // What is read as absent here must stay so for every commit at or below start_ts.
+      // Prevents a later commit at or below start_ts from creating the key.
       concurrency.updateMaxTs(txn.startTs(), false);
     }
     LockRecord record = reader.loadLock(mutation.encodedKey());
@@ -85,7 +85,7 @@ public final class PrewriteAction {
     return writer.write(mutation, lockType, status, lastChange);
   }
 
-  /** A check writes nothing, so its commit_ts needs to be above nothing but the start_ts. */
+  /** CheckNotExists writes nothing, so its min_commit_ts need not be above max_ts. */
   private long checkOnly() {
     if (!writer.needsMinCommitTs()) {
       return 0;
@@ -96,10 +96,10 @@ public final class PrewriteAction {
 
   /** What the lock on the key means for the prewrite. */
   sealed interface LockStatus {
-    /** The hint about older versions that is known without a look at the write family. */
+    /** The last-change hint that is known without another read of the write CF. */
     LastChange lastChange();
 
-    /** Nothing there. */
+    /** The key is not locked. */
     record None() implements LockStatus {
       @Override
       public LastChange lastChange() {
@@ -107,7 +107,7 @@ public final class PrewriteAction {
       }
     }
 
-    /** The transaction's pessimistic lock got lost, and nobody can have held the key since. */
+    /** The transaction's pessimistic lock was lost, but the key has not been written since. */
     record Amended(@Nullable VersionedWrite newest) implements LockStatus {
       @Override
       public LastChange lastChange() {
@@ -123,7 +123,7 @@ public final class PrewriteAction {
       }
     }
 
-    /** The transaction's lock of an earlier flush, to be overwritten. */
+    /** The transaction's lock from an earlier flush, which will be overwritten. */
     record Flushed(Lock lock) implements LockStatus {
       @Override
       public LastChange lastChange() {
@@ -158,8 +158,8 @@ public final class PrewriteAction {
       }
       return new LockStatus.None();
     }
-    // The lock was acquired in memory or by a proposal that got lost. Since nobody has written to
-    // the key after the transaction began, nobody can have held the lock since, either.
+    // The lock was in memory or pipelined, and was lost. It can be amended if the key has not been
+    // written since the transaction started.
     VersionedWrite newest = reader.newestWrite(mutation.encodedKey(), TimeStamp.MAX);
     if (mutation.shared()
         || (newest != null && Long.compareUnsigned(newest.commitTs(), txn.startTs()) >= 0)) {
@@ -200,7 +200,7 @@ public final class PrewriteAction {
 
   private LockStatus judgeOwnPrewritten(PrewriteMutation mutation, Lock lock) {
     if (txn.generation() > 0 && Long.compareUnsigned(lock.generation(), txn.generation()) >= 0) {
-      return new LockStatus.Done(0); // a flush that comes late
+      return new LockStatus.Done(0); // a stale flush
     }
     if (lock.generation() > 0 && mutation.mustNotExist() && lock.type() == LockType.PUT) {
       throw new TxnError.AlreadyExist(mutation.rawKey()).exception();
@@ -217,8 +217,9 @@ public final class PrewriteAction {
   }
 
   /**
-   * A pessimistic transaction holds the rows that it writes. So a lock on a key that it took none
-   * on protects nothing, and the client is to resolve it at once: ttl 0.
+   * A pessimistic transaction holds locks on the rows that it writes. So another lock on a key that
+   * it did not lock protects nothing, and is reported with TTL 0 so that the client resolves it
+   * immediately.
    */
   private TxnException locked(PrewriteMutation mutation, LockRecord record) {
     LockRecord shown =
@@ -244,7 +245,7 @@ public final class PrewriteAction {
     };
   }
 
-  /** Refuses what the transaction has not seen; gives the newest record that it judged. */
+  /** Checks for write conflicts, and returns the record that decided the check. */
   private @Nullable VersionedWrite checkNewerVersions(PrewriteMutation mutation) {
     long from = TimeStamp.MAX;
     while (true) {
@@ -261,7 +262,7 @@ public final class PrewriteAction {
     }
   }
 
-  /** Whether the record settles the check; if not, an older one has to be looked at. */
+  /** Returns whether the record decides the check; if not, an older one must be read. */
   private boolean checkVersion(PrewriteMutation mutation, VersionedWrite found) {
     boolean isRollback = found.write().type() == WriteType.ROLLBACK;
     if (found.commitTs() == txn.startTs()
@@ -311,7 +312,8 @@ public final class PrewriteAction {
       return;
     }
     if (skipsConstraintCheck(mutation)) {
-      // A conflict, or a key that exists already, is the better explanation of a wrong assertion.
+      // Prefer reporting a write conflict or an existing key, which would explain the failed
+      // assertion.
       checkNewerVersions(mutation);
     }
     throw failure.exception();

@@ -9,20 +9,20 @@ import java.util.ArrayList;
 import java.util.List;
 
 /**
- * Prewrites the keys of one request in order and combines what comes of them.
+ * Prewrites the keys of one request in order, and combines their results.
  *
- * <p>Locks in the way are collected, so that the client resolves them together. The first failed
- * assertion waits for a better reason. An error that can come of a late repetition is checked
- * against the transaction's own commit record first: where that is found, the transaction was
- * committed and the request succeeds. Every other error ends the request.
+ * <p>Conflicting locks are collected, so that the client can resolve them together. The first
+ * failed assertion is reported only if no other error ends the request. An error that a late retry
+ * could cause is first checked against the transaction's own commit record: if there is one, the
+ * request succeeds. Any other error ends the request.
  */
 public final class PrewriteBatch {
   /**
-   * What came of a request that was not refused.
+   * The result of a request that did not fail.
    *
-   * @param locked errors of the keys that others have locked; nothing is written if there is one
-   * @param minCommitTs the largest of the locks, or the commit_ts of a transaction that is
-   *     committed already; 0 when it is to be committed in two phases
+   * @param locked errors for keys that others have locked; nothing is written if there is one
+   * @param minCommitTs the largest min_commit_ts of the locks, or the commit_ts if the transaction
+   *     has already committed; 0 for 2PC
    */
   public record Outcome(List<KeyError> locked, long minCommitTs) {}
 
@@ -79,7 +79,7 @@ public final class PrewriteBatch {
     return new Outcome(locked, writer.needsMinCommitTs() ? minCommitTs : 0);
   }
 
-  /** Whether the error may come of repeating a request after the transaction was committed. */
+  /** Whether the error could come from retrying the request after the transaction has committed. */
   private boolean mayBeLate(TxnError error) {
     return switch (error) {
       case TxnError.Conflict conflict ->

@@ -16,13 +16,12 @@ import java.util.function.LongFunction;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Lays the locks of one prewrite request in the way that its commit kind needs, and falls back to
- * the plain two phases where that kind is not possible. Owned by the thread that processes the
- * command.
+ * Writes the locks of one prewrite request as its commit kind requires, and falls back to 2PC if
+ * that kind is not possible. Owned by the thread that processes the command.
  *
- * <p>For async and one-phase commits a lock is published in memory in one step with reading max_ts,
- * and gets a min_commit_ts above it: no read that came before is overtaken, and none that comes
- * later misses the lock.
+ * <p>For async commit and 1PC, reading max_ts and publishing the memory lock are one atomic step,
+ * and min_commit_ts is set above max_ts. So the commit is above every earlier read, and every later
+ * read sees the lock.
  */
 public final class PrewriteLockWriter {
   /** How the transaction is to be committed. */
@@ -30,7 +29,7 @@ public final class PrewriteLockWriter {
     TWO_PHASES,
     /** Committed once all locks are written. */
     ASYNC,
-    /** Committed by this very request. */
+    /** Committed by the prewrite itself. */
     ONE_PHASE
   }
 
@@ -50,7 +49,7 @@ public final class PrewriteLockWriter {
     this.kind = kind;
   }
 
-  /** The kind asked for, or TWO_PHASES after a fall-back. */
+  /** The requested kind, or TWO_PHASES after a fallback. */
   public CommitKind kind() {
     return kind;
   }
@@ -60,7 +59,7 @@ public final class PrewriteLockWriter {
     return kind != CommitKind.TWO_PHASES;
   }
 
-  /** Whether somebody wants to know what keys had before. */
+  /** Whether old values are being recorded. */
   boolean notesBefore() {
     return changes.notesBefore();
   }
@@ -69,7 +68,9 @@ public final class PrewriteLockWriter {
     changes.addBefore(known);
   }
 
-  /** Writes the lock; 0 says that its min_commit_ts would lie above what the client allows. */
+  /**
+   * Writes the lock and returns its min_commit_ts; 0 for 2PC, or if it would exceed max_commit_ts.
+   */
   long write(
       PrewriteMutation mutation, LockType lockType, LockStatus status, LastChange lastChange) {
     Lock.Builder lock = newLock(mutation, lockType, status, lastChange);
@@ -137,8 +138,7 @@ public final class PrewriteLockWriter {
   }
 
   /**
-   * The lock as readers see it from now on, or null when no commit timestamp that the client allows
-   * lies above all reads.
+   * Publishes the memory lock. Returns null if no commit_ts up to max_commit_ts is above all reads.
    */
   private @Nullable Lock publish(PrewriteMutation mutation, Lock.Builder lock) {
     lock.useOnePc(kind == CommitKind.ONE_PHASE);
@@ -170,7 +170,7 @@ public final class PrewriteLockWriter {
     }
   }
 
-  /** Makes this request one of a plain two-phase commit, its earlier one-phase locks included. */
+  /** Falls back to 2PC, turning the 1PC locks collected so far into ordinary locks. */
   public void fallBack() {
     kind = CommitKind.TWO_PHASES;
     changes.dropGuards();
@@ -180,7 +180,7 @@ public final class PrewriteLockWriter {
     onePhaseLocks.clear();
   }
 
-  /** Commits what was collected for a one-phase commit. */
+  /** Commits the keys collected for 1PC. */
   public void commitOnePhase(long commitTs) {
     for (OnePhaseLock pending : onePhaseLocks) {
       WriteType type = pending.lock().type().writeType();
@@ -197,7 +197,7 @@ public final class PrewriteLockWriter {
     onePhaseLocks.clear();
   }
 
-  /** Forgets the locks that were collected. */
+  /** Discards the collected 1PC locks. */
   void clear() {
     onePhaseLocks.clear();
   }

@@ -8,10 +8,10 @@ import org.jspecify.annotations.Nullable;
 /**
  * One key of a prewrite.
  *
- * @param lockType what to lock it as; null for a check that writes nothing
- * @param mustNotExist whether a value under the key refuses the request
- * @param shared whether the lock may stand beside those of other transactions
- * @param expectedForUpdateTs what the pessimistic lock's for_update_ts must be, null for anything
+ * @param lockType null for CheckNotExists, which writes nothing
+ * @param mustNotExist whether to fail if the key has a value
+ * @param shared whether the lock is shared
+ * @param expectedForUpdateTs the for_update_ts that the pessimistic lock must have; null for any
  */
 public record PrewriteMutation(
     @Nullable LockType lockType,

@@ -4,16 +4,16 @@ import io.rutile.proto.kvrpcpb.AssertionLevel;
 import java.util.List;
 
 /**
- * What all mutations of one prewrite have in common.
+ * The parameters shared by all mutations of a prewrite.
  *
  * @param primary raw primary key
  * @param forUpdateTs non-zero for a pessimistic transaction
- * @param skipConstraintCheck optimistic only: do not look for newer versions
- * @param minCommitTs lower bound that the client asks for
+ * @param skipConstraintCheck optimistic only: skip the check for newer versions
+ * @param minCommitTs the client's lower bound
  * @param secondaries raw keys of the secondaries, for the primary's lock
- * @param maxCommitTs upper bound for async and one-phase commits, 0 for none
+ * @param maxCommitTs upper bound for async commit and 1PC, 0 for none
  * @param retry whether the request may have been processed before
- * @param unwritten whether nothing was ever written in the range of the request
+ * @param unwritten whether the request's range has no write records
  * @param generation flush number of a pipelined transaction, 0 for others
  */
 public record PrewriteTxn(

@@ -11,25 +11,25 @@ import io.rutile.txn.error.TxnException;
 import java.util.ArrayList;
 import java.util.List;
 
-/** Checks that every request has to pass, whoever sent it. */
+/** Validation and key encoding shared by all transactional requests. */
 public final class Requests {
   private Requests() {}
 
-  /** Refuses a start_ts that the oracle never gives. */
+  /** Rejects a start_ts of 0. */
   public static void checkStartTs(long startTs) {
     if (startTs == 0) {
       throw bad("start_ts must not be 0");
     }
   }
 
-  /** Refuses a request without keys. */
+  /** Rejects a request without keys. */
   public static void checkNotEmpty(List<?> keys, String what) {
     if (keys.isEmpty()) {
       throw bad("request has no " + what);
     }
   }
 
-  /** Refuses a commit that does not lie above its start. */
+  /** Rejects a commit_ts that is not above start_ts. */
   public static void checkCommitTs(long startTs, long commitTs) {
     if (Long.compareUnsigned(commitTs, startTs) <= 0) {
       throw new TxnError.InvalidTxnTso(startTs, commitTs).exception();
@@ -41,14 +41,14 @@ public final class Requests {
   }
 
   /**
-   * Whether the timestamps of a request must not lie above the oracle's at all: those that clients
-   * other than TiDB make up have been seen to be wrong.
+   * Whether a request's timestamps are checked against the TSO without allowing for drift. Clients
+   * other than TiDB have been seen to make up wrong ones.
    */
   public static boolean isExactOrigin(Context context) {
     return context.getRequestOrigin() != RequestOrigin.RequestOriginTiDB;
   }
 
-  /** The keys as they are stored. */
+  /** Encodes raw keys. */
   public static List<byte[]> encode(List<ByteString> rawKeys) {
     List<byte[]> encoded = new ArrayList<>(rawKeys.size());
     for (ByteString key : rawKeys) {
@@ -62,7 +62,7 @@ public final class Requests {
     return encode(Lists.transform(mutations, Mutation::getKey));
   }
 
-  /** Bytes of the values that mutations carry. */
+  /** The total size of the mutations' values. */
   public static long valueBytes(List<Mutation> mutations) {
     long bytes = 0;
     for (Mutation mutation : mutations) {

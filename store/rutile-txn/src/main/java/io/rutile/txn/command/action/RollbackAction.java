@@ -14,31 +14,31 @@ import java.util.Arrays;
 import org.jspecify.annotations.Nullable;
 
 /**
- * Rolls one transaction back on one key, and leaves a record of it so that a late prewrite fails.
+ * Rolls back a transaction on one key, and writes a rollback record so that a late prewrite fails.
  *
- * <p>A rollback record stands at the transaction's start_ts. It is protected when somebody relies
- * on it, as those who look at the primary do; unprotected ones are collapsed: a newer one removes
- * the older. Where another transaction's commit occupies that timestamp, a protected rollback is
- * noted on that record, together with a fence so that readers do not take the rewritten record for
- * the newest after newer ones were collected.
+ * <p>A rollback record is stored at the transaction's start_ts. It is protected if others rely on
+ * it, as they do for the primary. Unprotected records are collapsed: a newer one removes the older.
+ * If another transaction's commit record occupies that timestamp, a protected rollback sets its
+ * overlapped rollback flag. It also sets a GC fence, so that readers do not mistake the rewritten
+ * record for the newest after newer ones were collected.
  */
 public final class RollbackAction {
-  /** What to do on a key that knows nothing of the transaction. */
+  /** What to do if the key has neither a lock nor a record of the transaction. */
   public enum IfMissing {
-    /** Leave a rollback record that may be collapsed, and collapse an older one. */
+    /** Write an unprotected rollback, and collapse an older one. */
     ROLL_BACK,
-    /** Leave a rollback record that stays. */
+    /** Write a protected rollback. */
     ROLL_BACK_PROTECTED,
-    /** Refuse with TxnNotFound. */
+    /** Fail with TxnNotFound. */
     REFUSE
   }
 
   private RollbackAction() {}
 
   /**
-   * Rolls back a lock that is there.
+   * Rolls back an existing lock.
    *
-   * @param record what stands in the lock family
+   * @param record the key's lock CF record
    * @param own the transaction's lock: the record itself or a member of it
    * @param collapse whether to remove an older unprotected rollback record
    */
@@ -75,10 +75,10 @@ public final class RollbackAction {
   }
 
   /**
-   * Finds out what became of a transaction that has no lock on a key, and rolls it back if nothing
-   * did.
+   * Determines the status of a transaction that has no lock on the key, and handles a missing
+   * record as {@code ifMissing} says.
    *
-   * @param mismatch the lock of another transaction that stands there, or null
+   * @param mismatch another transaction's lock on the key, or null
    */
   public static TxnFate fateWithoutLock(
       TxnChanges changes,
@@ -113,11 +113,11 @@ public final class RollbackAction {
   }
 
   /**
-   * Makes sure that a transaction without a prewritten lock on a key never gets one: drops its
-   * pessimistic lock and leaves a protected rollback, unless its end is on record already.
+   * Ensures that a transaction without a prewritten lock on the key never gets one. Removes its
+   * pessimistic lock, and writes a protected rollback unless it already has a record.
    *
-   * @param record what stands in the lock family, or null
-   * @return what was on record before
+   * @param record the key's lock CF record, or null
+   * @return the transaction's previous record
    */
   public static CommitRecord forbid(
       TxnChanges changes,
@@ -141,8 +141,8 @@ public final class RollbackAction {
   }
 
   /**
-   * A protected rollback must survive the commit of another transaction at its timestamp. An async
-   * commit that may still get that commit_ts carries the note in its lock.
+   * A protected rollback must survive another transaction's commit at the same timestamp. So it is
+   * recorded in the lock of an async commit that may still get that commit_ts.
    */
   static void noteOnOthersLock(
       TxnChanges changes,

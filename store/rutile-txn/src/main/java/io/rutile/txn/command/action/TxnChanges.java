@@ -16,8 +16,8 @@ import java.util.List;
 import org.jspecify.annotations.Nullable;
 
 /**
- * The changes that a command has decided on so far, in record terms. Nothing takes effect until the
- * command is done; a command that is refused drops them. Owned by one thread.
+ * Accumulates a command's changes to MVCC records. Nothing takes effect until the command finishes,
+ * and a failed command discards them. Owned by one thread.
  */
 public final class TxnChanges {
   private final List<Modify> modifies = new ArrayList<>();
@@ -29,7 +29,7 @@ public final class TxnChanges {
   private final List<ValueBefore> before = new ArrayList<>();
   private long sizeBytes;
 
-  /** What {@link #unlock} last left of a shared lock. */
+  /** The remainder of a shared lock that {@link #unlock} last wrote. */
   private Modify.@Nullable Put sharedRest;
 
   public TxnChanges() {
@@ -37,7 +37,7 @@ public final class TxnChanges {
   }
 
   /**
-   * @param noteBefore whether somebody wants to know what keys had before
+   * @param noteBefore whether to record old values
    * @param memory for new locks, each of which repeats the primary key
    */
   public TxnChanges(boolean noteBefore, MemoryAccount memory) {
@@ -51,7 +51,7 @@ public final class TxnChanges {
     put(Cf.LOCK, encodedKey, record);
   }
 
-  /** Puts a lock that a transaction acquires, of which those hear who wait for the key. */
+  /** Writes a newly acquired lock, and records it for the key's waiters. */
   public void acquire(byte[] encodedKey, LockRecord lock) {
     putLock(encodedKey, lock);
     acquired.add(new AcquiredLock(encodedKey, lock));
@@ -78,15 +78,15 @@ public final class TxnChanges {
   }
 
   /**
-   * Ends a transaction's lock on a key. Of a container only the transaction's part goes.
+   * Releases a transaction's lock on a key. Other members of a shared lock stay.
    *
-   * @param record what stands in the lock family
+   * @param record the key's lock CF record
    * @param own the transaction's lock: the record itself or a member of it
-   * @param commitTs 0 when the transaction is not committed by this
+   * @param commitTs 0 unless this commits the transaction
    */
   public void unlock(byte[] encodedKey, LockRecord record, Lock own, long commitTs) {
     if (record instanceof SharedLocks shared) {
-      // Ending many sharers of a key would otherwise write the square of their number.
+      // Otherwise, releasing many members of one shared lock would write a quadratic amount.
       if (sharedRest != null && Arrays.equals(sharedRest.key(), encodedKey)) {
         modifies.remove(modifies.lastIndexOf(sharedRest));
         sizeBytes -= encodedKey.length + sharedRest.value().length;
@@ -105,7 +105,7 @@ public final class TxnChanges {
     release(encodedKey, own, commitTs);
   }
 
-  /** Notes the end of a lock that needs no change of the lock family. */
+  /** Records a released lock without changing the lock CF. */
   void release(byte[] encodedKey, Lock own, long commitTs) {
     released.add(new ReleasedLock(encodedKey, own.startTs(), commitTs, own.isPessimistic()));
   }
@@ -114,7 +114,7 @@ public final class TxnChanges {
     return noteBefore;
   }
 
-  /** Notes what a key had that a prewrite begins to change. */
+  /** Records the old value of a prewritten key. */
   void addBefore(ValueBefore known) {
     before.add(known);
   }
@@ -123,13 +123,13 @@ public final class TxnChanges {
     guards.add(guard);
   }
 
-  /** Takes the locks that were published in memory away again. */
+  /** Releases the memory locks. */
   public void dropGuards() {
     guards.forEach(ConcurrencyView.Guard::close);
     guards.clear();
   }
 
-  /** Forgets everything. */
+  /** Discards all changes, and releases the memory locks. */
   void clear() {
     modifies.clear();
     sharedRest = null;
@@ -166,7 +166,7 @@ public final class TxnChanges {
     return guards;
   }
 
-  /** What the keys had that are prewritten, in the order of their mutations. */
+  /** The old values of the prewritten keys, in mutation order. */
   public List<ValueBefore> before() {
     return before;
   }

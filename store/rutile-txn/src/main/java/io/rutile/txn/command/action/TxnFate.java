@@ -1,16 +1,16 @@
 package io.rutile.txn.command.action;
 
-/** What became of a transaction, as one of its keys tells. */
+/** A transaction's status, as determined from one of its keys. */
 public sealed interface TxnFate {
   record Committed(long commitTs) implements TxnFate {}
 
-  /** It was rolled back before. */
+  /** It was already rolled back. */
   record RolledBack() implements TxnFate {}
 
-  /** Nothing was known, and it is rolled back by this command. */
+  /** It had no record, and this command rolls it back. */
   record RolledBackNow() implements TxnFate {}
 
-  /** Nothing was known, and nothing is done about it. */
+  /** It had no record, and none is written. */
   record LeftAlone() implements TxnFate {}
 
   TxnFate ROLLED_BACK = new RolledBack();
