@@ -47,7 +47,7 @@ class DiskUsageTest {
         }
       }
       assertThat(cluster.runUntil(() -> refusal(cluster, client[0]) != null, 60 * SECOND))
-          .as("the leader hears of it")
+          .as("the leader rejects writes")
           .isTrue();
       DiskFull refusal = refusal(cluster, client[0]);
       assertThat(refusal.getStoreIdList()).containsExactlyInAnyOrderElementsOf(followers);

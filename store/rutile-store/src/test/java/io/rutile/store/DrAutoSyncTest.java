@@ -111,7 +111,7 @@ class DrAutoSyncTest {
                       && status.getState() == RegionReplicationState.INTEGRITY_OVER_LABEL;
                 },
                 60 * SECOND))
-        .as("the region says that both data centres have it")
+        .as("the region reports integrity over both data centers")
         .isTrue();
   }
 
@@ -147,7 +147,9 @@ class DrAutoSyncTest {
       client.put("a", "5");
       cluster.runNanos(65 * SECOND); // includes a region heartbeat
 
-      assertThat(ReplicationTest.dump(cluster, WEST)).as("it hears nothing").containsValue("1");
+      assertThat(ReplicationTest.dump(cluster, WEST))
+          .as("the second data center receives nothing")
+          .containsValue("1");
       assertThat(ReplicationTest.where(cluster, "a").getReplicationStatus().getState())
           .isEqualTo(RegionReplicationState.SIMPLE_MAJORITY);
 

@@ -61,7 +61,7 @@ class FailoverTest extends LivenessScenario {
     assertThat(leaders(1)).isBetween(regions * 2L / 5, regions * 3L / 5);
 
     cluster.runNanos(20 * SECOND);
-    assertThat(sleeps(1) && sleeps(2)).as("asleep despite the down peer").isTrue();
+    assertThat(sleeps(1) && sleeps(2)).as("hibernating despite the down peer").isTrue();
 
     cluster.start(0);
     cluster.runNanos(8 * SECOND);
@@ -186,7 +186,7 @@ class FailoverTest extends LivenessScenario {
     await(() -> !cluster.leased(0, region()), 15 * SECOND);
     assertThat(leaders(1) + leaders(2)).isZero();
     await(() -> leaders(1) + leaders(2) == 1, 60 * SECOND);
-    assertThat(leaders(0)).as("has not heard of the election").isOne();
+    assertThat(leaders(0)).as("unaware of the election").isOne();
     assertThat(cluster.leased(0, region())).isFalse();
   }
 

@@ -43,7 +43,7 @@ class HibernationTest {
     assertThat(
             cluster.runUntil(
                 () -> sleeps(cluster, 0) && sleeps(cluster, 1) && sleeps(cluster, 2), MINUTE))
-        .as("all peers sleep")
+        .as("all peers hibernate")
         .isTrue();
   }
 

@@ -47,7 +47,7 @@ class MixedClusterSimTest {
       SimClient client = new SimClient(cluster);
       client.put("a", "1");
       assertThat(ReplicationTest.where(cluster, "a").getLeader().getStoreId())
-          .as("the first store founded the cluster")
+          .as("the first store bootstrapped the cluster")
           .isEqualTo(cluster.storeId(TIKV));
       cluster.network().disturb(0.02, 0.02);
       ReplicationTest.replicate(cluster, "a");

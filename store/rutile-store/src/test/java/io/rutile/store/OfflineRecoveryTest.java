@@ -66,7 +66,7 @@ class OfflineRecoveryTest {
               cluster.runUntil(
                   () -> ReplicationTest.where(cluster, "key-0").getRegion().getPeersCount() == 1,
                   120 * SECOND))
-          .as("the placement driver hears of it")
+          .as("PD sees the new membership")
           .isTrue();
     }
   }

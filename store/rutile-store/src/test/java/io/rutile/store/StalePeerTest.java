@@ -68,7 +68,7 @@ class StalePeerTest {
       cluster.network().heal();
       boolean gone =
           cluster.runUntil(() -> cluster.store(away).region(region.getId()).isEmpty(), 30 * MINUTE);
-      assertThat(gone).as("the removed peer goes").isTrue();
+      assertThat(gone).as("the removed peer is destroyed").isTrue();
       assertThat(client.get("a")).isEqualTo("2");
     }
   }

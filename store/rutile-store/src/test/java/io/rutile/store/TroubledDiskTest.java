@@ -79,7 +79,7 @@ class TroubledDiskTest {
   private void write() {
     Kind kind = trouble;
     if (kind != null) {
-      throw new EngineException(kind, "the disk of the test is in trouble");
+      throw new EngineException(kind, "injected disk failure");
     }
   }
 
@@ -185,8 +185,8 @@ class TroubledDiskTest {
       RealStore.put(store, context, "before", 1).join();
       trouble = Kind.IO;
       RealStore.put(store, context, "lost", 1);
-      RealStore.await("the end", () -> !fatal.isEmpty());
-      assertThat(fatal).hasSize(1).first().asString().contains("the disk of the test");
+      RealStore.await("a fatal error", () -> !fatal.isEmpty());
+      assertThat(fatal).hasSize(1).first().asString().contains("injected disk failure");
       assertThat(store.failure()).isPresent();
       assertThat(RealStore.put(store, context, "late", 1)).isCompletedExceptionally();
     }

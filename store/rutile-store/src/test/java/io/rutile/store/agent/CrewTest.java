@@ -59,7 +59,7 @@ class CrewTest {
 
     @Override
     public boolean turn() {
-      assertThat(inTurn.getAndSet(true)).as("in a turn already").isFalse();
+      assertThat(inTurn.getAndSet(true)).as("already running").isFalse();
       boolean worked = worker.turn();
       turns.incrementAndGet();
       inTurn.set(false);

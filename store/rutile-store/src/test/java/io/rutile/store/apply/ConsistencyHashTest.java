@@ -143,7 +143,7 @@ class ConsistencyHashTest {
       }
       byte[] before = hash(engine, 20);
       put(engine, 5);
-      assertThat(hash(engine, 20)).as("a value that nobody refers to").isEqualTo(before);
+      assertThat(hash(engine, 20)).as("an orphan value").isEqualTo(before);
       put(engine, 9);
       assertThat(hash(engine, 20)).isNotEqualTo(before);
     }

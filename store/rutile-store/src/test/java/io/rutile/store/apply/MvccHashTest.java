@@ -85,7 +85,7 @@ class MvccHashTest {
   @Test
   void theSafePointIsTwoMinutesAheadAndItsBytesAreInTikvsOrder() {
     assertThat(HexFormat.of().formatHex(MvccHash.context(0).toByteArray()))
-        .as("recorded of a TiKV that had collected nothing")
+        .as("recorded from a TiKV that had never run GC")
         .isEqualTo("010000005307000000");
     ByteString context = MvccHash.context(TimeStamp.compose(1_700_000_000_000L, 5));
     assertThat(MvccHash.isAskedBy(context)).isTrue();

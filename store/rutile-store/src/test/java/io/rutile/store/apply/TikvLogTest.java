@@ -275,7 +275,7 @@ class TikvLogTest {
 
       apply(TABLE, List.of(entry(index + 1, command.build()), entry(index + 2, write().build())));
 
-      assertThat(events).containsExactly("region 4 needs its data anew", "applied " + index);
+      assertThat(events).containsExactly("region 4 needs a snapshot", "applied " + index);
       assertThat(contents()).isEqualTo(before);
     }
   }
@@ -326,7 +326,7 @@ class TikvLogTest {
 
     @Override
     public void dataMissing(long regionId) {
-      events.add("region " + regionId + " needs its data anew");
+      events.add("region " + regionId + " needs a snapshot");
     }
 
     @Override

@@ -36,7 +36,7 @@ class SnapshotRegistryTest {
     SnapshotRegistry registry = new SnapshotRegistry(DataFiles.PLAIN, directory, 1, 1, clock);
     assertThat(registry.reserve(10)).isTrue();
     assertThat(registry.reserve(20)).isFalse();
-    assertThat(registry.reserve(10)).as("it has its place").isTrue();
+    assertThat(registry.reserve(10)).as("renews its reservation").isTrue();
     clock.advanceMillis(120_000);
     assertThat(registry.reserve(20)).isTrue();
     assertThat(registry.reserve(10)).isFalse();

@@ -213,7 +213,7 @@ public final class SimCluster implements AutoCloseable {
     if (driver instanceof SimPd scripted) {
       return scripted;
     }
-    throw new IllegalStateException("this cluster has a placement driver of its own mind");
+    throw new IllegalStateException("this cluster does not use the scripted PD");
   }
 
   public SimNetwork network() {

@@ -46,7 +46,7 @@ class ReadIndexContextTest {
           assertThat(read.getStartTs()).isEqualTo(300);
           assertThat(read.getKeyRanges(0).getEndKey().toStringUtf8()).isEqualTo("b");
         });
-    assertThat(question.judged(read -> Optional.empty())).as("goes on as it is").isNull();
+    assertThat(question.judged(read -> Optional.empty())).as("no lock, so no new context").isNull();
     LockInfo lock = LockInfo.newBuilder().setLockVersion(7).build();
     assertThat(question.judged(read -> Optional.of(lock)))
         .isEqualTo(hex(UUID + "6c" + "02" + "1007"));

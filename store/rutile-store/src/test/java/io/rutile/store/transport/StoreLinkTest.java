@@ -80,7 +80,7 @@ class StoreLinkTest {
       for (int i = 0; i < 10; i++) {
         taken += link.send(Collections.nCopies(100, large));
       }
-      assertThat(taken).as("what waits, and what is on its way").isBetween(32, 80);
+      assertThat(taken).as("queued and in flight").isBetween(32, 80);
       for (int read = 0; read < taken; read += reader.frames.take()) {
         stream.request(1);
       }

@@ -78,7 +78,7 @@ class GcWorkerTest {
     GcWorker worker = start(settings(1, 100));
     long all = records();
     timers.advanceNanos(Duration.ofSeconds(2).toNanos());
-    assertThat(records()).as("100 bytes a second are few records").isGreaterThan(all / 2);
+    assertThat(records()).as("throttled to 100 bytes per second").isGreaterThan(all / 2);
     worker.setSettings(settings(1, 0));
     timers.advanceNanos(Duration.ofSeconds(5).toNanos());
     long left = records();
@@ -113,7 +113,7 @@ class GcWorkerTest {
     history.raftKv.nextTerm();
     history.raftKv.releaseProposals();
     timers.advanceNanos(Duration.ofHours(1).toNanos());
-    assertThat(records()).as("later rounds go on in the new term").isLessThan(before);
+    assertThat(records()).as("later rounds continue in the new term").isLessThan(before);
     worker.close();
   }
 

@@ -158,7 +158,7 @@ class VersionFilterTest {
 
   @Test
   void nothingGoesWithoutASafePointOrWhenSwitchedOff() {
-    assertThat(filter.begin()).as("nobody stands behind it").isNull();
+    assertThat(filter.begin()).as("not bound to an engine").isNull();
     MemoryKvEngine memory = new MemoryKvEngine();
     GcMetrics counts = new GcMetrics(metrics);
     filter.bind(memory, remover(memory, counts), counts);

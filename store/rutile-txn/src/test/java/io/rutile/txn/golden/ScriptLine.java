@@ -104,7 +104,7 @@ final class ScriptLine {
   void checkUsed() {
     for (String option : options.keySet()) {
       if (!used.contains(option)) {
-        throw new IllegalArgumentException(verb + " knows no option " + option);
+        throw new IllegalArgumentException(verb + " has no option " + option);
       }
     }
   }

@@ -171,7 +171,7 @@ final class ScriptVerbs {
               .setCommitTs(line.number("ts", 0))
               .setVersion(line.number("version", 0))
               .build();
-      case String unknown -> throw new IllegalArgumentException("no verb " + unknown);
+      case String unknown -> throw new IllegalArgumentException("unknown command " + unknown);
     };
   }
 

@@ -88,7 +88,7 @@ class LatchesTest {
 
   @Test
   void releasingWhatIsNotHeldIsRefused() {
-    LatchHold stranger = hold("stranger", "k");
+    LatchHold stranger = hold("unheld", "k");
     assertThatThrownBy(() -> latches.release(stranger)).isInstanceOf(IllegalStateException.class);
   }
 

@@ -48,7 +48,7 @@ class RegionResolverTest {
     assertThat(resolver.resolve(NOW)).isZero();
     long number = resolver.begin();
     assertThat(number).isPositive();
-    assertThat(resolver.begin()).as("somebody reads already").isZero();
+    assertThat(resolver.begin()).as("a scan is already running").isZero();
     assertThat(resolver.resolve(NOW)).isZero();
     read(number);
     assertThat(resolver.isReady()).isTrue();
@@ -66,7 +66,7 @@ class RegionResolverTest {
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
     apply(lock("a", LockType.DELETE, 10));
     assertThat(resolver.resolve(NOW)).isEqualTo(10);
-    assertThat(resolver.resolve(5)).as("never above what was asked for").isEqualTo(5);
+    assertThat(resolver.resolve(5)).as("never above the requested ts").isEqualTo(5);
     apply(new Modify.DeleteRange(Cf.LOCK, Bytes.EMPTY, key("b"), false));
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
   }
@@ -118,12 +118,12 @@ class RegionResolverTest {
     pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(500).build());
     assertThat(resolver.resolve(NOW)).isEqualTo(499);
     pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setMinCommitTs(400).build());
-    assertThat(resolver.resolve(NOW)).as("told late").isEqualTo(499);
+    assertThat(resolver.resolve(NOW)).as("a stale status").isEqualTo(499);
     apply(lock("b", LockType.PUT, 300));
     assertThat(resolver.resolve(NOW)).isEqualTo(300);
     apply(new Modify.Delete(Cf.LOCK, key("b")));
     pipelined.tell(TxnStatus.newBuilder().setStartTs(10).setCommitTs(600).build());
-    assertThat(resolver.resolve(NOW)).as("its values still come").isEqualTo(599);
+    assertThat(resolver.resolve(NOW)).as("its locks are not resolved yet").isEqualTo(599);
     apply(new Modify.Delete(Cf.LOCK, key("a")));
     assertThat(resolver.resolve(NOW)).isEqualTo(NOW);
     assertThat(resolver.openLocks()).isZero();

@@ -34,15 +34,15 @@ class EngineFlowControlTest {
     for (int i = 0; i < 20; i++) {
       last = second(100 * MIB, 30, 0);
     }
-    assertThat(last).as("files do not become fewer").isLessThan(30 * MIB);
+    assertThat(last).as("level 0 does not shrink").isLessThan(30 * MIB);
     long held = second(100 * MIB, 25, 0);
-    assertThat(second(100 * MIB, 22, 0)).as("they do").isCloseTo(held, byMib(2));
+    assertThat(second(100 * MIB, 22, 0)).as("level 0 shrinks").isCloseTo(held, byMib(2));
     for (int i = 0; i < 14; i++) {
       last = second(100 * MIB, 10, 0);
     }
     assertThat(last).as("the rate grows again").isGreaterThan(80 * MIB);
     second(MIB, 0, 0);
-    assertThat(second(300 * MIB, 0, 0)).as("and is no limit any more").isEqualTo(300 * MIB);
+    assertThat(second(300 * MIB, 0, 0)).as("no longer throttled").isEqualTo(300 * MIB);
   }
 
   @Test

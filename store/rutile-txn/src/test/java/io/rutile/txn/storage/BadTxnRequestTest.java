@@ -149,7 +149,7 @@ class BadTxnRequestTest {
         bad("no mutations", prewriting(prewrite()), "request has no mutations"),
         bad("start_ts 0", prewriting(prewrite(put()).setStartVersion(0)), "start_ts must not be 0"),
         bad(
-            "an op of tomorrow",
+            "an unknown op",
             prewriting(prewrite(put().setOpValue(UNKNOWN))),
             "mutation op UNRECOGNIZED cannot be prewritten"),
         bad(
@@ -161,7 +161,7 @@ class BadTxnRequestTest {
             prewriting(prewrite(put()).setForUpdateTs(10)),
             "fewer pessimistic_actions than mutations"),
         bad(
-            "an action of tomorrow",
+            "an unknown action",
             prewriting(prewrite(put()).setForUpdateTs(10).addPessimisticActionsValue(UNKNOWN)),
             "unknown pessimistic action"),
         bad(
@@ -180,7 +180,7 @@ class BadTxnRequestTest {
                     .setTryOnePc(true)),
             "SharedLock requires a pessimistic transaction with two-phase commit"),
         bad(
-            "a constraint behind the last mutation",
+            "a constraint beyond the last mutation",
             prewriting(
                 prewrite(put())
                     .addForUpdateTsConstraints(ForUpdateTSConstraint.newBuilder().setIndex(1))),
@@ -196,7 +196,7 @@ class BadTxnRequestTest {
         bad("lock without keys", locking(10, 10), "request has no mutations"),
         bad("lock by Put", locking(10, 10, put()), "mutation op Put is not a pessimistic lock"),
         bad(
-            "lock by an op of tomorrow",
+            "lock by an unknown op",
             locking(10, 10, put().setOpValue(UNKNOWN)),
             "mutation op UNRECOGNIZED is not a pessimistic lock"),
         bad(
@@ -261,7 +261,7 @@ class BadTxnRequestTest {
                         .build()),
             "start_ts must not be 0"),
         bad(
-            "stale read of no time",
+            "stale read at ts 0",
             reading(CONTEXT.toBuilder().setStaleRead(true), 0),
             "a stale read needs a timestamp"),
         bad(

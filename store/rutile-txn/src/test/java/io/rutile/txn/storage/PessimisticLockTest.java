@@ -264,7 +264,7 @@ class PessimisticLockTest extends PessimisticLockFixture {
     assertThat(await(send(shared(10, 10))).getErrorsList()).isEmpty();
     assertThat(await(send(shared(11, 11))).getErrorsList()).isEmpty();
     assertThat(onlyError(send(lockOf(20, "k", SERVER_TIME))).hasLocked())
-        .as("nobody may join the sharers from now on")
+        .as("closes the shared lock to new holders")
         .isTrue();
     sendWaiting(lockOf(20, "k", SERVER_TIME));
     assertThat(await(send(shared(10, 15))).getErrorsList()).isEmpty();

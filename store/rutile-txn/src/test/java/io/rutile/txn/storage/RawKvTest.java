@@ -224,7 +224,7 @@ class RawKvTest extends RawKvCases {
         .isEqualTo(RawPutResponse.getDefaultInstance());
     store.storage().setWriteLimits(1, 2048);
     for (int i = 0; i < 3; i++) {
-      put("k" + i, "what is done does not count any more");
+      put("k" + i, "finished writes are not counted");
     }
   }
 
